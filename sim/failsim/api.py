@@ -32,7 +32,7 @@ from failsim.explore.danger.search import locate_danger
 from failsim.explore.deciding import find_deciding
 from failsim.explore.list_order import note_list_order
 from failsim.explore.repair.adviser import Adviser
-from failsim.explore.runs.alternatives import judge_run
+from failsim.explore.runs.alternatives import judge_run, may_be_uncertain
 from failsim.explore.runs.rerun import load_recipe_scenario, replay_recipe, run_scenario
 from failsim.explore.runs.rerun import make_token as pack_token
 from failsim.explore.runs.token import ReplayRecipe, decode_token
@@ -335,9 +335,12 @@ def stream(
     """Run a scenario and yield its events as they happen, without keeping them.
 
     Memory grows only with the registries' contents and a seeded run's choices. To judge the writes, pass all the events
-    to `Verdict`. Options and errors are as for `run`.
+    to `Verdict`. Options and errors are as for `run`. A scenario with `changes:`, `cases:` or unknown checkpoints that
+    matter is first run and judged whole, because its verdict depends on other runs.
     """
     scenario = _with_profile(scenario, profile)
+    if may_be_uncertain(scenario):
+        return iter(run(scenario, seed=seed, policy=policy, until=until, naive=naive).history)
     chosen = _parse_policy(policy) or scenario.cluster.policy
     return start_run(scenario, seed=seed, policy=chosen, until=_parse_until(until), naive=naive).stream()
 

@@ -116,7 +116,7 @@ def _list_findings(verdict: Verdict, warnings: Sequence[LineFinding]) -> tuple[l
     known = {(finding.location, finding.id) for finding in found}
     found += (warning for warning in warnings if (warning.location, warning.id) not in known)
 
-    suppressions = verdict.monitor.suppressions
+    suppressions = verdict.monitor.run_setup.suppressions
     shown = [finding for finding in found if not is_suppressed_warning(finding, suppressions)]
     suppressed = list_suppressed([verdict], warnings) if suppressions else ()
     return shown, Acceptance(suppressed, tuple(finding for finding in shown if finding.rule in WARNINGS))

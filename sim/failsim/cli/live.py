@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import click
+from msgspec.structs import replace
 
 from failsim import api
 from failsim.cli import options
@@ -14,6 +15,7 @@ from failsim.cli.exit_codes import exit_on_interrupt, fail
 from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import echo_json, print_verdict, write_history
 from failsim.cli.output_paths import output_folder
+from failsim.explore.runs.alternatives import may_be_uncertain
 from failsim.judge.result import exit_code
 from failsim.judge.uncertainty import CERTAIN
 from failsim.judge.verdict import Verdict
@@ -73,8 +75,12 @@ def live(
     except OSError as error:
         fail(f"{folder}: cannot write to the folder: {error.strerror}; choose another folder")
     # Only one alternative runs on real processes; the simulator says whether the others agree.
-    uncertain = loaded.assumed_checkpoints or loaded.inferred
-    uncertainty = api.run(loaded, **settings).uncertainty if uncertain else CERTAIN
+    uncertainty = CERTAIN
+    if may_be_uncertain(loaded):
+        simulated = api.run(loaded, **settings)
+        uncertainty = simulated.uncertainty
+        if uncertainty.cases:  # the case that the simulator shows need not be the one that ran
+            uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failures=simulated.failure_lines))
     verdict = Verdict(done.history, file=loaded.file, uncertainty=uncertainty)
     if history is not None:
         write_history(history, verdict)

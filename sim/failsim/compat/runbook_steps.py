@@ -91,7 +91,7 @@ def list_examples(result: Check) -> Iterator[Verdict]:
     """The shortest run to each failure, and to each fate and cause of a write."""
     for token in list_example_tokens(result):
         run = api.replay(token, result.scenario)
-        run.uncertainty = result.uncertainty
+        run.add_findings(uncertainty=result.uncertainty)
         yield run
 
 

@@ -121,13 +121,12 @@ class ActiveRun:
         world.cluster = with_first_holder(world.cluster, holder)
         world.has_stated_end = self.until is not None and not scenario.recorded
         world.idle_polls = {} if defers_polls else None
-        world.recorder.ledger.step_count = len(scenario.steps)
         _configure(world, scenario)
         _form(world)
         if world.expects_changes:
             for unknown in scenario.unknown_checkpoints:
                 details = unknown.resource, unknown.why, unknown.remedy
-                world.recorder.ledger.note(Entry(Status.UNRESOLVED, Location(0), *details, code=UNKNOWN_CHECKPOINTS))
+                world.ledger.note(Entry(Status.UNRESOLVED, Location(0), *details, code=UNKNOWN_CHECKPOINTS))
 
         # The state from which `ends_at` finds the end of a run without `until`.
         self._step_count = len(scenario.steps)  # without the `may:` faults and failure rates, which follow them
@@ -225,11 +224,9 @@ class ActiveRun:
 
         if self.scenario.applications and not world.choices.taken.items() <= self.scenario.choices.items():
             why, remedy = self.scenario.recording_note, "test other timings with failsim.Simulation"
-            world.recorder.ledger.note(
-                Entry(Status.UNRESOLVED, Location(0), "another timing", why, remedy, code=RECORDED)
-            )
+            world.ledger.note(Entry(Status.UNRESOLVED, Location(0), "another timing", why, remedy, code=RECORDED))
         if self.scenario.failure_rates and not any(name.startswith("mtbf/") for name in world.choices.taken):
-            world.recorder.ledger.note(RATES_NOT_COVERED)
+            world.ledger.note(RATES_NOT_COVERED)
         if self.scenario.expect.quorum == "kept" and (fault := find_unnoticed_fault(world.cluster)):
             self._record_unresolved(make_unnoticed_entry(f"the run ends before {fault}"), end)
         if forced_quorum.is_second_cluster_alone(world.cluster):
@@ -241,7 +238,7 @@ class ActiveRun:
 
     def _record_unresolved(self, entry: Entry, at: int) -> None:
         """Add an entry about the whole run to the account, and to the history, which can be judged from a file."""
-        self.world.recorder.ledger.note(entry)
+        self.world.ledger.note(entry)
         fields = {"step": 0, "line": 0, "text": entry.text, "why": entry.why}
         self.world.recorder.emit(events.PassedOver, at, None, (), fields)
 
@@ -284,8 +281,7 @@ def _configure(world: World, scenario: Scenario) -> None:
     world.is_recorded = scenario.recorded
     world.has_scripts = scenario.scripted and not scenario.recorded  # a recorded run may not look ahead
     world.applications = scenario.applications
-    world.files, world.recorder.ledger.backup_keys = scenario.written_files, scenario.backup_keys
-    world.recorder.ledger.shadow_data = scenario.shadow_data
+    world.files = scenario.written_files
     if scenario.case is not None:
         world.case = scenario.case
         world.open_keys = scenario.open_keys
@@ -293,18 +289,25 @@ def _configure(world: World, scenario: Scenario) -> None:
     elif world.expects_changes and not scenario.inferred:
         world.examples = scenario.assumed_values
 
-    ledger = world.recorder.ledger
-    ledger.has_cases = scenario.case is not None
-    ledger.answers = scenario.case.answers if scenario.case else {}
-    ledger.suppressions, ledger.initial_votes = scenario.suppressions, world.cluster.votes.held
-    ledger.layout = scenario.cluster.layout
-    ledger.property_defaults = scenario.cluster.defaults or None
-    ledger.step_expectations = {number: step.expect for number, step in enumerate(scenario.steps, 1) if step.expect}
-    ledger.scenario_notes, ledger.script_lines = scenario.notes, scenario.script_lines
-    ledger.stated_settings = scenario.origin.settings
+    ledger = world.ledger
     scripts = {number: step.act for number, step in enumerate(scenario.steps, 1) if isinstance(step.act, Script)}
-    ledger.script_texts = {number: script.text for number, script in scripts.items()}
-    ledger.outside_hosts = {number: each.node for number, each in scripts.items() if each.node not in scenario.machines}
+    first_steps = {script.text: number for number, script in reversed(scripts.items())}
+    ledger.configure(
+        step_count=len(scenario.steps),
+        step_expectations={number: step.expect for number, step in enumerate(scenario.steps, 1) if step.expect},
+        scripts={number: first_steps[script.text] for number, script in scripts.items()},
+        script_lines=scenario.script_lines,
+        outside_hosts={number: each.node for number, each in scripts.items() if each.node not in scenario.machines},
+        suppressions=scenario.suppressions,
+        answers=scenario.case.answers if scenario.case else {},
+        has_cases=scenario.case is not None,
+        stated_settings=scenario.origin.settings,
+        property_defaults=scenario.cluster.defaults or None,
+        initial_votes=world.cluster.votes.held,
+        layout=scenario.cluster.layout,
+        paths=(scenario.file, scenario.origin.file),
+    )
+    ledger.learn(scenario_notes=scenario.notes, backup_keys=scenario.backup_keys, shadow_data=scenario.shadow_data)
 
 
 def _check_failure_rates(scenario: Scenario, until: int | None) -> None:

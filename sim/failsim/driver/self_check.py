@@ -23,12 +23,12 @@ def audit_run(world: World) -> None:
 def check_ledger(world: World) -> None:
     """Assert that the state derived from the events equals the actual state."""
     for node, machine in world.machines.items():
-        assert world.recorder.ledger.nodes[node].tree == machine.registry.root.without_key(HIVE), (
+        assert world.ledger.nodes[node].tree == machine.registry.root.without_key(HIVE), (
             f"the history does not explain the registry of {node}"
         )
     if world.database.underway is None:
         _check_databases(world)
-    for (resource, key), image in world.recorder.ledger.newest.items():
+    for (resource, key), image in world.ledger.newest.items():
         for checkpoint in world.list_checkpoints(resource):
             stored = world.disk.newest(checkpoint) if checkpoint.key == key else None
             assert stored is None or stored == image.tree, (
@@ -37,7 +37,7 @@ def check_ledger(world: World) -> None:
 
 
 def _check_databases(world: World) -> None:
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     for node, copy in world.database.copies.items():
         assert ledger.copies[node].tree == copy.root, f"the history does not explain the cluster database of {node}"
     disk = world.database.disk

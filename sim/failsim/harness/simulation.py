@@ -37,7 +37,7 @@ from failsim.harness.storage.folders import SharedFolder, Storage
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
 from failsim.history.expect import Expect, Invariant
-from failsim.history.service_state import ObservedState, ServiceState
+from failsim.history.service_state import ServiceState
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, physical
 from failsim.results import Run
@@ -358,10 +358,7 @@ class Simulation:
         self._session.check_thread()
         world, monitor = self._world, self._session.monitor.copy()
         if expect is not None:
-            expected = self._load_expectations(expect)
-            monitor.begin = replace(monitor.begin, expect=expected)
-            monitor.observed = ObservedState(monitor.begin, self._world.recorder.after(1))
-            monitor.is_disturbed = expected.accepts_rejections
+            monitor.change_expectations(self._load_expectations(expect), world.recorder.after(1))
 
         history, problems = self._session.build_history(monitor), self._session.list_problems()
 
@@ -374,7 +371,7 @@ class Simulation:
         finished = RunResult(history=history, monitor=monitor, taken=taken)
         adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, scenario)
         result = Run(history, lambda: run(scenario).replay, "", None, adviser, monitor, uncertainty)
-        result.application_warnings = self._session.findings.list_warnings(result)
+        result.add_findings(application_warnings=self._session.findings.list_warnings(result))
         return result
 
     def _load_expectations(self, expect: Mapping[str, Any]) -> Expect:

@@ -1,1 +1,1 @@
-"""Run histories: typed events, their JSON Lines format, the provenance ledger, and verdict enums."""
+"""Run histories: typed events, their context and JSON Lines format, the provenance ledger, and verdict enums."""

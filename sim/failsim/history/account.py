@@ -1,6 +1,6 @@
 """The account of a run's scripts: commands that are unresolved or were not reached, and what was assumed.
 
-The account is kept beside the history and is no part of it, because stored tokens and sweeps depend on the history.
+Its entries are annotations (`failsim.history.run_facts`), because stored tokens and sweeps depend on the events.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ def find_suppression(suppressions: Iterable[Suppression], location: Location | N
 
 
 REPORTED = "reported"
-"""In `Ledger.handlers`, this marks a line that writes to the error or warning stream."""
+"""In `RunFacts.handlers`, this marks a line that writes to the error or warning stream."""
 
 INITIAL_STATE = "the result depends on that"
 """The reason of an assumption about a resource's state before the script."""
@@ -114,7 +114,7 @@ UNCHECKED_BACKOUT, IDLE_BACKOUT = "unchecked-backout", "idle-backout"
 """The codes of entries for a step of a ticket's backout that is not checked, and for a backout that does not run."""
 
 IN_BACKOUT = " in the backout"
-"""Ends the label of each command of a ticket's backout. In `Ledger.handlers`, it marks a run that has entered one."""
+"""Ends the label of each command of a ticket's backout. In `RunFacts.handlers`, it marks a run that has entered one."""
 
 WRONG_KEY = "wrong-key"
 """The code of an entry for a change to a key that SQL Server does not read. The remedy is the fix."""

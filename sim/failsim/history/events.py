@@ -12,7 +12,7 @@ Filled:   `replaced`, `writes` and `undone` hold ids of writes and come from the
 
 from enum import StrEnum
 from pathlib import PureWindowsPath
-from typing import Literal
+from typing import Any, Literal
 
 from failsim.history.expect import Expect
 from failsim.json_types import Frozen
@@ -647,15 +647,33 @@ class ForcedFailover(Event, kw_only=True, tag="forced-failover"):
     can_lose_data: bool
 
 
+class Attachment:
+    """Data that travels with an event, and does not count when events are compared."""
+
+    def __init__(self, value: Any) -> None:
+        self.value = value
+
+    def __eq__(self, other: object) -> bool:
+        return other is None or isinstance(other, Attachment)
+
+    def __hash__(self) -> int:
+        return hash(None)
+
+    def __repr__(self) -> str:
+        return "..."
+
+
 class End(Event, kw_only=True, tag="end"):
     """The run ended. `unfinished` lists the steps that did not complete, and those that were skipped as a result.
 
     `problems`: the errors and refused calls of the Python code in a simulation. Each fails the run.
+    `context`: what else failsim needs to judge the run, such as a script's errors. Other tools should ignore it.
     """
 
     reason: Literal["until", "interrupted"]
     unfinished: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
+    context: Attachment | None = None
 
 
 AnyEvent = (

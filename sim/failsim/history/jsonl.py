@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from failsim.history import events
+from failsim.history.context_json import decode_context, encode_context
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import HistoryError
 from failsim.json_types import JsonObject, encode_text
@@ -36,6 +37,7 @@ ONLY_IF_SAID = (
     "blocker",
     "live",
     "base",
+    "context",
 )
 """Optional fields, omitted when empty or false."""
 
@@ -128,6 +130,8 @@ def _to_plain(value: object) -> object:
             return value.to_exact()
         case KeyTree():
             return plain_tree(value)
+        case events.Attachment():
+            return encode_context(value.value)
         case dict():
             return {str(key): _to_plain(item) for key, item in value.items()}
         case tuple() | list():
@@ -188,7 +192,9 @@ def _value_fields(data: object) -> JsonObject | None:
     return {"type": value.type, "data": value.data}
 
 
-def _decode(kind: type, value: Any) -> KeyPath | KeyTree:
+def _decode(kind: type, value: Any) -> object:
+    if kind is events.Attachment:
+        return events.Attachment(decode_context(value))
     if kind is KeyPath:
         return KeyPath.parse(value)
     if kind is KeyTree:

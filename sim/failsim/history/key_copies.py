@@ -14,6 +14,9 @@ from failsim.history import events
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff, overlap, physical, upcase
 
+Data = Value | bool | None
+"""A value, or None if it is absent. For a key, whether it exists."""
+
 
 class Setting(NamedTuple):
     """A checkpointed value, or a key without values (`name` None), in which some node differs from the owner."""
@@ -21,10 +24,10 @@ class Setting(NamedTuple):
     resource: str
     key: KeyPath
     name: str | None
-    data: object
-    """The data that the service has: a `Value` or None, or for a key whether it exists."""
+    data: Data
+    """The data that the service has."""
 
-    def read(self, tree: KeyTree, root: KeyPath | None = None) -> object:
+    def read(self, tree: KeyTree, root: KeyPath | None = None) -> Data:
         """Return its data in a node's registry, or in the image of the key `root`."""
         key = self.key if root is None else KeyPath(self.key.below(root))
         return tree.at(key) is not None if self.name is None else tree.value_at(key, self.name)
@@ -54,7 +57,7 @@ class OutdatedData(NamedTuple):
 
     node: str
     setting: Setting
-    data: object
+    data: Data
     may_be_backup: bool
 
 
@@ -80,7 +83,7 @@ class ShadowData(Frozen):
     values: dict[tuple[str, KeyPath, str | None], tuple[object, Setting]] = {}
     files: dict[tuple[str, str], Any] | None = None
 
-    def with_missed_edit(self, node: str, setting: Setting, data: object) -> "ShadowData":
+    def with_missed_edit(self, node: str, setting: Setting, data: Data) -> "ShadowData":
         """Add outdated data that remains on the node with the latest copy. No read would notice, so assume one."""
         read = OutdatedData(node, setting, data, may_be_backup=False)
         place = node, setting.key, setting.name and upcase(setting.name)
@@ -102,7 +105,7 @@ class KeySource(Frozen):
     node: str
     key: KeyPath
     passive_keys: tuple[KeyPath, ...]
-    outdated: tuple[tuple[Setting, object], ...]
+    outdated: tuple[tuple[Setting, Data], ...]
 
     @property
     def is_current(self) -> bool:

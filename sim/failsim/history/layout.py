@@ -4,7 +4,7 @@ from failsim.json_types import Frozen
 
 
 class Layout(Frozen):
-    """The sites of a cluster's parts. It is empty for a history that was read from a file."""
+    """The sites of a cluster's parts."""
 
     sites: dict[str, str] = {}
     """The site of each node that is in one."""

@@ -17,26 +17,37 @@ A restore removes the writes whose data it replaces, reports them as `undone`, a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy as shallow_copy
 from itertools import chain
+from operator import attrgetter
 from typing import Any, Self
 
 import msgspec
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.account import Entry, Location, Suppression
+from failsim.history.account import Entry, Location
 from failsim.history.events import AnyEvent, Cell, cell
 from failsim.history.expect import Expect
-from failsim.history.instance_changes import ReplicaChange
-from failsim.history.key_copies import CurrentCopies, KeyCopy, KeySource, ShadowData
-from failsim.history.layout import Layout
+from failsim.history.key_copies import CurrentCopies, KeyCopy
 from failsim.history.notes import ScenarioNote
 from failsim.history.questions import Question
-from failsim.history.rejections import Rejection
+from failsim.history.run_facts import (
+    Addressed,
+    Annotation,
+    Asked,
+    CommandNodes,
+    Copied,
+    Doubted,
+    Excused,
+    Located,
+    Noted,
+    RunContext,
+    RunFacts,
+    RunSetup,
+)
 from failsim.history.service_state import ObservedState
-from failsim.history.temporary import TemporaryChange
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff, overlap, physical, upcase
 
@@ -48,6 +59,8 @@ DATABASE = "CLUSTER"
 
 PREPARED_TRIGGERS = (events.Trigger.MERGE, events.Trigger.FORCED)
 """The saves whose image an earlier event has prepared, instead of being read from the registry."""
+
+NO_CONTEXT = RunContext()
 
 
 class HistoryError(ValueError):
@@ -97,142 +110,25 @@ class Place(msgspec.Struct, eq=False):
         return None if tree is None else tree.value(name)
 
 
-_MUTABLE_TYPES = frozenset({dict, set, Place})
+_MUTABLE_TYPES = frozenset({dict, list, set, Place})
 """The types of the fields that `Ledger.copy` must copy. Flushed places never change and are shared."""
 
 
-class CommandNodes(Frozen):
-    """The nodes that a command needs.
-
-    `own`: where it is issued and runs. `named`: its destinations. `implied`: the owner of its role, and the nodes from
-    which the cluster chooses a destination. `paused`, `resumed`: the node that it pauses or resumes.
-    """
-
-    own: frozenset[str | None]
-    named: frozenset[str]
-    implied: frozenset[str]
-    paused: str | None
-    resumed: str | None
-
-
 class Ledger:
-    """The writes in effect in every place. All events enter through `take`, which adds their provenance."""
+    """The writes in effect in every place. All events enter through `take`, which adds their provenance.
+
+    Whatever else the judge needs enters through `configure`, `learn` and `annotate` (see `failsim.history.run_facts`).
+    """
 
     SHARED = frozenset({"setup", "_guids", "notes_of_copies"})
     """The tables that copies share. The first two are replaced and never changed."""
 
-    # The ledger itself needs none of the fields from here to `__init__`. The driver keeps them here for the judge and
-    # the reports. Each is replaced and never changed in place, so a copy of the ledger can share it.
-    suppressions: tuple[Suppression, ...] = ()
-    """The findings that a procedure's comments accept. Only a ledger that judges reads them."""
-
-    scenario_notes: tuple[ScenarioNote, ...] = ()
-    risky_commands: Mapping[ScenarioNote, int] = {}  # the command that made each dangerous setting
-    replica_changes: frozenset[ReplicaChange] = frozenset()
-    stated_settings: tuple[tuple[str, int], ...] = ()
-    script_lines: Mapping[int, tuple[int, int | None]] = {}
-    initial_votes: tuple[frozenset[str], bool] | None = None
-    """What reports need and no event records. See `Scenario.notes`, `Scenario.script_lines` and `events.Votes`."""
-
-    layout = Layout()
-    """The sites of the cluster's parts, for pictures."""
-
-    script_texts: Mapping[int, str] = {}
-    """The text of each script, by its step. Equal locations are the same statement only in equal texts."""
-
-    step_expectations: Mapping[int, Expect] = {}
-    """The expectations of each `expect` step, by its number."""
-
-    expected_errors: tuple[tuple[int, str], ...] = ()
-    """The number of each step with `fails: true`, and its script's errors."""
-
-    outside_hosts: Mapping[int, str] = {}
-    """The computer of each step that runs outside the cluster. Its commands record the node that served them."""
-
-    property_defaults: Mapping[str, int] | None = None
-    """The scenario's `cluster.defaults`, which no event records either."""
-
-    temporary: tuple[TemporaryChange, ...] = ()
-    """The changes that a procedure has not undone. They are tracked only if `is_disturbed`."""
-
-    has_cases = False
-    """Whether the run is one case of a procedure. Only programs written for earlier releases read it."""
-
-    stopped = False
-    """Whether a script has stopped with an error that its operator sees."""
-
-    exit_code = 0
-    """A script's exit code, if it means failure."""
-
-    stopped_by = ""
-    """The error that stopped it, in words."""
-
-    script_errors: tuple[tuple[int, str], ...] = ()
-    """Each step whose script has stopped with an error, and that error."""
-
-    shown_errors: frozenset[tuple[int, str, str]] = frozenset()
-    """The step, command and message of each unhandled error after which a script continues, except rejected changes."""
-
-    failed_joins: frozenset[tuple[int, str]] = frozenset()
-    """Each step that has ended before its node joined, with that node. It is forgotten when the node joins."""
-
-    step_count: int | None = None
-    """The number of the scenario's steps, if known. Higher step numbers come from `may:` or `failure_rates:`."""
-
-    has_disturbance_begun = False
-    """Whether an entry of `may:` has begun."""
-
-    is_injecting_disturbance = False
-    """Whether the current events are the immediate effects of a fault under `may:`."""
-
-    have_steps_interfered = False
-    """Whether a step has injected a fault or changed the cluster, so that a later failure may be its result."""
-
-    struck: frozenset[str] = frozenset()
-    """The nodes that an optional fault has taken down, until they are back in the cluster."""
-
-    struck_while_stopped: frozenset[str] = frozenset()
-    """Those of them whose Cluster service was already stopped. The fault took down only the computer."""
-
-    handled: frozenset[int] = frozenset()
-    """The commands whose errors, if any, a script catches, tests or silences."""
-
-    handlers: frozenset[tuple[int, str | None]] = frozenset()
-    messages: frozenset[str] = frozenset()
-    """The lines at which a script has noticed a failure, each with any caught error, and what it printed or logged."""
-
-    has_other_answer = False
-    """Whether one of a script's questions has had an answer other than its default."""
-
-    answers: Mapping[str, str] = {}
-    """The answers of the run's case."""
-
-    has_skipped_wait = False  # a script did not wait for a start or stop, or only briefly
-    has_open_timing = False  # a script then went on, or let the cluster choose a destination
-
-    found_data: frozenset[tuple[str, str]] = frozenset()
-    """The unlisted values that a script has found equal to a constant: `NODE:` and the identity, and the `repr`."""
-
-    unanalyzed: Location | None = None
-    """The first line so far that was not analyzed and could have changed something."""
-
-    rejections: tuple[Rejection, ...] = ()
-    """The rejected commands that a running script may still make up for."""
-
-    started_with: tuple[tuple[str, frozenset[object]], ...] = ()
-    """Each start that this case assumes to succeed: the resource, and the changed settings that were new to it."""
-
-    key_copies: tuple[KeyCopy, ...] = ()
-    """The commands that have written a checkpointed key with data that the run has read from a node."""
-
-    backup_keys: Mapping[tuple[str, KeyPath], KeySource] = {}
-    """By node and key, the source of each copy of a checkpointed key under another name."""
-
-    shadow_data = ShadowData()
-    """The outdated data that commands have read on passive nodes, and what depends on it."""
-
     def __init__(self, begin: events.Begin) -> None:
         self.begin = begin
+        self.run_setup = NO_CONTEXT.setup
+        self.facts = NO_CONTEXT.facts
+        self.annotations: list[tuple[int, Annotation]] = []
+        self.last_event = begin.id
         self.commands: dict[int, events.Command] = {}
         self.notes_of_copies: dict[ScenarioNote, None] = {}  # includes those of the runs that a search drops
         expect = begin.expect
@@ -270,6 +166,7 @@ class Ledger:
         # Which nodes have had each checkpointed key, from each event id on, and the node that the service last used.
         self._current_copies: tuple[tuple[int, CurrentCopies], ...] = ((0, CurrentCopies(begin)),)
         self.latest_nodes = {each: begin.resources[each.resource].node for each in begin.checkpoints}
+        self.key_copies: tuple[KeyCopy, ...] = ()
 
         self.doubted: frozenset[int] = frozenset()
         self.attempts: dict[int, tuple[events.Write, ...]] = {}  # the rejected writes by command
@@ -301,11 +198,14 @@ class Ledger:
         return self.copies[node] if key.folded[:1] == (DATABASE,) else self.nodes[node]
 
     def take(self, event: AnyEvent) -> AnyEvent:
-        """Apply the event, and return it with `replaced`, `writes` and `undone` filled in."""
+        """Apply the event, and return it with `replaced`, `writes`, `undone` and `context` filled in."""
+        self.last_event = event.id
         if self.observed:
             self.observed.observe(event)
         if type(event) is events.Command:
             self.commands[event.id] = event
+            if not event.step:  # the simulated `operator:`
+                self.learn(have_steps_interfered=True)
         handler = _HANDLERS.get(type(event))
         return event if handler is None else handler(self, event)
 
@@ -317,10 +217,6 @@ class Ledger:
         """Whether a node is not known to have had a checkpointed key: now, or after the event with this id."""
         current = next(each for since, each in reversed(self._current_copies) if after is None or since <= after)
         return current.may_be_outdated(resource, key, node)
-
-    def add_key_copy(self, copy: KeyCopy) -> None:
-        self.key_copies += (copy,)
-        self._update_current_copies(copy.command, lambda current: current.take_copy(copy))
 
     def _update_current_copies(self, event: int, change: Callable[[CurrentCopies], None]) -> None:
         before = self.current_copies
@@ -345,32 +241,72 @@ class Ledger:
             if is_same_key and not current.may_be_outdated(event.resource, each.key, event.node):
                 self.latest_nodes[each] = str(event.node)
 
+    # --- what no event records
+
+    def configure(self, **fields: object) -> None:
+        """Set fields of `run_setup`."""
+        self.run_setup = replace(self.run_setup, **fields)
+
+    def learn(self, **fields: object) -> None:
+        """Set fields of `facts`."""
+        self.facts = replace(self.facts, **fields)
+
+    def learn_more(self, **additions: Any) -> None:
+        """Add items to the tuples, sets and tables among the `facts`."""
+        for name, items in additions.items():
+            if items:
+                known = getattr(self.facts, name)
+                self.learn(**{name: (*known, *items) if isinstance(known, tuple) else known | items})
+
+    def annotate(self, annotation: Annotation) -> None:
+        """Take an annotation, and keep its place among the events."""
+        self.annotations.append((self.last_event, annotation))
+        if isinstance(annotation, Copied):
+            copy = annotation.copy
+            self.key_copies += (copy,)
+            self._update_current_copies(copy.command, lambda current: current.take_copy(copy))
+
+    def change_expectations(self, expect: Expect, history: Iterable[AnyEvent]) -> None:
+        """Judge by other expectations from here on. `history`: the events so far."""
+        self.begin = replace(self.begin, expect=expect)
+        self.observed = ObservedState(self.begin, history)
+        self.is_disturbed = expect.accepts_rejections
+
     def add_note(self, note: ScenarioNote) -> None:
         """Take a warning about the run, or an assumption that it has used."""
-        if note in self.scenario_notes:
+        if note in self.facts.scenario_notes:
             return
-        others = [known for known in self.scenario_notes if known.text != note.text]
-        if note.brief or len(others) == len(self.scenario_notes):  # once it has mattered, it keeps its short line
-            self.scenario_notes = (*others, note)
+        others = [known for known in self.facts.scenario_notes if known.text != note.text]
+        if note.brief or len(others) == len(self.facts.scenario_notes):  # once it has mattered, it keeps its short line
+            self.learn(scenario_notes=(*others, note))
             self.notes_of_copies[note] = None
 
     def note(self, entry: Entry) -> None:
-        """Take an entry of the account. Only a ledger that judges keeps it."""
+        self.annotate(Noted(entry))
 
     def doubt(self, command: int, why: str, remedy: str) -> None:
-        """Take a simulated command whose result is unknown, by its event's id. Only a ledger that judges keeps it."""
+        self.annotate(Doubted(command, why, remedy))
 
     def ask(self, question: Question) -> None:
-        """Take a question that the run has asked. Only a ledger that judges keeps it."""
+        self.annotate(Asked(question))
 
     def address(self, command: int, nodes: CommandNodes) -> None:
-        """Note the nodes that a command needs. Only a monitor keeps them."""
+        self.annotate(Addressed(command, nodes))
 
     def excuse(self, command: int) -> None:
-        """Take a rejected command that is not a failure, by its event's id. Only a ledger that judges keeps it."""
+        self.annotate(Excused(command))
 
-    def locate(self, command: int, location: Location, callers: tuple[int, ...] = (), position: object = ()) -> None:
-        """Take a command's location and its calling lines, by its event's id. Only a ledger that judges keeps them."""
+    def locate(
+        self, command: int, location: Location, callers: tuple[int, ...] = (), position: tuple[int, ...] = ()
+    ) -> None:
+        self.annotate(Located(command, location, callers, position))
+
+    def add_key_copy(self, copy: KeyCopy) -> None:
+        self.annotate(Copied(copy))
+
+    def _attach_context(self, event: events.End) -> AnyEvent:
+        context = RunContext(self.run_setup, self.facts, tuple(self.annotations))
+        return replace(event, context=events.Attachment(context))
 
     # --- one method for each kind of event that moves data ------------------------------------------------
 
@@ -474,8 +410,8 @@ class Ledger:
         if self.may_be_outdated(event.resource, event.key, event.node):
             self._track_current_copies(event)
         self._note_latest_node(event)
-        if self.shadow_data.values:
-            self.shadow_data = self.shadow_data.without_values(event.node, key)
+        if self.facts.shadow_data.values:
+            self.learn(shadow_data=self.facts.shadow_data.without_values(event.node, key))
 
         # The restore undoes the writes to cells that differ, and the deletion of the key or of a parent.
         undone: list[int] = []
@@ -575,8 +511,8 @@ class Ledger:
         return replace(event, writes=_list_ids(self.quorum.standing))
 
     def _forget_failed_joins(self, event: events.NodeState) -> AnyEvent:
-        if self.failed_joins and event.state in ("Up", "Paused"):
-            self.failed_joins = frozenset(each for each in self.failed_joins if each[1] != event.node)
+        if self.facts.failed_joins and event.state in ("Up", "Paused"):
+            self.learn(failed_joins=frozenset(each for each in self.facts.failed_joins if each[1] != event.node))
         return event
 
     def _database_damaged(self, event: events.DatabaseDamaged) -> AnyEvent:
@@ -648,7 +584,26 @@ _HANDLERS: dict[type, Callable[[Ledger, Any], AnyEvent]] = {
     events.NodeState: Ledger._forget_failed_joins,
     events.HiveFlushed: Ledger._hive_flushed,
     events.HiveReverted: Ledger._reverted,
+    events.End: Ledger._attach_context,
 }
+
+
+def _keep_released_attribute(name: str, record: str, update: Callable[..., None]) -> None:
+    """Until 0.8.0, the setup and the facts were attributes of the ledger. The type checker rejects these names."""
+    view = property(attrgetter(f"{record}.{name}"), lambda ledger, value: update(ledger, **{name: value}))
+    setattr(Ledger, name, view)
+
+
+for _name in RunSetup.__struct_fields__:
+    _keep_released_attribute(_name, "run_setup", Ledger.configure)
+for _name in RunFacts.__struct_fields__:
+    _keep_released_attribute(_name, "facts", Ledger.learn)
+
+
+def get_context(history: Sequence[AnyEvent]) -> RunContext | None:
+    """Return the context of a finished run; None for a history from before 0.9.0."""
+    end = history[-1]
+    return end.context.value if isinstance(end, events.End) and end.context else None
 
 
 def _apply_write(place: Place, event: events.Write) -> tuple[int, ...]:

@@ -1,6 +1,6 @@
 """The unknowns of a procedure. Each is a question with a few answers, and a case is one answer to each question.
 
-Like the account, questions are kept beside the history and are no part of it.
+Like the account, questions are annotations and not events.
 """
 
 from enum import StrEnum
@@ -32,12 +32,16 @@ class QuestionKind(StrEnum):
     MOVE = "move"
     NODE = "node"
     PAUSE = "pause"
+    JOIN = "join"
     POLL = "poll"
     EXISTS = "exists"
     BACKOUT = "backout"
 
 
-LATE_EVENTS = (QuestionKind.STATE, QuestionKind.MOVE, QuestionKind.NODE, QuestionKind.PAUSE)
+NODE_EVENTS = (QuestionKind.NODE, QuestionKind.PAUSE, QuestionKind.JOIN)
+"""The questions about the state of a node. They are also asked before the first change."""
+
+LATE_EVENTS = (QuestionKind.STATE, QuestionKind.MOVE, *NODE_EVENTS)
 """The questions about what has happened to the cluster by the time that a script looks at it."""
 
 SUMMARIES = {
@@ -48,8 +52,9 @@ SUMMARIES = {
     QuestionKind.INITIAL: "a resource that is not online at the start",
     QuestionKind.STATE: "a resource that fails later",
     QuestionKind.MOVE: "a role that moves later",
-    QuestionKind.NODE: "a node that is down later",
-    QuestionKind.PAUSE: "a node that is paused later",
+    QuestionKind.NODE: "a node that is down",
+    QuestionKind.PAUSE: "a node that is paused",
+    QuestionKind.JOIN: "a node that is still joining",
     QuestionKind.BACKOUT: "a backout",
 }
 """How a result names the questions that a script's lines ask, after "Checked: 2 cases, to cover"."""
@@ -74,6 +79,8 @@ _PREDICATES = {
     (QuestionKind.NODE, FAILS): "is Down",
     (QuestionKind.PAUSE, SUCCEEDS): "is not Paused",
     (QuestionKind.PAUSE, FAILS): "is Paused",
+    (QuestionKind.JOIN, SUCCEEDS): "is not Joining",
+    (QuestionKind.JOIN, FAILS): "is Joining",
     (QuestionKind.POLL, TRUE): "is found stopped by the cluster's health check before the change",
     (QuestionKind.POLL, FALSE): "is not found stopped by the cluster's health check before the change",
 }
@@ -92,7 +99,7 @@ class Question(Frozen):
     `text`: the condition, list or command as written, or the name of a resource. `occurrence` counts, from 1, the
     questions of a run with the same kind and text. `answers`: all answers, with the default first.
     Starts without changed settings count down from 0 instead, so that they do not renumber the other starts.
-    So do the `LATE_EVENTS` while the script has only removed a checkpoint.
+    So do the `LATE_EVENTS` before the first change.
 
     `is_isolated`: a released field, which is always false.
     `is_trial`: the command works in the simulator. Its failure counts only if the script reacts

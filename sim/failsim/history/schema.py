@@ -72,6 +72,8 @@ def schema() -> Schema:
 
 
 def _describe_custom_type(kind: type) -> Schema:
+    if kind is events.Attachment:
+        return {"type": "object"}
     if kind is KeyPath:
         return {"type": "string", "description": "a key below HKEY_LOCAL_MACHINE"}
     if kind is KeyTree:

@@ -300,7 +300,7 @@ def _accident(reading: HistoryIndex, record: WriteRecord, resource: str, cause: 
 
 def _name_faults(reading: HistoryIndex, event: Event) -> Iterator[str]:
     """Name the faults that stopped a Cluster service or a save, if there are any."""
-    stops = Stops(reading.history, reading.ledger.initial_votes)
+    stops = Stops(reading.history, reading.ledger.run_setup.initial_votes)
     faults = stops.causes(event)
     if isinstance(event, SaveFailed):
         faults = [fault for fault in faults if fault.fault in kinds_of(DISK)]

@@ -1,37 +1,116 @@
-"""Words a failure as its expectation was written. JSON and golden verdicts keep the lines that they have always had."""
+"""The words of every failure: one phrase for what was expected, and one for what was found instead."""
 
-from collections.abc import Mapping
+from __future__ import annotations
 
-from failsim.history.expect import Expect
-from failsim.judge.verdict import Verdict
+from enum import StrEnum
+from typing import TYPE_CHECKING
 
-_FOUND_ON = ", found on "
+from failsim.judge.wording import format_count, format_seconds
 
-
-def name_misplaced_role(failure: str, expect: Expect, role_of: Mapping[str, str]) -> str:
-    """Name the role whose `node` or `state` is expected, instead of only one of its resources."""
-    subject, separator, rest = failure.partition(": expected ")
-    resource = subject.removeprefix("resources: ")
-    role = role_of.get(resource, "")
-    if role in expect.roles and _FOUND_ON in rest:
-        return f"roles: {role}{separator}{rest}"
-    if resource in expect.role_states.get(role, ()):
-        return f"roles: {role}{separator}{rest.replace(', found ', f', but for {resource} found ', 1)}"
-    return failure
+if TYPE_CHECKING:
+    from failsim.judge.failure import Failure
 
 
-def word_failure(verdict: Verdict, line: str) -> str:
-    """As `name_misplaced_role`. Also, a role that runs nowhere is not "found on" the node that owns it."""
-    role_of = {name: resource.group for name, resource in verdict.begin.resources.items()}
-    worded = name_misplaced_role(line, verdict.begin.expect, role_of)
-    for step, expect in verdict.monitor.step_expectations.items():
-        if line.startswith(prefix := f"step {step}: "):
-            worded = prefix + name_misplaced_role(line.removeprefix(prefix), expect, role_of)
-    for failure in verdict.failed:
-        if _FOUND_ON in line and str(failure) == line:
-            at = verdict.ended_at if failure.at is None else failure.at
-            for role, outages in verdict.outages.items():
-                is_down = any(each.start <= at and (each.end is None or at < each.end) for each in outages)
-                if is_down and f"roles: {role}: " in worded:
-                    return worded.replace(_FOUND_ON, ", found it down, owned by ")
-    return worded
+class Wanted(StrEnum):
+    """The kind of expectation that fails. `other`: one that a scenario does not state."""
+
+    OTHER = "other"
+    VALUE = "value"
+    OWNER = "owner"
+    CAUSE = "cause"
+    DOWNTIME = "downtime"
+    FAILOVERS = "failovers"
+    FINAL_STATE = "final-state"
+    COMPLETION = "completion"
+    NO_ANOMALY = "no-anomaly"
+    NO_WARNING = "no-warning"
+
+
+class Found(StrEnum):
+    """The kind of thing that a run found instead."""
+
+    NOTHING = "nothing"
+    VALUE = "value"
+    OWNER = "owner"
+    OWNER_WHILE_DOWN = "owner-while-down"
+    MEMBER = "member"
+    EXIT_CODE = "exit-code"
+    DOWNTIME = "downtime"
+    STILL_DOWN = "still-down"
+    FATE = "fate"
+    CAUSE = "cause"
+    MASKED = "masked"
+    NO_WRITE = "no-write"
+    REJECTION = "rejection"
+    NO_ROLE = "no-role"
+    UNFINISHED = "unfinished"
+    LATER_STEPS = "later-steps"
+    MESSAGE = "message"
+
+
+MASKED = "superseded by a later change, but it would not have been kept otherwise"
+
+_WANTED = {
+    Wanted.OTHER: "",
+    Wanted.VALUE: "expected {expected}",
+    Wanted.OWNER: "expected on {expected}",
+    Wanted.CAUSE: "expected {0.fate} by {expected}",
+    Wanted.DOWNTIME: "expected at most {max_downtime} of downtime",
+    Wanted.FAILOVERS: "expected at most {max_failovers}",
+    Wanted.FINAL_STATE: "expected {expected} at the end",
+    Wanted.COMPLETION: "{expected} never completed",
+    Wanted.NO_ANOMALY: "unexpected {expected}",
+    Wanted.NO_WARNING: "warning ({expected})",
+}
+
+_FOUND = {
+    Found.NOTHING: "",
+    Found.VALUE: ", found {0.found}",
+    Found.OWNER: ", found on {0.found}",
+    Found.OWNER_WHILE_DOWN: ", found it down, owned by {0.found}",
+    Found.MEMBER: ", but for {0.detail} found {0.found}",
+    Found.EXIT_CODE: ", found {0.found} (an exit code without an error does not count)",
+    Found.DOWNTIME: ", found {downtime}",
+    Found.STILL_DOWN: ", found it still down at the end",
+    Found.FATE: ", found {0.fate}{cause}",
+    Found.CAUSE: ", found {0.fate} by {0.cause}",
+    Found.MASKED: MASKED,
+    Found.NO_WRITE: "; its step made no write",
+    Found.REJECTION: "{separator}its command failed with {0.found}: {0.detail}",
+    Found.NO_ROLE: "the role was never created",
+    Found.UNFINISHED: ", or was never run because of one that did not",
+    Found.LATER_STEPS: ", nor did {later_steps}",
+    Found.MESSAGE: ": {0.detail}",
+}
+
+
+def word_reason(failure: Failure) -> tuple[str, str]:
+    """Return a failure's `expectation` and `why`."""
+    wanted = _WANTED[failure.kind].format(
+        failure,
+        expected=" or ".join(failure.expected),
+        max_downtime=format_seconds(failure.limit / 1e6),
+        max_failovers=format_count(failure.limit, "failover"),
+    )
+    within = f" within {format_seconds(failure.within)}" if failure.within else ""
+    expectation = ": ".join((*failure.target, wanted + within))
+
+    found = _FOUND[failure.finding].format(
+        failure,
+        downtime=format_seconds(failure.amount / 1e6),
+        later_steps=format_count(failure.amount, "later step"),
+        cause=f" ({failure.cause})" if failure.cause else "",
+        separator="; " if wanted else "",
+    )
+    return expectation, expectation + found
+
+
+def word_line(failure: Failure) -> str:
+    """Return the line under which results list a failure."""
+    others = "".join(f" or on {other.found}{_word_occasion(other)}" for other in failure.other_owners)
+    return ": ".join((*failure.heading, failure.why)) + _word_occasion(failure) + others
+
+
+def _word_occasion(failure: Failure) -> str:
+    time = "" if failure.at is None else f" at {format_seconds(failure.at / 1e6)}"
+    return time + failure.condition

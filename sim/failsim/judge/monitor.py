@@ -16,7 +16,7 @@ Holds:    event times are never read, so they may be symbolic.
           Only events that an explanation mentions are kept (`failsim.judge.write_record`).
 """
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, Self
@@ -38,8 +38,19 @@ from failsim.history.account import (
 )
 from failsim.history.events import AnyEvent, Trigger
 from failsim.history.key_copies import list_differences
-from failsim.history.ledger import DATABASE, CommandNodes, HistoryError, Ledger, Place
+from failsim.history.ledger import DATABASE, NO_CONTEXT, HistoryError, Ledger, Place, get_context
 from failsim.history.questions import Question
+from failsim.history.run_facts import (
+    Addressed,
+    Annotation,
+    Asked,
+    CommandNodes,
+    Doubted,
+    Excused,
+    Located,
+    Noted,
+    TakenDown,
+)
 from failsim.json_types import Frozen
 from failsim.judge import write_record
 from failsim.judge.anomalies import AnomalyState
@@ -89,8 +100,10 @@ class Monitor(Ledger):
     `spared`: by value or key, the writes that their node lost while a checkpoint had the same data.
     `warnings`, only if `is_disturbed`: the likely mistakes, by write.
     `excused`: the rejected commands that are not failures.
-    `struck_commands`: those that were rejected because their node was `struck`. `missed_pauses`: the nodes that such a
-    command did not pause, so that they cannot be resumed either.
+    `struck`: the nodes that an optional fault has taken down, until they are back in the cluster.
+    `struck_while_stopped`: those of them whose Cluster service was already stopped.
+    `struck_commands`: the commands that were rejected because their node was `struck`. `missed_pauses`: the nodes that
+    such a command did not pause, so that they cannot be resumed either.
     """
 
     SHARED = Ledger.SHARED | {"resources", "around", "listed", "_names"}
@@ -106,6 +119,8 @@ class Monitor(Ledger):
         self.warnings: dict[int, WriteWarning] = {}
         self.refused: dict[int, events.ErrorCode] = {}
         self.excused: frozenset[int] = frozenset()
+        self.struck: frozenset[str] = frozenset()
+        self.struck_while_stopped: frozenset[str] = frozenset()
         self.struck_commands: frozenset[int] = frozenset()
         self.missed_pauses: frozenset[str] = frozenset()
         self._command_nodes: dict[int, CommandNodes] = {}
@@ -161,6 +176,7 @@ class Monitor(Ledger):
             # Before the ledger drops the image, while its writes are still known.
             self._note_unexplained(self._in_image((event.resource, event.key)), damaged=event)
         elif type(event) is events.Write:
+            self.last_event = event.id
             return self._take_write(event)
         event = Ledger.take(self, event)
         reader = _READERS.get(type(event))
@@ -170,7 +186,38 @@ class Monitor(Ledger):
             self.outdated = self.outdated.take(self, event)
         return event
 
-    def note(self, entry: Entry) -> None:
+    def annotate(self, annotation: Annotation) -> None:
+        super().annotate(annotation)
+        match annotation:
+            case Located(command, location, callers, position):
+                self.locations[command] = location
+                if callers:
+                    self.callers[command] = callers
+                if position:
+                    self.positions[command] = position
+            case Noted(entry):
+                self._keep_entry(entry)
+            case Doubted(command, why, remedy):
+                self._keep_unresolved(command, why, remedy, UNKNOWN_VALUE)
+            case Asked(question):
+                self.questions[question] = None
+            case Addressed(command, nodes):
+                self._command_nodes[command] = nodes
+                if command in self.refused:
+                    self._note_refusal(command, self.refused[command])
+            case Excused(command):
+                self.excused |= {command}
+                for event in self.attempts.get(command, ()):
+                    self.records.pop(event.write, None)
+            case TakenDown(node, is_optional=False):  # the node would now be down in any case
+                self.struck -= {node}
+                self.struck_while_stopped -= {node}
+            case TakenDown(node) if node not in self.struck:
+                self.struck |= {node}
+                if annotation.was_stopped:
+                    self.struck_while_stopped |= {node}
+
+    def _keep_entry(self, entry: Entry) -> None:
         """Keep an entry of the account, once. A command keeps only its last entry about a wrong key."""
         if entry.code == WRONG_KEY:
             subject = attrgetter("code", "step", "location", "text")
@@ -179,66 +226,47 @@ class Monitor(Ledger):
                     del self.account[earlier]
         self.account[entry] = None
 
-    def doubt(self, command: int, why: str, remedy: str) -> None:
+    def _keep_unresolved(self, command: int, why: str, remedy: str, code: str = "") -> None:
         event, location = self.commands[command], self.locations.get(command, Location(0))
-        self.note(Entry(Status.UNRESOLVED, location, event.text, why, remedy, event.step, UNKNOWN_VALUE))
-
-    def ask(self, question: Question) -> None:
-        self.questions[question] = None
-
-    def locate(self, command: int, location: Location, callers: tuple[int, ...] = (), position: object = ()) -> None:
-        self.locations[command] = location
-        if callers:
-            self.callers[command] = callers
-        if position:
-            self.positions[command] = position
-
-    def address(self, command: int, nodes: CommandNodes) -> None:
-        self._command_nodes[command] = nodes
-        if command in self.refused:
-            self._note_refusal(command, self.refused[command])
-
-    def excuse(self, command: int) -> None:
-        """Stop counting a rejected command as a failure, and its attempted writes as changes."""
-        self.excused |= {command}
-        for event in self.attempts.get(command, ()):
-            self.records.pop(event.write, None)
+        self._keep_entry(Entry(Status.UNRESOLVED, location, event.text, why, remedy, event.step, code))
 
     # --- queries
 
     @property
     def has_stopped_early(self) -> bool:
         """Whether a script has stopped with an error of its own, and may have left out work that it otherwise does."""
-        return self.stopped and (self.has_other_answer or any(entry.code == STOPPED for entry in self.account))
+        return self.facts.stopped and (
+            self.facts.has_other_answer or any(entry.code == STOPPED for entry in self.account)
+        )
 
     @property
     def rejected_locations(self) -> set[Location]:
         """The locations of a script's rejected commands, excused or not."""
-        rejected = self.excused | {rejection.command for rejection in self.rejections}
+        rejected = self.excused | {rejection.command for rejection in self.facts.rejections}
         return {location for command, location in self.locations.items() if command in rejected}
 
     def entries(self, status: Status) -> tuple[Entry, ...]:
         """The entries with this status, except for unresolved ones that are suppressed."""
         matching = (entry for entry in self.account if entry.status is status)
-        if status is Status.UNRESOLVED and self.suppressions:
+        if status is Status.UNRESOLVED and self.run_setup.suppressions:
             return tuple(
                 unresolved
                 for unresolved in matching
-                if not find_suppression(self.suppressions, unresolved.location, entry_rule_id(unresolved))
+                if not find_suppression(self.run_setup.suppressions, unresolved.location, entry_rule_id(unresolved))
             )
         return tuple(map(self._in_scenario_file, matching) if status is Status.ASSUMED else matching)
 
     def _in_scenario_file(self, entry: Entry) -> Entry:
         """Replace a line number that counts from the start of a step's script with that in the scenario file."""
-        if entry.step not in self.script_lines or not entry.location.line:
+        if entry.step not in self.run_setup.script_lines or not entry.location.line:
             return entry
-        step_line, offset = self.script_lines[entry.step]
+        step_line, offset = self.run_setup.script_lines[entry.step]
         caller = Location(step_line if offset is None else offset + entry.location.main_line)
         return structs.replace(entry, location=entry.location.within(caller))
 
     def is_suppressed(self, command: int, rule: str) -> bool:
         """Whether a comment accepts this command's findings with this id."""
-        return find_suppression(self.suppressions, self.locations.get(command), rule) is not None
+        return find_suppression(self.run_setup.suppressions, self.locations.get(command), rule) is not None
 
     def rejected_changes(self) -> list[tuple[events.Command, events.ErrorCode]]:
         """Return the procedure's changing commands that failed and are not excused. A timed-out wait is no failure."""
@@ -295,7 +323,6 @@ class Monitor(Ledger):
     def _command(self, event: events.Command) -> None:
         if event.error is not None:
             self.refused[event.id] = event.error
-        self.have_steps_interfered |= not event.step  # the simulated `operator:`
 
     def _completed(self, event: events.Completed) -> None:
         if event.error is not None:
@@ -370,7 +397,9 @@ class Monitor(Ledger):
                 self.latest_nodes[each] = node
                 for setting in differences:
                     if here.get_last_write(setting.cell) <= former.get_last_write(setting.cell):
-                        self.shadow_data = self.shadow_data.with_missed_edit(node, setting, setting.read(here.tree))
+                        self.learn(
+                            shadow_data=self.facts.shadow_data.with_missed_edit(node, setting, setting.read(here.tree))
+                        )
 
     def _find_equivalent(self, here: Place, cell: events.Cell, before: object) -> Iterator[int]:
         """Yield the checkpointed writes, on any node, that set the data which a write is about to change here.
@@ -401,7 +430,7 @@ class Monitor(Ledger):
             owner=self.quorum_owner,
             covered=self.is_covered(event),
             served=self.is_served(event),
-            follows_disturbance=self.has_disturbance_begun,
+            follows_disturbance=self.facts.has_disturbance_begun,
         )
         if record.served and not event.rejected and any(self._list_agreeing(event)):
             record = replace(record, is_redundant=True)
@@ -621,8 +650,7 @@ class Monitor(Ledger):
         remedy = "make the change with a cluster command"
         for write in (self.records[each].event for each in event.writes):
             if is_local(self, write):
-                command, location = self.commands[write.command], self.locations.get(write.command, Location(0))
-                self.note(Entry(Status.UNRESOLVED, location, command.text, why, remedy, command.step))
+                self._keep_unresolved(write.command, why, remedy)
 
     def _undone(self, event: write_record.RevertEvent) -> None:
         self._note_undone(event.undone, event)
@@ -661,7 +689,7 @@ class Monitor(Ledger):
     def _note_interrupted_saves(self, resources: Iterable[str], event: events.NodeState | events.ResourceState) -> None:
         """Record that a node or resource went down before it saved its writes."""
         # A disturbance can merely delay a save, which a step then ends. A late failure may have either cause.
-        is_disturbance = self.is_injecting_disturbance or not self.have_steps_interfered
+        is_disturbance = self.facts.is_injecting_disturbance or not self.facts.have_steps_interfered
         for resource in resources:
             exposed = self._exposed.get(resource, frozenset())
             for write in [write for write in exposed if self.records[write].event.node == event.node]:
@@ -764,8 +792,15 @@ def monitor_history(history: Sequence[AnyEvent]) -> Monitor:
     begin = history[0]
     assert isinstance(begin, events.Begin)
     monitor = Monitor(begin)
+    context = get_context(history) or NO_CONTEXT
+    monitor.run_setup = context.setup
+    annotations = deque(context.annotations)
     for event in history[1:]:
+        if event is history[-1]:
+            monitor.facts = context.facts
         try:
+            while annotations and annotations[0][0] < event.id:
+                monitor.annotate(annotations.popleft()[1])
             taken = monitor.take(event)
         except KeyError as error:
             raise HistoryError(f"event {event.id} refers to {error}, which no earlier event defines") from None

@@ -38,7 +38,7 @@ def _get_source(monitor: Monitor, write: Write) -> object:
 
     Each script counts its own lines, and the commands of a `do:` step all have the line of that step.
     """
-    script = monitor.script_texts.get(monitor.commands[write.command].step)
+    script = monitor.run_setup.scripts.get(monitor.commands[write.command].step)
     location = monitor.locations.get(write.command)
     if location is None or not (script or location.file):
         return write.command

@@ -6,7 +6,8 @@ kinds and failed expectations, so a search explores only one. (Failures may name
 Keys are only compared and hashed, and a check computes one for every state. So their parts are plain tuples and sets,
 which nothing unpacks. One function may return several shapes, as long as no two of them can be equal.
 
-The key mirrors by hand what the judge reads. If a verdict starts to read a new field, add it to the matching part:
+Every field of the monitor, its facts and its records counts, unless `failsim.judge.state_fields` lists it. This module
+has the coarser parts that stand for the listed fields. If a verdict starts to read more of one, extend its part:
 
     The field is in                             It is read by                Add it to
     the `events.Write` of a write               any rule                     `_write_content`
@@ -21,8 +22,7 @@ The key mirrors by hand what the judge reads. If a verdict starts to read a new 
     a record or the monitor                     only `expect.changes`        `_procedure`
 
 Add only what the rule distinguishes: whether an event occurred instead of the event, and a write's name instead of its
-id. Then add two runs that differ only in that field to `tests/judge/test_state_key_rules.py`. The tests compare
-examples, so they may not notice a field that is missing.
+id. Then add two runs that differ only in that field to `tests/judge/test_state_key_rules.py`.
 
 Omitted:  times, event and write IDs, image versions, and dead state. A write is identified by its step and its
           position in it. A replaced write keeps only that fact, and a reverted write only its cause.
@@ -51,6 +51,7 @@ from failsim.judge.anomalies import find_torn_steps, write_group_key
 from failsim.judge.fate import determine_cause, find_deciding_resource
 from failsim.judge.fate_database import is_local
 from failsim.judge.monitor import Checkpoint, Monitor
+from failsim.judge.state_fields import freeze_other_fields
 from failsim.judge.warnings import list_failed_steps
 from failsim.judge.write_record import WriteRecord
 from failsim.registry import physical
@@ -83,7 +84,12 @@ def state_key(monitor: Monitor, ahead: FutureEvents = ANY_FUTURE) -> object:
     # A checkpoint that was removed can return, even if no new one can be added.
     may_be_listed = ahead.checkpoints or any(listing.left is not None for listing in monitor.listed.values())
     records = [
-        (record.name, _write_content(monitor, record), _fate_state(monitor, record, may_be_listed=may_be_listed))
+        (
+            record.name,
+            _write_content(monitor, record),
+            _fate_state(monitor, record, may_be_listed=may_be_listed),
+            freeze_other_fields(record),
+        )
         for record in monitor.records.values()
     ]
     may_copy = monitor.begin.expect.changes is not None and ahead.steps != frozenset()
@@ -99,8 +105,9 @@ def state_key(monitor: Monitor, ahead: FutureEvents = ANY_FUTURE) -> object:
         _procedure(monitor, names),
         monitor.outdated and monitor.outdated.key(monitor),
         tuple([_key_copy(monitor, names, copy) for copy in monitor.key_copies if copy.source.outdated]),
-        frozenset([backup for backup in monitor.backup_keys.items() if backup[1].outdated]),
-        (monitor.shadow_data.reads, frozenset(monitor.shadow_data.values.items())),
+        _reuse(monitor, "facts", (monitor.facts,), lambda: freeze_other_fields(monitor.facts)),
+        freeze_other_fields(monitor),
+        freeze_other_fields(monitor.amiss),
         (monitor.current_copies.key(), *monitor.latest_nodes.values()) if may_copy else None,
     )
 
@@ -130,16 +137,12 @@ def _account(monitor: Monitor, names: Names, ahead: FutureEvents) -> object:
     """The entries that hold for a check if any run has them. Commands that were not reached would only split states."""
     return (
         frozenset([entry for entry in monitor.account if entry.status is not Status.NOT_REACHED]),
-        frozenset(monitor.temporary),
         frozenset(monitor.questions),
-        monitor.found_data,
-        (monitor.replica_changes, frozenset() if monitor.is_disturbed else monitor.failed_joins),
-        (monitor.stopped, monitor.has_other_answer, monitor.unanalyzed, monitor.started_with),
-        tuple([_rejection(monitor, rejection) for rejection in monitor.rejections]),
+        frozenset() if monitor.is_disturbed else monitor.facts.failed_joins,
+        tuple([_rejection(monitor, rejection) for rejection in monitor.facts.rejections]),
         frozenset([(names[write], warning) for write, warning in monitor.warnings.items()]),
         frozenset(() if monitor.is_disturbed or not ahead.lists_failed_steps else list_failed_steps(monitor)),
-        (monitor.struck, monitor.struck_while_stopped, monitor.missed_pauses),
-        frozenset(select_copy_warnings(monitor.scenario_notes)),
+        frozenset(select_copy_warnings(monitor.facts.scenario_notes)),
     )
 
 
@@ -169,7 +172,7 @@ def _write_content(monitor: Monitor, record: WriteRecord) -> object:
     """Return what was written, where, and by which command."""
     event = record.event
     label = monitor.commands[event.command].label
-    if monitor.suppressions:  # they apply to lines, and the lines of a called file share one label
+    if monitor.run_setup.suppressions:  # they apply to lines, and the lines of a called file share one label
         label = f"{label} {monitor.locations.get(event.command)}"
     return label, event.node, event.cell, event.change, event.data, event.rejected
 
@@ -278,7 +281,6 @@ def _cluster(monitor: Monitor) -> object:
     return (
         _reuse(monitor, "layout", (monitor.resources, monitor.listed), layout),
         tuple(monitor.around.values()),  # each resource's state and owner; `layout` has their names in the same order
-        monitor.deleted,  # the deleted resources
         tuple(monitor.members.items()),  # each node's state
         monitor.observed and monitor.observed.frozen,  # the frozen nodes
         frozenset(monitor.split),  # the nodes in a split brain

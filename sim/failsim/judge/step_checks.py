@@ -14,12 +14,21 @@ from failsim.history.events import AnyEvent, Mismatch
 from failsim.history.expect import Expect
 from failsim.history.ledger import Ledger
 from failsim.history.mismatches import find_mismatches
-from failsim.history.notes import EARLY_CHECK, UNINTENDED_ERROR, ScenarioNote, make_warning
+from failsim.history.notes import (
+    EARLY_CHECK,
+    UNINTENDED_ERROR,
+    ScenarioNote,
+    make_step_warning,
+    make_warning,
+)
+from failsim.judge.failure import Failure, Subject
+from failsim.judge.failure_wording import Wanted
+from failsim.judge.stored_failures import read_mismatch
 from failsim.judge.wording import format_elapsed
 
 _REACTIONS = events.ResourceState, events.NodeState, events.GroupOwner, events.View, events.ProcessEnded
 
-_HEALTHY = "expected online", "expected Online", "expected Up", "expected on "
+_HEALTHY = "online", "Online", "OnlinePending", "Up"
 """Any other state, such as Failed, is usually meant to be temporary."""
 
 _UNKNOWN_NAME = (
@@ -30,7 +39,7 @@ _UNKNOWN_NAME = (
 
 def list_early_checks(monitor: Ledger, history: Sequence[AnyEvent]) -> Iterator[ScenarioNote]:
     """Yield a warning for each `expect` step that saw only the state from before a fault, which then ended."""
-    expectations = dict(monitor.step_expectations)
+    expectations = dict(monitor.run_setup.step_expectations)
     if not expectations:
         return
 
@@ -57,6 +66,10 @@ def list_early_checks(monitor: Ledger, history: Sequence[AnyEvent]) -> Iterator[
         ledger.take(event)
 
 
+def _expects_health(failure: Failure) -> bool:
+    return failure.kind is Wanted.OWNER or (failure.subject is not Subject.REGISTRY and failure.expected[0] in _HEALTHY)
+
+
 def _find_later_mismatch(
     before: Ledger, ledger: Ledger, expect: Expect, check: events.Checked, rest: Sequence[AnyEvent]
 ) -> tuple[int, Mismatch] | None:
@@ -77,7 +90,7 @@ def _find_later_mismatch(
             unmet = [
                 each
                 for each in find_mismatches(ledger, expect, in_step=True)
-                if each.expectation.startswith(_HEALTHY) and (each.name, each.expectation) not in new
+                if _expects_health(read_mismatch(each)) and (each.name, each.expectation) not in new
             ]
             if first and not unmet:
                 return None
@@ -88,12 +101,11 @@ def _find_later_mismatch(
 
 def list_unintended_errors(monitor: Ledger) -> Iterator[ScenarioNote]:
     """Yield a warning for each step with `fails: true` whose error is an unknown name."""
-    for number, error in monitor.expected_errors:
+    for number, error in monitor.facts.expected_errors:
         if found := re.search(_UNKNOWN_NAME, error):
             # A step may test that an earlier one has deleted something. These tables keep such names.
             assert monitor.observed is not None
             earlier = monitor.observed.role_of if found[1] == "resource" else monitor.observed.counting
             if found[1] in ("node", "service") or (found[2] or "").lower() not in map(str.lower, earlier):
-                step = f"step {number}"
-                text = f"{step}: 'fails: true' is met by an unknown name ({error}). Correct the name."
-                yield make_warning(UNINTENDED_ERROR, step, text)
+                text = f"'fails: true' is met by an unknown name ({error}). Correct the name."
+                yield make_step_warning(UNINTENDED_ERROR, number, text)

@@ -31,7 +31,7 @@ def list_uneven_nodes(monitor: Monitor) -> Iterator[tuple[Location | None, str, 
             yield location, f"{text} Set its startup type to Automatic.", CLUSTER_SERVICE_DISABLED
 
     # A disturbed script may stop between two replicas. That is no mistake of the script.
-    changes = () if monitor.is_disturbed else monitor.replica_changes
+    changes = () if monitor.is_disturbed else monitor.facts.replica_changes
     for location, title, change in sorted({each[:3] for each in changes}, key=lambda each: (*each[:2], repr(each))):
         own = [each for each in changes if each[:3] == (location, title, change)]
         # Each instance that this statement changes needs the change on every node.

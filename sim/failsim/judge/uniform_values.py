@@ -45,11 +45,11 @@ def _has_change(monitor: Monitor, event: Write, node: str) -> bool:
 
 def _had_data(monitor: Monitor, event: Write, node: str) -> bool:
     """Whether the script has found the data in an unlisted value of this node, and has left that value alone."""
-    if event.data is None or event.value is None or not monitor.found_data:
+    if event.data is None or event.value is None or not monitor.facts.found_data:
         return False
     entry, data = f"{node}:{entry_identity(event.key, event.value)}", event.data.plain()
     # PowerShell converts before it compares, so a script finds the number 5 with the text '5' too.
-    if monitor.found_data.isdisjoint({(entry, repr(data)), (entry, repr(str(data)))}):
+    if monitor.facts.found_data.isdisjoint({(entry, repr(data)), (entry, repr(str(data)))}):
         return False
 
     for record in monitor.records.values():

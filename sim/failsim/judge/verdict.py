@@ -1,6 +1,7 @@
 """The verdict on a run: each write's fate and explanation, the anomalies, and the unmet expectations.
 
-It is computed from the history alone. `to_json` returns the output of `failsim run --json`.
+It is computed from the history, whose `end` event carries the run's context (`failsim.history.run_facts`).
+`to_json` returns the output of `failsim run --json`.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from failsim.history.jsonl import digest
 from failsim.history.notes import (
     ScenarioNote,
     list_replica_notes,
-    make_warning,
+    make_step_warning,
     notes_to_json,
     select_warnings,
 )
@@ -31,12 +32,14 @@ from failsim.json_types import JsonObject
 from failsim.judge.anomalies import Anomaly, anomalies
 from failsim.judge.application_writes import Overwrite, find_overwrites
 from failsim.judge.availability import Availability, derive_availability
-from failsim.judge.expectations import Failure, Subject, availability_failures, failures, is_failing_change
+from failsim.judge.expectations import availability_failures, failures, is_failing_change
 from failsim.judge.explain import explain_write
+from failsim.judge.failure import Failure, Subject, fail_warnings
 from failsim.judge.fate import judge
 from failsim.judge.fixes.advice import Advice, FixRules, describe_next_step
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.history_index import HistoryIndex
+from failsim.judge.later_findings import NO_FINDINGS, LaterFindings, attach_findings, read_findings
 from failsim.judge.lost_settings import (
     LostSetting,
     find_blamed_commands,
@@ -46,7 +49,7 @@ from failsim.judge.lost_settings import (
 )
 from failsim.judge.monitor import Monitor, monitor_history
 from failsim.judge.outages import Outage
-from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
+from failsim.judge.result import decide, warn_of_truth_test
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFIED_COPY, write_rule_id
 from failsim.judge.step_checks import list_early_checks, list_unintended_errors
 from failsim.judge.uncertainty import CERTAIN, Uncertainty
@@ -144,7 +147,7 @@ class WriteVerdict:
 
     @property
     def location(self) -> Location | None:
-        """The file and line of the command, or None if the history was read from a file."""
+        """The file and line of the command, or None in a history from before 0.9.0."""
         return self._verdict.monitor.locations.get(self._command_id)
 
     @property
@@ -305,10 +308,7 @@ class Verdict:
         monitor: Monitor | None = None,
         uncertainty: Uncertainty = CERTAIN,
     ) -> None:
-        self.uncertainty = uncertainty
         self.strict_failures: tuple[str, ...] = ()
-        self.case_warnings: tuple[ScenarioNote, ...] | None = None  # those of all cases, which replace its own
-        self.application_warnings: tuple[ScenarioNote, ...] = ()  # the findings of a simulation
         self.history = tuple(history)
         self._replay = replay
         self._adviser = adviser
@@ -318,6 +318,21 @@ class Verdict:
         self.monitor = monitor_history(self.history) if monitor is None else monitor
         self.begin = self.monitor.begin
         self.file = self.begin.file if file is None else file
+
+        self._use_findings(read_findings(self.history, self.monitor) if monitor is None else NO_FINDINGS)
+        if uncertainty is not CERTAIN:
+            self.add_findings(uncertainty=uncertainty)
+
+    def _use_findings(self, findings: LaterFindings) -> None:
+        self._findings = findings
+        self.uncertainty = findings.uncertainty
+        self.case_warnings = findings.case_warnings
+        self.application_warnings = findings.application_warnings
+
+    def add_findings(self, **fields: object) -> None:
+        """Set `uncertainty`, `case_warnings` or `application_warnings`, both here and in the history."""
+        self._use_findings(structs.replace(self._findings, **fields))
+        self.history = attach_findings(self.history, self._findings)
 
     def __repr__(self) -> str:
         return f"<run of {self.file or self.begin.scenario!r}>"
@@ -402,7 +417,9 @@ class Verdict:
     def availability(self) -> Availability:
         """The outages, downtime and failovers of each role, and the losses of quorum."""
         monitor = self.monitor
-        found = derive_availability(self.history, monitor.commands, monitor.initial_votes, monitor.property_defaults)
+        found = derive_availability(
+            self.history, monitor.commands, monitor.run_setup.initial_votes, monitor.run_setup.property_defaults
+        )
         return structs.replace(found, is_end_unknown=monitor.is_final_state_unknown)
 
     @property
@@ -417,7 +434,7 @@ class Verdict:
 
     @property
     def failure_lines(self) -> tuple[str, ...]:
-        """The same lines with their keys (`FailureLine`). Some serializers accept only the plain `failures`."""
+        """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
         cases = self.uncertainty.cases
         more = cases.more_failures if cases else ()
         return tuple(dict.fromkeys((*map(str, self.failed), *more, *self.strict_failures)))
@@ -464,11 +481,10 @@ class Verdict:
 
         notes = [*list_failed_steps(monitor), *list_unchecked_state(monitor)]
         notes += (*list_early_checks(monitor, self.history), *list_unintended_errors(monitor))
-        notes += list_unused_answers(monitor.stated_settings, monitor.questions)
+        notes += list_unused_answers(monitor.run_setup.stated_settings, monitor.questions)
         for command, code, text in mistakes:
             if not monitor.is_suppressed(command, code):
-                step = f"step {monitor.commands[command].step}"
-                notes.append(make_warning(code, step, f"{step}: {text}"))
+                notes.append(make_step_warning(code, monitor.commands[command].step, text))
         return tuple(notes)
 
     @property
@@ -486,8 +502,8 @@ class Verdict:
     def as_strict(self) -> Self:
         """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
         strict = copy(self)
-        lines = fail_warnings(self.all_warnings)
-        strict.strict_failures = tuple(map(drop_advice, lines)) if self.failed else lines
+        brief = (structs.replace(note, text=drop_advice(note.text)) for note in self.all_warnings)
+        strict.strict_failures = fail_warnings(brief if self.failed else self.all_warnings)
         return strict
 
     def __bool__(self) -> bool:
@@ -597,7 +613,7 @@ class Verdict:
         if self.uncertainty.cases is not None:
             return self.uncertainty.all_unresolved
 
-        # A history from a file has no account, so add the events that the account lacks.
+        # A history from before 0.9.0 has no account, so add the events that the account lacks.
         account = self.monitor.account
         known = {(entry.step, entry.text, entry.why) for entry in account if entry.status is Status.UNRESOLVED}
         recorded = []
@@ -632,9 +648,9 @@ class Verdict:
         kind = ResourceType.SQL_SERVER_AVAILABILITY_GROUP
         roles = {resource.group for resource in self.begin.resources.values() if resource.type == kind}
         if not roles:
-            return self.monitor.scenario_notes
+            return self.monitor.facts.scenario_notes
         notes = list_replica_notes(self.history, {role: role in roles for role in self.begin.groups})
-        return tuple(dict.fromkeys((*self.monitor.scenario_notes, *notes)))
+        return tuple(dict.fromkeys((*self.monitor.facts.scenario_notes, *notes)))
 
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:

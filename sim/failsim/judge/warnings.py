@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -18,6 +19,7 @@ from failsim.history.events import AnyEvent, Begin, Change, Command
 from failsim.history.expect import Expect, Invariant
 from failsim.history.fates import Fate
 from failsim.history.ledger import DATABASE, Ledger
+from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import (
     IGNORED_SETTING,
     REJECTED_COMMAND,
@@ -25,6 +27,8 @@ from failsim.history.notes import (
     UNCHECKED_LOSS,
     UNCHECKED_OUTAGE,
     ScenarioNote,
+    make_note,
+    make_step_warning,
     make_warning,
 )
 from failsim.history.questions import STATED_ANSWER, Question
@@ -40,7 +44,7 @@ from failsim.registry.typos import guess_intended_key, guess_intended_name
 from failsim.registry.unknown_text import UNKNOWN_TEXT
 from failsim.registry.unlisted import is_stand_in
 from failsim.registry.values import Type
-from failsim.syntax.reason import get_kind
+from failsim.syntax.reason import as_variant, get_argument, get_kind
 from failsim.syntax.yaml_document import suggest_closest
 
 if TYPE_CHECKING:
@@ -276,6 +280,7 @@ def warn_of_wrong_cluster(begin: Begin, key: KeyPath) -> str | None:
 
 _IF_INTENDED = "If the step must fail, add 'fails: true' to it."
 _IF_TOLERATED = "If it may fail, set 'accept_warnings: [rejected]'."
+REJECTED_STEP_ADVICE = f"{_IF_INTENDED} {_IF_TOLERATED}"
 
 
 def list_failed_steps(monitor: Monitor) -> Iterator[ScenarioNote]:
@@ -284,24 +289,24 @@ def list_failed_steps(monitor: Monitor) -> Iterator[ScenarioNote]:
         command = monitor.commands[number]
         if error.number != Win32.IO_PENDING.value and not _is_accounted_for(monitor, command):
             yield _warn_of_rejection(
-                monitor, command.step, f"'{command.text}' failed with {error.name} ({error.number})"
+                monitor, command.step, f"'{command.text}' failed with", f"{error.name} ({error.number})"
             )
 
-    for number, text, output in () if monitor.is_disturbed else sorted(monitor.shown_errors):
-        if number not in dict(monitor.script_errors):
-            yield _warn_of_rejection(monitor, number, f"'{text}' failed: {output.removesuffix('.')}")
+    for number, text, output in () if monitor.is_disturbed else sorted(monitor.facts.shown_errors):
+        if number not in dict(monitor.facts.script_errors):
+            yield _warn_of_rejection(monitor, number, f"'{text}' failed: {output.removesuffix('.')}.")
 
-    for number, why in monitor.script_errors:
+    for number, why in monitor.facts.script_errors:
         rejected = (monitor.commands[each] for each in monitor.refused)
         if not any(command.step == number and _is_expected(monitor, command) for command in rejected):
-            message = f"step {number}: {_describe_script_error(monitor, number, why)}. {_IF_INTENDED}"
-            yield make_warning(SCRIPT_ERROR, f"step {number}", message)
+            yield _warn_of_script_error(monitor, number, why)
 
 
-def _warn_of_rejection(monitor: Monitor, step: int, problem: str) -> ScenarioNote:
-    if monitor.step_count is not None and step > monitor.step_count:
-        return make_warning(REJECTED_COMMAND, "may", f"the injected command {problem}. {_IF_TOLERATED}")
-    return make_warning(REJECTED_COMMAND, f"step {step}", f"step {step}: {problem}. {_IF_INTENDED} {_IF_TOLERATED}")
+def _warn_of_rejection(monitor: Monitor, step: int, problem: str, error: str = "") -> ScenarioNote:
+    if monitor.run_setup.step_count is not None and step > monitor.run_setup.step_count:
+        parts = NoteParts(Label.WARNING, f"the injected command {problem}", error=error, advice=_IF_TOLERATED)
+        return make_note(REJECTED_COMMAND, "may", parts)
+    return make_step_warning(REJECTED_COMMAND, step, problem, error=error, advice=REJECTED_STEP_ADVICE)
 
 
 def drop_repeated_advice(texts: list[str]) -> list[str]:
@@ -321,13 +326,16 @@ def drop_advice(text: str) -> str:
     )
 
 
-def _describe_script_error(monitor: Monitor, step: int, why: str) -> str:
+def _warn_of_script_error(monitor: Monitor, step: int, why: str) -> ScenarioNote:
     """Describe an uncaught error, or else the exit code and the script's last message."""
+    warn = partial(make_step_warning, SCRIPT_ERROR, step, advice=_IF_INTENDED)
     if get_kind(why) == "stopped.uncaught":
-        return why.removesuffix(".")
+        stop = as_variant(why, "short")
+        return warn(f"{stop}:", short=f"{stop}.", error=get_argument(why, "error").removesuffix("."))
+
     last = next((command.output.strip() for command in reversed(monitor.commands.values()) if command.step == step), "")
     message = f" after the message '{last}'" if last and last != why and "\n" not in last else ""
-    return f"the script ends with an error{message}" + (f" ({why})" if why else "")
+    return warn(f"the script ends with an error{message}" + (f" ({why})." if why else "."))
 
 
 def _is_expected(monitor: Monitor, command: Command) -> bool:
@@ -341,7 +349,7 @@ def _is_accounted_for(monitor: Monitor, command: Command) -> bool:
     return (
         _is_expected(monitor, command)
         or not command.step  # the simulated `operator:` is not a step
-        or command.id in monitor.excused | monitor.handled | monitor.struck_commands
+        or command.id in monitor.excused | monitor.facts.handled | monitor.struck_commands
         or monitor.is_suppressed(command.id, Fate.REJECTED)
         or (command.is_change and monitor.begin.expect.changes is Invariant.SURVIVE)  # a failure instead
     )
@@ -351,7 +359,7 @@ def list_unreached(monitor: Monitor, entries: Iterable[Entry]) -> Iterator[Scena
     """Yield a warning for each of these commands that did not run, unless a comment or `fails: true` accepts that."""
     for entry in entries:
         must_fail = any(command.must_fail for command in monitor.commands.values() if command.step == entry.step)
-        if not (must_fail or find_suppression(monitor.suppressions, entry.location, NOT_REACHED)):
+        if not (must_fail or find_suppression(monitor.run_setup.suppressions, entry.location, NOT_REACHED)):
             message = f"{entry.location} was not reached: {entry.text} ({entry.why})"
             yield make_warning(NOT_REACHED, f"step {entry.step}", "; ".join(filter(None, (message, entry.remedy))))
 
@@ -393,14 +401,14 @@ def list_unchecked_losses(
 def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
     """Yield a warning for each role that is down, lost setting and unprepared node that `expect:` overlooks."""
     for location, text, rule in list_uneven_nodes(monitor):
-        if not find_suppression(monitor.suppressions, location, rule):
+        if not find_suppression(monitor.run_setup.suppressions, location, rule):
             yield make_warning(rule, "steps", text)
 
     # A fault takes no `fails: true`, and a command that only starts the service has not failed.
-    for step, node in () if monitor.is_disturbed else sorted(monitor.failed_joins):
-        problem = f"step {step}: {node} did not join the cluster, so the next steps ran without it"
-        advice = f"If that is intended, set 'accept_warnings: [{REJECTED_COMMAND}]'"
-        yield make_warning(REJECTED_COMMAND, f"step {step}", f"{problem}. {advice}.")
+    for step, node in () if monitor.is_disturbed else sorted(monitor.facts.failed_joins):
+        problem = f"{node} did not join the cluster, so the next steps ran without it."
+        advice = f"If that is intended, set 'accept_warnings: [{REJECTED_COMMAND}]'."
+        yield make_step_warning(REJECTED_COMMAND, step, problem, advice=advice)
 
     expect, observed = monitor.begin.expect, monitor.observed
     # A step that checks the state can say that an outage is intended, as in released acceptance suites.

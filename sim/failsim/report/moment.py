@@ -47,10 +47,10 @@ class Moment:
     def __init__(self, verdict: Verdict, at: int) -> None:
         self.at = min(at, verdict.ended_at)
         past_events = [event for event in verdict.history[:-1] if event.at <= at]
-        end = msgspec.structs.replace(verdict.history[-1], id=len(past_events) + 1, at=self.at)
+        end = msgspec.structs.replace(verdict.history[-1], id=len(past_events) + 1, at=self.at, context=None)
         self._now = Verdict([*past_events, end])
         self._roots = relevant_roots(verdict.reading)
-        self._initial_votes = verdict.monitor.initial_votes
+        self._initial_votes = verdict.monitor.run_setup.initial_votes
 
     def __repr__(self) -> str:
         states = ", ".join(

@@ -183,7 +183,7 @@ def count_votes(
 
 def list_votes(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
     """Yield positions in the history, each with the available votes from then on."""
-    for index, count in enumerate(count_votes(reading.history, reading.ledger.initial_votes)):
+    for index, count in enumerate(count_votes(reading.history, reading.ledger.run_setup.initial_votes)):
         if index and any(later.at == reading.history[index].at for later in reading.history[index + 1 : index + 2]):
             continue  # only the last count of an instant takes any time
         if count.has_members:

@@ -328,7 +328,7 @@ def find_computer(event: AnyEvent, reading: HistoryIndex) -> str | None:
     """The computer to show for an event. For a command, that is where it was typed, not the node that served it."""
     if not isinstance(event, events.Command):
         return event.node
-    return reading.ledger.outside_hosts.get(event.step, event.node)
+    return reading.ledger.run_setup.outside_hosts.get(event.step, event.node)
 
 
 def _list_marks(reading: HistoryIndex) -> Iterator[Mark]:

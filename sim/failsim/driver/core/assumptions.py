@@ -37,7 +37,7 @@ _OTHER_PURPOSE = r"(?i)(heartbeat|hb|private|public|clients?|lan|management|mgmt
 
 def add_notes(world: World, *notes: ScenarioNote) -> None:
     for note in notes:
-        world.recorder.ledger.add_note(note)
+        world.ledger.add_note(note)
 
 
 def note_situation(world: World, situation: Situation, *resources: str) -> None:
@@ -64,12 +64,12 @@ def list_situations(fault: Fault) -> Iterator[Situation]:
 
 def warn_of_settings(world: World, before: ClusterPlan, command: int) -> None:
     """Record the settings that a command has just made, if they are dangerous or have no effect."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     add_notes(world, *list_ignored_changes(before, world.plan))
     for note in list_risky_settings(world.plan):
-        if note not in ledger.scenario_notes:
+        if note not in ledger.facts.scenario_notes:
             ledger.add_note(note)
-            ledger.risky_commands = {**ledger.risky_commands, note: command}
+            ledger.learn_more(risky_commands={note: command})
 
 
 def list_for_fault(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]:
@@ -125,7 +125,7 @@ def list_for_stop(world: World, node: str, surviving: tuple[str, ...]) -> Iterat
     if world.cluster.counts_votes and plan.stated_quorum.model is None:
         yield assumptions.QUORUM_MODEL.note(plan.quorum.model)
     paused = {plan.resources[name].group for name in find_volume_users(plan)}
-    if set(surviving) - paused and assumptions.ISOLATED_VM.key not in dict(world.recorder.ledger.stated_settings):
+    if set(surviving) - paused and assumptions.ISOLATED_VM.key not in dict(world.ledger.run_setup.stated_settings):
         yield assumptions.ISOLATED_VM.note()
     for name, storage in plan.storage.items():
         if storage.pool:  # every kind of mirror tolerates the loss of one node

@@ -140,7 +140,7 @@ def mark(world: World, copy: Copy, *, is_synchronized: bool) -> None:
         world.changed(replace(cluster, stale_copies=cluster.stale_copies ^ {(copy.name, copy.place)}))
 
     # A procedure is not at fault if an injected failure comes too soon.
-    is_assumed = "replica_synchronization" not in world.plan.timing.stated and not world.recorder.ledger.is_disturbed
+    is_assumed = "replica_synchronization" not in world.plan.timing.stated and not world.ledger.is_disturbed
     if is_synchronized and is_assumed:
         times = world.reconnected | {copy: world.now}
         # In plan order, so that the search finds equal states.

@@ -9,7 +9,10 @@ from contextlib import contextmanager
 from failsim.declarations.faults import WITNESS_FAULTS
 from failsim.driver.core.world import World
 from failsim.history import events
-from failsim.history.notes import INEFFECTIVE_FAULT, ScenarioNote
+from failsim.history.notes import (
+    INEFFECTIVE_FAULT,
+    make_step_warning,
+)
 from failsim.scenario.model import Fault
 
 
@@ -34,13 +37,11 @@ def warn_if_unchanged(world: World, fault: Fault, index: int) -> Iterator[None]:
 
 def warn_of_no_effect(world: World, name: str, index: int) -> None:
     """Warn once for a step, unless the scenario's notes already say that this fault is ignored."""
-    step, setting, ledger = f"step {index + 1}", f"fault: {name}", world.recorder.ledger
-    if all(note.key not in (step, setting) for note in ledger.scenario_notes):
-        text = (
-            f"Warning: {step}: '{setting}' changed nothing when it started. "
-            "Its target was already in that state, or not in use. Check the target and the time."
-        )
-        ledger.scenario_notes += (ScenarioNote(INEFFECTIVE_FAULT, step, 0, text),)
+    step, setting, ledger = f"step {index + 1}", f"fault: {name}", world.ledger
+    if all(note.key not in (step, setting) for note in ledger.facts.scenario_notes):
+        text = f"'{setting}' changed nothing when it started. Its target was already in that state, or not in use."
+        warning = make_step_warning(INEFFECTIVE_FAULT, index + 1, text, advice="Check the target and the time.")
+        ledger.learn_more(scenario_notes=[warning])
 
 
 def _snapshot(world: World) -> object:

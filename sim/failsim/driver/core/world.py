@@ -280,6 +280,10 @@ class World:
         self.machines: dict[str, Machine] = backend.machines
 
     @property
+    def ledger(self) -> Ledger:
+        return self.recorder.ledger
+
+    @property
     def now(self) -> int:
         return self.clock.now
 
@@ -307,7 +311,7 @@ class World:
 
     def ask(self, question: Question) -> str | None:
         """Record a question, and return this case's answer; None if the scenario does not search the answers."""
-        self.recorder.ledger.ask(question)
+        self.ledger.ask(question)
         note_question(question)
         if self.case is None:
             return None
@@ -315,7 +319,7 @@ class World:
             why = "it is unknown, and this command checks only one of its answers"
             remedy = "use 'failsim run', 'failsim check' or 'failsim runbook', which check every case"
             entry = Entry(Status.UNRESOLVED, question.location, question.text, why, remedy, code=UNKNOWN_VALUE)
-            self.recorder.ledger.note(entry)
+            self.ledger.note(entry)
         answer = self.case.answers.get(question.name)
         return answer if answer in question.answers else question.answers[0]
 
@@ -401,8 +405,8 @@ class World:
         """Note that a step has failed, if it is one that must fail. `error`: what its script has reported."""
         if self.steps[index].fails:
             self.failed_steps |= {index}
-            if error and (index + 1, error) not in self.recorder.ledger.expected_errors:
-                self.recorder.ledger.expected_errors += ((index + 1, error),)
+            if error and (index + 1, error) not in self.ledger.facts.expected_errors:
+                self.ledger.learn_more(expected_errors=[(index + 1, error)])
 
     def land(self, flight: PendingEffect) -> None:
         """Complete a due effect and resume its operation."""

@@ -773,7 +773,8 @@ def _start_by_hand(world: World, node: str, name: str) -> ClusterResponse:
 def _stop_by_hand(world: World, node: str, name: str) -> ClusterResponse:
     if not _is_running(world, node, name):
         # At another phase of the health poll, the cluster has restarted it by now, and this stop is a second failure.
-        world.recorder.ledger.has_open_timing |= ProcessGone(name).holds(world.cluster)
+        if ProcessGone(name).holds(world.cluster):
+            world.ledger.learn(has_open_timing=True)
         return ClusterResponse(Win32.SERVICE_NOT_ACTIVE)
     if name in world.plan.replica_services:
         world.by_hand |= {(node, name)}

@@ -44,7 +44,7 @@ def assumes_healthy_cluster(world: World, index: int) -> bool:
 def note_forced_start(world: World, index: int, command: requests.Command, location: Location) -> None:
     """Make a procedure that forces quorum inconclusive."""
     if isinstance(command.request, requests.OnNode) and command.request.mode is Mode.FORCED:
-        world.recorder.ledger.note(Entry(Status.UNRESOLVED, location, command.text, *FORCED_QUORUM, index + 1))
+        world.ledger.note(Entry(Status.UNRESOLVED, location, command.text, *FORCED_QUORUM, index + 1))
 
 
 def doubt_skipped_force(entry: Entry) -> Entry:
@@ -74,7 +74,7 @@ def note_needless_start(world: World, index: int, command: requests.Command, loc
         case _:
             return
 
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     # `standing` has the entries of a node whose data comes from a write in this run. Its keys are case-folded.
     written_keys = {key for registry in ledger.nodes.values() for key, _ in registry.standing}
     current = world.cluster.resources

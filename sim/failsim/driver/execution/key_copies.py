@@ -18,7 +18,7 @@ from failsim.driver.core.outcomes import RegistryOutcome
 from failsim.driver.core.world import World
 from failsim.driver.execution.results import get_resource_owner
 from failsim.history import events
-from failsim.history.key_copies import DerivedWrite, KeyCopy, KeySource, OutdatedData, Setting, list_differences
+from failsim.history.key_copies import Data, DerivedWrite, KeyCopy, KeySource, OutdatedData, Setting, list_differences
 from failsim.registry import KeyPath, RegFile, overlap, physical
 from failsim.windows.filesystem import SavedKeyFile
 
@@ -34,7 +34,7 @@ def with_source(
 
     if isinstance(request, CopyKey | CopyItem):
         place = request.source.node or here, request.source.key
-        return replace(outcome, source=_describe_source(world, *place) or world.recorder.ledger.backup_keys.get(place))
+        return replace(outcome, source=_describe_source(world, *place) or world.ledger.facts.backup_keys.get(place))
     return replace(outcome, source=file.source) if isinstance(file, SavedKeyFile) else outcome
 
 
@@ -43,26 +43,26 @@ def record_read(world: World, here: str, request: Request, selected: str | None 
     target = request.target if isinstance(request, QueryKey | ExportKey | SaveKey) else getattr(request, "source", None)
     if target is None:
         return
-    ledger, name = world.recorder.ledger, selected or getattr(request, "name", None)
+    ledger, name = world.ledger, selected or getattr(request, "name", None)
     found = list_outdated_data(world, target.node or here, target.key)
     if reads := [each for each in found if name is None or each.setting.cell == events.cell(target.key, name)]:
-        earlier = (each for each in ledger.shadow_data.reads if each not in reads)
-        ledger.shadow_data = replace(ledger.shadow_data, reads=(*earlier, *reads))
+        earlier = (each for each in ledger.facts.shadow_data.reads if each not in reads)
+        ledger.learn(shadow_data=replace(ledger.facts.shadow_data, reads=(*earlier, *reads)))
 
 
 def record_copy(
     world: World, command: int, node: str, request: Request, outcome: RegistryOutcome, derived: tuple[DerivedWrite, ...]
 ) -> None:
     """Record where the data of a successful command comes from, if that is a checkpointed key."""
-    ledger, source = world.recorder.ledger, outcome.source
+    ledger, source = world.ledger, outcome.source
     if source and outcome.copied and source.key != outcome.copied[0]:
         # Under another name, the data is not the service's settings until it is copied back.
-        ledger.backup_keys = {**ledger.backup_keys, (node, outcome.copied[0]): source}
+        ledger.learn_more(backup_keys={(node, outcome.copied[0]): source})
         source = None
 
     if isinstance(request, CopyValue) and not derived:  # outside a script, only its data shows the source
         written = {(events.cell(edit.key, edit.name), edit.value) for edit in outcome.edits if edit.value is not None}
-        copied = (each for each in ledger.shadow_data.reads if (each.setting.cell, each.data) in written)
+        copied = (each for each in ledger.facts.shadow_data.reads if (each.setting.cell, each.data) in written)
         derived = tuple(DerivedWrite(each.setting._replace(data=each.data), has_other_data=True) for each in copied)
 
     for each in _split_source(world, source) if source else _infer_sources(world, node, derived):
@@ -83,37 +83,37 @@ def _infer_sources(world: World, node: str, derived: tuple[DerivedWrite, ...]) -
 
     It has `outdated` data if the setting is lost for certain. Otherwise the script may intend it, which is a warning.
     """
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     for written, has_other_data, is_untraced in derived:
         current = list_current_data(world, written)
         if all(data == written.data for data in current):
             continue
 
         # Of several nodes, name the last one that had exactly this data, or else the last one that was read.
-        reads = [each for each in ledger.shadow_data.reads if each.setting.cell == written.cell]
+        reads = [each for each in ledger.facts.shadow_data.reads if each.setting.cell == written.cell]
         equal = [each for each in reads if each.data == written.data]
-        read = (equal or reads or ledger.shadow_data.reads)[-1]
+        read = (equal or reads or ledger.facts.shadow_data.reads)[-1]
         # A loop over the nodes reads and writes each one's own data, after it has edited the owner node.
         is_intended = read.may_be_backup and (equal or read.node == node)
         is_suspect = has_other_data or is_untraced or (reads and not is_intended)
         if (equal or (reads and has_other_data)) and not is_intended:
             setting = read.setting._replace(data=current[0])
             yield KeySource(read.node, written.key, (written.key,), ((setting, written.data),))
-        elif is_suspect or not all(each.may_be_backup for each in reads or ledger.shadow_data.reads):
+        elif is_suspect or not all(each.may_be_backup for each in reads or ledger.facts.shadow_data.reads):
             yield KeySource(read.node, written.key, (written.key,), ())
 
 
 def record_skipped_write(world: World, command: int, node: str, written: Setting) -> None:
     """Record a change that a script leaves out because of outdated data, which is a warning."""
-    ledger = world.recorder.ledger
-    reads = [each for each in ledger.shadow_data.reads if each.setting.cell == written.cell]
-    source = KeySource((reads or ledger.shadow_data.reads)[-1].node, written.key, (written.key,), ())
+    ledger = world.ledger
+    reads = [each for each in ledger.facts.shadow_data.reads if each.setting.cell == written.cell]
+    source = KeySource((reads or ledger.facts.shadow_data.reads)[-1].node, written.key, (written.key,), ())
     ledger.add_key_copy(KeyCopy(command, node, source, is_on_owner=True, is_inferred=True))
 
 
-def list_current_data(world: World, setting: Setting) -> list[object]:
+def list_current_data(world: World, setting: Setting) -> list[Data]:
     """The data that the service last had, for each checkpoint of a setting."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     return [setting.read(ledger.nodes[ledger.latest_nodes[each]].tree) for each in _list_covering(world, setting)]
 
 
@@ -138,7 +138,7 @@ def _list_covering(world: World, setting: Setting) -> list[events.CheckpointAtSt
 
 def list_outdated_data(world: World, node: str, key: KeyPath) -> Iterator[OutdatedData]:
     """Yield the data in and below a key in which a node is behind the one that the service last used."""
-    ledger, begin = world.recorder.ledger, world.recorder.begin
+    ledger, begin = world.ledger, world.recorder.begin
     checkpoints = _list_checkpoints(world, key) if node in begin.nodes else []
     for checkpoint in checkpoints:
         # If the checkpoint was never read, what the service has is not known.
@@ -156,12 +156,12 @@ def list_outdated_data(world: World, node: str, key: KeyPath) -> Iterator[Outdat
 def _is_in_use(world: World, node: str, checkpoint: events.CheckpointAtStart) -> bool:
     """Whether a service last used the key on this node. Several roles may checkpoint it, or a part of it."""
     sharing = _list_checkpoints(world, physical(checkpoint.key))
-    return any(world.recorder.ledger.latest_nodes[each] == node for each in sharing)
+    return any(world.ledger.latest_nodes[each] == node for each in sharing)
 
 
 def _describe_source(world: World, node: str, key: KeyPath) -> KeySource | None:
     """Return None unless the key has checkpointed data and is read on a node of the cluster."""
-    ledger, begin = world.recorder.ledger, world.recorder.begin
+    ledger, begin = world.ledger, world.recorder.begin
     checkpoints = _list_checkpoints(world, key)
     if not checkpoints or node not in begin.nodes:
         return None

@@ -106,7 +106,7 @@ def run_registry_command(
     if outcome.error is not None:
         return IssuedCommand(number, node)
 
-    world.recorder.ledger.locate(number, location)  # its writes may already cast doubt on it
+    world.ledger.locate(number, location)  # its writes may already cast doubt on it
     if not isinstance(act, App):
         record_read(world, here, command.request)
     if by == OPERATOR or outcome.source is not None:
@@ -115,9 +115,9 @@ def run_registry_command(
         unknown_keys.record_uncertainty(world, index, node, command, outcome.doubt)
     if by == OPERATOR and world.expects_changes:
         for why, remedy, code in _list_unread(world, node, outcome.edits):
-            world.recorder.ledger.note(Entry(Status.UNRESOLVED, location, command.text, why, remedy, index + 1, code))
+            world.ledger.note(Entry(Status.UNRESOLVED, location, command.text, why, remedy, index + 1, code))
     for status, why, remedy in _list_ignored(outcome.edits):
-        world.recorder.ledger.note(Entry(status, location, command.text, why, remedy, index + 1, IGNORED_SETTING))
+        world.ledger.note(Entry(status, location, command.text, why, remedy, index + 1, IGNORED_SETTING))
     issued = IssuedCommand(number, node, shell=command.shell, call=Call((here, node), Needs.REGISTRY))
     return _apply_first_call(world, command, issued, outcome, by)
 
@@ -259,7 +259,7 @@ def _list_stale_values(world: World, key: KeyPath, tree: KeyTree) -> Iterator[Ed
 
     Such a value is an intended change even if the command's own node, being stale, already has the data.
     """
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     for names, subtree in tree.walk():
         path = KeyPath((*key.names, *names))
         owners = [get_resource_owner(world, name) for name, root in ledger.newest if physical(root).covers(path)]
@@ -273,7 +273,7 @@ def _list_stale_deletions(world: World, node: str, run: Callable[[KeyTree], Regi
 
     Such a deletion is an intended change even if `node`, being stale, has nothing to delete.
     """
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     for resource, root in ledger.newest:
         if (owner := get_resource_owner(world, resource)) != node:
             edits = run(world.visible(ledger.nodes[owner].tree)).edits

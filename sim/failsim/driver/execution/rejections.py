@@ -39,7 +39,7 @@ ERRORS_OF_A_FAILING_ROLE = frozenset(
 
 def track_result(world: World, index: int) -> None:
     """Take the result of a script's last request, and note which intended states have been reached."""
-    ledger, script = world.recorder.ledger, world.scripts[index]
+    ledger, script = world.ledger, world.scripts[index]
     if ledger.is_disturbed:  # a disturbed run accepts every rejection
         return
 
@@ -55,40 +55,43 @@ def track_result(world: World, index: int) -> None:
         elif error != Win32.IO_PENDING.title and not is_read_only(command):  # IO_PENDING: only the wait has ended
             cluster_request = None if isinstance(request, RegistryRequest | requests.SetParameters) else request
             rejection = Rejection(script.command, node, cluster_request, _make_doubt(world, index, error))
-            ledger.rejections += (replace(rejection, handled=_is_needless(world, request, error)),)
+            ledger.learn_more(rejections=[replace(rejection, handled=_is_needless(world, request, error))])
 
     # An earlier rejection is made up for if the same request has now succeeded, or its state has come about otherwise.
-    ledger.rejections = tuple(
+    rejections = (
         replace(
             earlier,
             is_latest=earlier.command == script.command,
             reached=earlier.reached or (earlier.node, earlier.request) == succeeded or _is_reached(world, earlier),
         )
-        for earlier in ledger.rejections
+        for earlier in ledger.facts.rejections
     )
+    ledger.learn(rejections=tuple(rejections))
 
 
 def _is_needless(world: World, request: Request, error: str) -> bool:
     """Whether a command starts a running service, or is a cleanup in a case that has left no node to resume."""
     if error == Win32.CLUSTER_NODE_NOT_PAUSED.title:
-        return world.recorder.ledger.has_other_answer and not any(node.paused for node in world.cluster.nodes.values())
+        return world.ledger.facts.has_other_answer and not any(node.paused for node in world.cluster.nodes.values())
     return error == Win32.SERVICE_ALREADY_RUNNING.title and isinstance(request, requests.OnService)
 
 
 def track_handled(ledger: Ledger) -> None:
     """Note that the script handles the error of its latest command."""
-    ledger.rejections = tuple(replace(entry, handled=entry.handled or entry.is_latest) for entry in ledger.rejections)
+    ledger.learn(
+        rejections=tuple(replace(entry, handled=entry.handled or entry.is_latest) for entry in ledger.facts.rejections)
+    )
 
 
 def track_assumed_failure(ledger: Ledger) -> None:
     """Leave it to the case in which this command works to show whether the script makes up for earlier rejections."""
-    ledger.rejections = tuple(replace(entry, reached=True) for entry in ledger.rejections)
+    ledger.learn(rejections=tuple(replace(entry, reached=True) for entry in ledger.facts.rejections))
 
 
 def track_script_end(world: World) -> None:
     """Excuse the handled rejections whose intended state has been reached, and report the doubtful ones."""
-    ledger = world.recorder.ledger
-    for rejection in ledger.rejections:
+    ledger = world.ledger
+    for rejection in ledger.facts.rejections:
         writes = ledger.attempts.get(rejection.command, ())
         if rejection.handled and (
             rejection.reached or (writes and all(_is_in_effect(world, write) for write in writes))
@@ -97,12 +100,12 @@ def track_script_end(world: World) -> None:
         elif rejection.doubt is not None:
             ledger.excuse(rejection.command)
             ledger.note(rejection.doubt)
-    ledger.rejections = ()
+    ledger.learn(rejections=())
 
 
 def _make_doubt(world: World, index: int, error: str) -> Entry | None:
     """The entry for the command that was just rejected, if an earlier line was not analyzed."""
-    script, earlier = world.scripts[index], world.recorder.ledger.unanalyzed
+    script, earlier = world.scripts[index], world.ledger.facts.unanalyzed
     if earlier is None:
         return None
     assert isinstance(script.ask, Execute)
@@ -125,7 +128,7 @@ def _is_for_failing_role(world: World, request: Request) -> bool:
 
 def _is_in_effect(world: World, write: events.Write) -> bool:
     """Whether the write's node has the intended data, and so has the owner node of each checkpoint that covers it."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     holders = (name for name, key in ledger.newest if name in world.plan.resources and physical(key).covers(write.key))
     places = (ledger.place_of(node, write.key) for node in (str(write.node), *map(world.cluster.owner, holders)))
     # `value_at` returns the data of a value, or for a key (`write.value` is None) whether it exists.
@@ -141,7 +144,7 @@ def _is_reached(world: World, rejection: Rejection) -> bool:
     cluster, plan = world.cluster, world.plan
     match rejection.request:
         case None:  # a registry command
-            writes = world.recorder.ledger.attempts.get(rejection.command, ())
+            writes = world.ledger.attempts.get(rejection.command, ())
             return bool(writes) and all(
                 write.change is events.Change.DELETE and _is_in_effect(world, write) for write in writes
             )

@@ -20,14 +20,14 @@ class _Server(NamedTuple):
 
 def record_replica_changes(world: World, note: Note) -> None:
     """Record the nodes on which the note's command changes an instance."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     for each in note.changes:
         server = _find_server(world, each.server, note.node)
         if isinstance(each.change, InstanceCopy):
             source = _find_server(world, each.change.source, note.node)
-            ledger.replica_changes |= _copy(ledger.replica_changes, each.change, source, server)
+            ledger.learn_more(replica_changes=_copy(ledger.facts.replica_changes, each.change, source, server))
         else:
-            ledger.replica_changes |= {ReplicaChange(note.entry.location, each.title, each.change, *server)}
+            ledger.learn_more(replica_changes={ReplicaChange(note.entry.location, each.title, each.change, *server)})
 
 
 def _find_server(world: World, server: str, here: str) -> _Server:

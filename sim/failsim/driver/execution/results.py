@@ -37,7 +37,7 @@ from failsim.driver.handlers.start_failures import is_assumed_to_fail
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.history.inquiry import shorten
-from failsim.history.ledger import CommandNodes
+from failsim.history.run_facts import CommandNodes
 from failsim.json_types import Frozen
 from failsim.registry import Win32
 from failsim.scenario.model import App, Do, Script
@@ -128,7 +128,7 @@ def record_command(
     repeat = world.steps[index].repeat
     repetition, _ = world.rounds.get(index, (repeat, 0))  # the last repetition has no entry
     # Commands from `may:` have no label.
-    of_procedure = label is not None and world.recorder.ledger.begin.expect.changes is not None
+    of_procedure = label is not None and world.ledger.begin.expect.changes is not None
     act = world.steps[index].act
     reread = isinstance(act, App) and act.reread
     if script is not None and script.seen and node == script.node:
@@ -148,12 +148,12 @@ def record_command(
         must_fail=world.steps[index].fails,
         reread=reread,
     )
-    ledger = world.recorder.ledger
-    step_count = ledger.step_count or 0
+    ledger = world.ledger
+    step_count = ledger.run_setup.step_count or 0
     if step_count < len(world.steps) and not ledger.is_disturbed:  # there are optional faults
         ledger.address(number, _find_nodes(world, index, command.request, node))
     if index < step_count and not (error or isinstance(command.request, RegistryRequest) or is_read_only(command)):
-        ledger.have_steps_interfered = True
+        ledger.learn(have_steps_interfered=True)
 
     if error is not None:
         for edit in edits:
@@ -204,7 +204,7 @@ def conclude_command(world: World, running: RunningOperation, asked: IssuedComma
     # Without `on:`, the node is only a default. Its loss does not count against work that the cluster has completed.
     is_default = getattr(world.steps[index].act, "node", "") is None
     if lost_reply and is_default and not (error or asked.call.from_anywhere.find_error(world.cluster)):
-        world.recorder.ledger.excuse(asked.command)
+        world.ledger.excuse(asked.command)
     error = error or lost_reply
     if isinstance(condition, ServiceRuns) and not (error or world.cluster.is_up(condition.node)):
         note_failed_join(world, index, condition.node)
@@ -241,7 +241,7 @@ def note_unhandled_error(world: World, index: int, text: str, message: str) -> N
     step = world.steps[index]
     world.note_failure(index, message)
     if not (step.fails or (isinstance(step.act, Script) and step.act.resource)):
-        world.recorder.ledger.shown_errors |= {(index + 1, shorten(text), shorten(message))}
+        world.ledger.learn_more(shown_errors={(index + 1, shorten(text), shorten(message))})
 
 
 def exit_code_for(shell: Shell, error: Win32) -> int:

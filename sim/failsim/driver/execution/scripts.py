@@ -157,7 +157,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     paths = (path.split("\\") for path in act.has_read)
     note_reads(world, world.scripts[effect.index], (events.cell(KeyPath(tuple(key)), name) for *key, name in paths))
     for entry in loader.list_assumptions(act.inputs):
-        world.recorder.ledger.note(entry)
+        world.ledger.note(entry)
 
 
 def _check_direct_reads(world: World, key: KeyPath) -> None:
@@ -213,7 +213,7 @@ def _report_skipped_changes(world: World, running: RunningOperation, index: int)
     for node, written, location in shadow_scripts.list_skipped_changes(world, world.scripts[index]):
         output = f"{location} is skipped because of outdated data"
         _tell(world, running, index, _get_script(world, index).name, 0, output)
-        world.recorder.ledger.locate(running.because[-1], location)
+        world.ledger.locate(running.because[-1], location)
         record_skipped_write(world, running.because[-1], node, written)
 
 
@@ -221,30 +221,29 @@ def _next_request(
     world: World, index: int, answer: Answer | None, previous: ShellRequest | None = None
 ) -> ShellRequest:
     """Resume a script, and record the questions that it asks on the way to its next request."""
-    script, ledger = world.scripts[index], world.recorder.ledger
+    script, ledger = world.scripts[index], world.ledger
     asked, inquiry = tracing.resume(script, answer, index, world.now), script.inquiry
     shadow_scripts.follow_request(world, script, asked)
     record_request(world, script.node, asked)
     track_polling(world, script, asked)
     for question in inquiry.asked:
         is_other_answer = world.ask(question) not in (None, question.answers[0])
-        ledger.has_other_answer |= is_other_answer
+        if is_other_answer:
+            ledger.learn(has_other_answer=True)
         if question.is_trial and is_other_answer:
             rejections.track_assumed_failure(ledger)
     if world.case is None or world.case.stands_for_all:
         track_open_changes(script, asked)
     for entry in inquiry.assumed:
         _note(world, index, entry)
-    if inquiry.found:
-        ledger.found_data, inquiry.found = ledger.found_data.union(inquiry.found), []
-    ledger.handlers |= inquiry.handlers
-    ledger.messages |= inquiry.messages
+    ledger.learn_more(found_data=set(inquiry.found), handlers=inquiry.handlers, messages=inquiry.messages)
+    inquiry.found = []
     if isinstance(asked, protocol.Print):
-        ledger.messages |= {shorten(asked.text)}
+        ledger.learn_more(messages={shorten(asked.text)})
     if inquiry.handled:
         rejections.track_handled(ledger)
         if script.command is not None:
-            ledger.handled |= {script.command}
+            ledger.learn_more(handled={script.command})
     elif isinstance(previous, protocol.Print) and previous.is_error:
         note_unhandled_error(world, index, previous.text, previous.output)
     elif inquiry.failed_query:
@@ -253,16 +252,16 @@ def _next_request(
     if isinstance(asked, protocol.ScriptEnd):
         # A batch file that jumps to its end still has the failed command's ERRORLEVEL.
         if asked.status not in protocol.SUCCESS_CODES:
-            ledger.messages |= {f"exit code {asked.status}"}
-            ledger.exit_code = asked.status
-        is_unhandled = any(not rejection.handled for rejection in ledger.rejections)
+            ledger.learn_more(messages={f"exit code {asked.status}"})
+            ledger.learn(exit_code=asked.status)
+        is_unhandled = any(not rejection.handled for rejection in ledger.facts.rejections)
         if asked.failed or asked.status not in protocol.SUCCESS_CODES or is_unhandled:
             world.note_failure(index, str(asked.why or f"exit code {asked.status}"))
         if asked.failed and not world.steps[index].fails:
-            ledger.stopped = True
-            ledger.stopped_by = asked.why or (f"it exits with code {asked.status}" if asked.status else "")
+            why = asked.why or (f"it exits with code {asked.status}" if asked.status else "")
+            ledger.learn(stopped=True, stopped_by=why)
             if not _get_script(world, index).resource:  # an application deals with its own child
-                ledger.script_errors += ((index + 1, ledger.stopped_by),)
+                ledger.learn_more(script_errors=[(index + 1, why)])
         rejections.track_script_end(world)
     return asked
 
@@ -274,7 +273,7 @@ def _interrupted(world: World, index: int) -> None:
         return
     where = Location(script.machine.reached)
     why = f"{script.node} loses power while the script runs, so the remaining lines do not run"
-    if world.recorder.ledger.is_disturbed:  # the operator sees the failure
+    if world.ledger.is_disturbed:  # the operator sees the failure
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
     elif world.expects_changes:
         remedy = "check the script without that fault, or run it on a node that stays up"
@@ -366,21 +365,21 @@ def _note(world: World, index: int, entry: Entry) -> None:
     is_expected_stop = entry.code == STOPPED and world.steps[index].fails
     if entry.status is Status.UNRESOLVED and (is_expected_stop or _cannot_start(world, index)):
         entry = replace(entry, status=Status.NOT_REACHED)
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     entry = doubt_skipped_force(entry) if assumes_healthy_cluster(world, index) else entry
     entry = doubt_handler(world.scripts[index], _get_script(world, index).code, entry)
     entry = suggest_search(world.scripts[index], entry)
 
     # Remember the first line that was not analyzed: later rejections may be its consequence (`rejections`).
     if entry.status is Status.UNRESOLVED and entry.code not in (STOPPED, NO_ELEMENTS):
-        ledger.unanalyzed = ledger.unanalyzed or entry.location
+        ledger.learn(unanalyzed=ledger.facts.unanalyzed or entry.location)
     ledger.note(replace(entry, step=index + 1))
 
 
 def _cannot_start(world: World, index: int) -> bool:
     """Whether a disturbance cut the power of the script's computer before it began. The operator sees that."""
     has_lost_power = index in world.issuers and world.issuers[index] is None
-    return world.recorder.ledger.is_disturbed and has_lost_power and not world.scripts[index].gone
+    return world.ledger.is_disturbed and has_lost_power and not world.scripts[index].gone
 
 
 def started_without_power(world: World) -> bool:
@@ -400,7 +399,7 @@ def _tell(world: World, running: RunningOperation, index: int, text: str, status
     fields["must_fail"] = world.steps[index].fails
     status = int(status)  # an uncertain exit code has its own type
     world.report(running, events.Command, script.node, status=status, output=output, **fields)
-    world.recorder.ledger.locate(running.because[-1], Location(script.machine.reached))
+    world.ledger.locate(running.because[-1], Location(script.machine.reached))
 
 
 def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> IssuedCommand:
@@ -420,7 +419,7 @@ def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> Iss
     else:
         started = ask_cluster(world, effect.index, asked.command, node, location)
     running.because, script.command = (started.command,), started.command
-    world.recorder.ledger.locate(started.command, location, asked.callers, asked.position)
+    world.ledger.locate(started.command, location, asked.callers, asked.position)
     return started
 
 

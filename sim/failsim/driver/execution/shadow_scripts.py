@@ -92,16 +92,16 @@ def _finish_shadow(world: World, script: RunningScript, asked: protocol.ScriptEn
         _catch_up(world, script, shadow, asked)
         script.skipped_writes = skipped
 
-    ledger = world.recorder.ledger
-    files = ledger.shadow_data.files if script.trusted_files is None else script.trusted_files
-    if files is not None and all(each.may_be_backup for each in ledger.shadow_data.reads):
+    ledger = world.ledger
+    files = ledger.facts.shadow_data.files if script.trusted_files is None else script.trusted_files
+    if files is not None and all(each.may_be_backup for each in ledger.facts.shadow_data.reads):
         files = script.machine.disks.files | files  # otherwise, a file that only the script has may be outdated
-    ledger.shadow_data = replace(ledger.shadow_data, files=files)
+    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, files=files))
 
 
 def _drop_shadow(world: World, script: RunningScript) -> None:
     """Stop following the data that the script has so far. A new shadow starts at its next request."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     if script.shadow and script.trusted_writes is None:  # a later shadow has inherited outdated data
         in_case, by_default = script.shadow.copy(), script.shadow.copy()
         by_default.inquiry.case = {}
@@ -115,7 +115,8 @@ def _drop_shadow(world: World, script: RunningScript) -> None:
                 for node, each, location in writes
                 if not (in_case.skipped_command and is_original_data(world, each))
             )
-    script.shadow, ledger.shadow_data = None, replace(ledger.shadow_data, files=None)
+    script.shadow = None
+    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, files=None))
 
 
 def _list_other_answers(inquiry: Inquiry) -> list[str]:
@@ -124,7 +125,7 @@ def _list_other_answers(inquiry: Inquiry) -> list[str]:
 
 def _find_shadow(world: World, script: RunningScript, asked: ShellRequest | None) -> RunningScript | None:
     """Return the script's shadow, after any output of its own. It starts when the run has read outdated data."""
-    if not world.recorder.ledger.shadow_data.reads:
+    if not world.ledger.facts.shadow_data.reads:
         return None
     if script.shadow is None:
         script.shadow = RunningScript(script.machine.copy(), script.node, script.inquiry.copy(), asked)
@@ -150,19 +151,19 @@ def _get_subject(asked: ShellRequest | None) -> object:
 
 
 def _advance(world: World, script: RunningScript, shadow: RunningScript, answer: Answer | None) -> None:
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     shadow.machine.disks = _view_files(world, script)
     shadow.ask, shadow.answer = shadow.machine.advance(answer, shadow.inquiry), None
-    ledger.shadow_data = replace(ledger.shadow_data, files=shadow.machine.disks.files)
+    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, files=shadow.machine.disks.files))
 
 
 def _catch_up(world: World, script: RunningScript, shadow: RunningScript, asked: ShellRequest) -> bool:
     """Run the shadow up to the script's request. If it does not get there, leave it where it was."""
-    ledger = world.recorder.ledger
-    ahead, before, skipped = shadow.copy(), ledger.shadow_data, script.skipped_writes
+    ledger = world.ledger
+    ahead, before, skipped = shadow.copy(), ledger.facts.shadow_data, script.skipped_writes
     for _ in range(MAX_CATCH_UP):
         if _list_other_answers(ahead.inquiry):  # that answer is meant for a question of the script
-            ledger.shadow_data = before
+            ledger.learn(shadow_data=before)
             _drop_shadow(world, script)
             return _find_shadow(world, script, asked) is not None
         if _is_in_step(ahead, asked):
@@ -171,7 +172,7 @@ def _catch_up(world: World, script: RunningScript, shadow: RunningScript, asked:
         if isinstance(ahead.ask, protocol.ScriptEnd):
             break
         skipped += _advance_alone(world, script, ahead)
-    ledger.shadow_data = before
+    ledger.learn(shadow_data=before)
     return False
 
 
@@ -186,7 +187,7 @@ def _predict_skipped_writes(world: World, script: RunningScript, ahead: RunningS
     if has_change or has_finished or not (ahead.skipped_command or is_cut_off):
         return writes
     # It is too long, or has waited in vain for its own move. Assume that it would then set what the script has read.
-    read = world.recorder.ledger.shadow_data.reads[-1]
+    read = world.ledger.facts.shadow_data.reads[-1]
     return (
         (read.node, read.setting._replace(data=read.data), ahead.skipped_command or Location(ahead.machine.reached)),
     )
@@ -201,14 +202,14 @@ def _predict_writes(
     original: _Cells = (),
 ) -> _LocatedWrites:
     """Run a copy of the shadow to its end, and return its writes."""
-    ledger = world.recorder.ledger
-    before = ledger.shadow_data
+    ledger = world.ledger
+    before = ledger.facts.shadow_data
     writes: _LocatedWrites = ()
     for _ in range(limit):
         if isinstance(ahead.ask, protocol.ScriptEnd):
             break
         writes += _advance_alone(world, script, ahead, original=original)
-    ledger.shadow_data = before
+    ledger.learn(shadow_data=before)
     return writes
 
 
@@ -220,7 +221,7 @@ def _advance_alone(
     if isinstance(asked := ahead.ask, protocol.Execute):
         location = asked.location or Location(ahead.machine.reached)
         planned = _plan_writes(world, script, asked, is_shadow=True)
-        found = [(read.node, read.setting.cell, read.data) for read in world.recorder.ledger.shadow_data.reads]
+        found = [(read.node, read.setting.cell, read.data) for read in world.ledger.facts.shadow_data.reads]
         for (node, _, _), each in planned.items():
             # A skipped command may have been a move to that node.
             has_effect = ahead.skipped_command or not is_passive(world, node, each)
@@ -242,7 +243,7 @@ def _answer_read(world: World, script: RunningScript, shadow: RunningScript) -> 
     A loop may check that each node has the original data before it repeats an edit there. The current data would stop
     the shadow, so it gets the original data too, and can no longer tell what is derived from those values.
     """
-    lacking = [each for each in world.recorder.ledger.shadow_data.reads if each.may_be_backup]
+    lacking = [each for each in world.ledger.facts.shadow_data.reads if each.may_be_backup]
     cells = tuple(dict.fromkeys(each.setting.cell for each in lacking))
     current = _answer(world, shadow)
     if current == _answer(world, shadow, original=cells):
@@ -319,7 +320,7 @@ def _view_registry(world: World, node: str, key: KeyPath, *, original: _Cells = 
     for outdated in list_outdated_data(world, node, key):
         if not (outdated.may_be_backup and outdated.setting.cell in original):
             root = outdated.setting.write(root)
-    for (where, _, _), (data, own) in world.recorder.ledger.shadow_data.values.items():
+    for (where, _, _), (data, own) in world.ledger.facts.shadow_data.values.items():
         if where == node and own.read(actual) == data:
             root = own.write(root)
     return world.visible(root)
@@ -327,7 +328,7 @@ def _view_registry(world: World, node: str, key: KeyPath, *, original: _Cells = 
 
 def _view_files(world: World, script: RunningScript) -> FileSystem:
     """The shadow's own files, and the script's exported keys with the data that was current."""
-    disks, own = script.machine.disks, world.recorder.ledger.shadow_data.files
+    disks, own = script.machine.disks, world.ledger.facts.shadow_data.files
     files = dict(disks.files if own is None else own)
     for place, file in disks.files.items():
         if isinstance(file, SavedKeyFile):
@@ -386,7 +387,7 @@ def _is_trusted(world: World, script: RunningScript, written: Setting) -> bool:
 
 def list_skipped_changes(world: World, script: RunningScript) -> tuple[tuple[str, Setting, Location], ...]:
     """Return the changes that the service lacks at the script's end, because only the shadow has made them."""
-    copies = (copy for copy in world.recorder.ledger.key_copies if copy.is_on_owner)
+    copies = (copy for copy in world.ledger.key_copies if copy.is_on_owner)
     lost = {setting.cell for copy in copies for setting, _ in copy.source.outdated}  # these have their own finding
     latest = {each.cell: (node, each, location) for node, each, location in script.skipped_writes if location}
     return tuple(
@@ -399,8 +400,8 @@ def list_skipped_changes(world: World, script: RunningScript) -> tuple[tuple[str
 
 def _keep_differences(world: World, script: RunningScript, asked: protocol.Execute, writes: _Writes) -> list[Setting]:
     """Let the shadow read back what its command writes. Return those of the script's `writes` that differ."""
-    ledger, own_writes = world.recorder.ledger, _plan_writes(world, script, asked, is_shadow=True)
-    values, differing = dict(ledger.shadow_data.values), []
+    ledger, own_writes = world.ledger, _plan_writes(world, script, asked, is_shadow=True)
+    values, differing = dict(ledger.facts.shadow_data.values), []
     for place, write in (own_writes | writes).items():
         node, key, _ = place
         data = write.data if place in writes else write.read(_read_registry(world, node, key))
@@ -415,7 +416,7 @@ def _keep_differences(world: World, script: RunningScript, asked: protocol.Execu
         else:
             values[place] = data, own
             differing += [write] if place in writes else []
-    ledger.shadow_data = replace(ledger.shadow_data, values=values)
+    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, values=values))
     return differing
 
 

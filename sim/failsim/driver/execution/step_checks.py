@@ -46,7 +46,7 @@ def check_failure(world: World, index: int) -> None:
     """Record whether a step that must fail has failed. After a line that was not analyzed, success is inconclusive."""
     has_failed = index in world.failed_steps
     world.failed_steps -= {index}
-    if has_failed or world.recorder.ledger.unanalyzed is None:
+    if has_failed or world.ledger.facts.unanalyzed is None:
         unmet = () if has_failed else (Mismatch("", "", "expected it to fail", "that it succeeded"),)
         world.emit(Checked, None, step=index + 1, within=0.0, unmet=unmet)
 
@@ -54,7 +54,7 @@ def check_failure(world: World, index: int) -> None:
 def _list_unmet(world: World, index: int) -> tuple[Mismatch, ...]:
     expect = world.steps[index].expect
     assert expect is not None
-    return tuple(find_mismatches(world.recorder.ledger, expect, in_step=True))
+    return tuple(find_mismatches(world.ledger, expect, in_step=True))
 
 
 def _check_state(world: World, _: RunningOperation, effect: CheckState) -> bool:

@@ -45,6 +45,7 @@ from failsim.driver.handlers import faults
 from failsim.driver.handlers.overlapping_faults import note_fault, release_fault
 from failsim.history import events
 from failsim.history.account import UNKNOWN_NAME, Entry, Location, Status
+from failsim.history.run_facts import TakenDown
 from failsim.scenario.model import After, App, At, Do, Fault, Period, Script, Step
 from failsim.syntax.reason import Reason
 
@@ -187,7 +188,7 @@ def find_period(world: World) -> Period:
 
     It compares no times, so a search can use it too.
     """
-    count = world.recorder.ledger.step_count or 0
+    count = world.ledger.run_setup.step_count or 0
     left = [index for index in range(count) if index not in world.done]
     pending = *world.clock.flights.under(AwaitStep), *world.clock.ready
     scheduled = [each.running.operation for each in pending if isinstance(each.effect, AwaitStep)]
@@ -218,7 +219,8 @@ def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Ste
     world.choices.note_step(index, world)
     if step.not_during and find_period(world) in step.not_during:
         step = replace(step, act=Do(()))
-    world.recorder.ledger.has_disturbance_begun |= index >= (world.recorder.ledger.step_count or 0)
+    if index >= (world.ledger.run_setup.step_count or 0):
+        world.ledger.learn(has_disturbance_begun=True)
     world.has_scripts |= isinstance(step.act, Script)
     repetition, _start = world.rounds.pop(index, (0, 0))
     if repetition + 1 < step.repeat:
@@ -247,7 +249,7 @@ def _issue_command(world: World, running: RunningOperation, effect: IssueCommand
     if why:
         line, number = step.place.line, effect.index + 1
         entry = Entry(Status.UNRESOLVED, Location(line), command.text, why, OTHER_CLUSTER_REMEDY, number, UNKNOWN_NAME)
-        world.recorder.ledger.note(entry)
+        world.ledger.note(entry)
         skipped = world.emit(events.PassedOver, node, step=number, line=line, text=command.text, why=why)
         return IssuedCommand(skipped, node)
 
@@ -260,13 +262,13 @@ def _issue_command(world: World, running: RunningOperation, effect: IssueCommand
         warn_of_no_effect(world, "reboot", effect.index)
     elif command.shutdown and "node_boot" not in world.plan.timing.stated:
         why = Reason.of("assumed.restart", node=node, length="2 minutes")
-        world.recorder.ledger.note(Entry(Status.ASSUMED, location, command.text, why))
+        world.ledger.note(Entry(Status.ASSUMED, location, command.text, why))
     if isinstance(act, App) or isinstance(command.request, (RegistryRequest, SetParameters)):
         issued = run_registry_command(world, effect.index, act, command, location)
     else:
         issued = run_cluster_command(world, effect.index, command, node)
     running.because = (issued.command,)
-    world.recorder.ledger.locate(issued.command, location)
+    world.ledger.locate(issued.command, location)
     if command.shell is Shell.CLUSTER and issued.wait == STATE_WAIT and not _is_awaited(world, effect):
         return replace(issued, wait=None)
     return issued
@@ -296,11 +298,12 @@ def _inject_fault(world: World, running: RunningOperation, effect: InjectFault) 
     # The history states the delay, so a search must choose a number for it.
     slower = int(world.draw(f"{fault.kind}/step {effect.index + 1}", fault.by or 0))
     ending_step = None if fault.lasts is None else effect.index
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     is_step = isinstance(running.operation, RunStep) and not world.is_recorded
-    is_optional = is_step and effect.index >= (ledger.step_count or 0)
-    ledger.have_steps_interfered |= not is_optional
-    ledger.is_injecting_disturbance = is_optional
+    is_optional = is_step and effect.index >= (ledger.run_setup.step_count or 0)
+    if not is_optional:
+        ledger.learn(have_steps_interfered=True)
+    ledger.learn(is_injecting_disturbance=is_optional)
     conditions = []
     with warn_if_unchanged(world, fault, effect.index):
         if fault.site and world.plan.has_local_storage and fault.kind in faults.WITNESS_DOWN + faults.WITNESS_UP:
@@ -312,26 +315,25 @@ def _inject_fault(world: World, running: RunningOperation, effect: InjectFault) 
                 _note_struck(world, part.node, part.kind, is_optional=is_optional)
             note_fault(world, part, slower, ending_step)
             conditions.append(faults.inject_fault(world, part, slower))
-    ledger.is_injecting_disturbance = False
+    ledger.learn(is_injecting_disturbance=False)
     return tuple(filter(None, conditions))
 
 
 def _note_struck(world: World, node: str, kind: FaultKind, *, is_optional: bool) -> None:
     """Before a fault of a node, note whether it is an optional one that takes the node down."""
-    ledger, seen = world.recorder.ledger, world.cluster.nodes[node]
-    if not is_optional:  # the node would now be down in any case
-        ledger.struck -= {node}
-        ledger.struck_while_stopped -= {node}
+    ledger, seen = world.ledger, world.cluster.nodes[node]
+    if not is_optional:
+        if ledger.facts.has_disturbance_begun:
+            ledger.annotate(TakenDown(node, is_optional=False))
         return
     if seen.frozen:
         return
 
     is_starting = seen.restarts or any(start(node, node) in world.by_operation for start in (Boot, StartService))
     if seen.state is not NodeStatus.DOWN or (is_starting and kind is not FaultKind.STOP_SERVICE):
-        ledger.struck |= {node}
-    elif seen.system and kind is not FaultKind.STOP_SERVICE and node not in ledger.struck:
-        ledger.struck |= {node}
-        ledger.struck_while_stopped |= {node}
+        ledger.annotate(TakenDown(node, is_optional=True))
+    elif seen.system and kind is not FaultKind.STOP_SERVICE:
+        ledger.annotate(TakenDown(node, is_optional=True, was_stopped=True))
 
 
 def _await_fault_end(world: World, running: RunningOperation, effect: AwaitFaultEnd) -> object:

@@ -25,7 +25,7 @@ from failsim.scenario.model import Do, Script
 def _is_tracked(world: World, index: int) -> bool:
     step = world.steps[index]  # commands from `may:` have no label
     of_procedure = isinstance(step.act, Script) or (isinstance(step.act, Do) and step.label is not None)
-    return of_procedure and world.recorder.ledger.is_disturbed
+    return of_procedure and world.ledger.is_disturbed
 
 
 def _is_typed(world: World, index: int) -> bool:
@@ -43,7 +43,7 @@ def track_command(
     """Record what a command changes or undoes. `before`: the cluster before the command."""
     if not _is_tracked(world, index):
         return
-    ledger, request = world.recorder.ledger, command.request
+    ledger, request = world.ledger, command.request
 
     # What was offline or paused before is not this command's change. A command may fail and yet take effect.
     new_targets = [
@@ -59,8 +59,8 @@ def track_command(
     if counts_as_undoing:
         obsolete.update(_list_undone(world.cluster, request, node))
 
-    others = (change for change in ledger.temporary if change.target not in obsolete)
-    ledger.temporary = (*others, *(TemporaryChange(target, location, command.text) for target in new_targets))
+    others = (change for change in ledger.facts.temporary if change.target not in obsolete)
+    ledger.learn(temporary=(*others, *(TemporaryChange(target, location, command.text) for target in new_targets)))
 
 
 def track_failed_query(world: World, index: int, node: str) -> None:
@@ -68,19 +68,19 @@ def track_failed_query(world: World, index: int, node: str) -> None:
 
     The command that needs the query's result is then never issued, so `track_command` cannot see what it would undo.
     """
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     is_down = node in world.cluster.nodes and not world.cluster.is_up(node)
     if is_down and _is_tracked(world, index) and _is_typed(world, index):
-        ledger.temporary = tuple(replace(change, killed=True) for change in ledger.temporary)
+        ledger.learn(temporary=tuple(replace(change, killed=True) for change in ledger.facts.temporary))
 
 
 def track_step_end(world: World, index: int) -> None:
     """Keep only the changes that are still in effect."""
-    ledger = world.recorder.ledger
-    if ledger.temporary and _is_tracked(world, index):
+    ledger = world.ledger
+    if ledger.facts.temporary and _is_tracked(world, index):
         killed = index in world.scripts and world.scripts[index].gone
-        left = (change for change in ledger.temporary if _is_in_effect(world, change.target))
-        ledger.temporary = tuple(replace(change, killed=True) if killed else change for change in left)
+        left = (change for change in ledger.facts.temporary if _is_in_effect(world, change.target))
+        ledger.learn(temporary=tuple(replace(change, killed=True) if killed else change for change in left))
 
 
 def _list_changed(world: World, request: Request, node: str) -> Iterator[Target]:

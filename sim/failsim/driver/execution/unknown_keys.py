@@ -79,7 +79,7 @@ def record_uncertainty(world: World, index: int, node: str, command: Command, do
     if status is Status.UNRESOLVED:
         world.emit(events.PassedOver, node, step=index + 1, line=location.main_line, text=command.text, why=str(why))
     code = UNLISTED_KEY if get_reason_code(why) == UNLISTED_KEY else UNKNOWN_VALUE
-    world.recorder.ledger.note(Entry(status, location, command.text, why, remedy, index + 1, code))
+    world.ledger.note(Entry(status, location, command.text, why, remedy, index + 1, code))
 
 
 def find_needed_key(command: Command) -> KeyPath | None:

@@ -53,7 +53,7 @@ class ServiceRuns(NodeStarted):
 
 def note_failed_join(world: World, index: int, node: str) -> None:
     """Note that a step continues without its node. That is a warning unless the node joins later."""
-    world.recorder.ledger.failed_joins |= {(index + 1, node)}
+    world.ledger.learn_more(failed_joins={(index + 1, node)})
 
 
 def _list_unreached(cluster: ClusterState, node: str) -> list[str]:

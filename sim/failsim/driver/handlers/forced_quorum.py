@@ -78,7 +78,7 @@ def list_lost_images(world: World) -> Iterator[dict[str, Any]]:
 
     The previous image counts if a node still has it. Older ones are not tracked, so their writes count as lost.
     """
-    quorum, outdated, ledger = world.plan.quorum, world.database.outdated_images, world.recorder.ledger
+    quorum, outdated, ledger = world.plan.quorum, world.database.outdated_images, world.ledger
     if quorum.has_witness and not quorum.model.is_share:
         return
     for checkpoint in dict.fromkeys(checkpoint for _, checkpoint in outdated):

@@ -259,7 +259,7 @@ def record_write(
         nodes=nodes,
         logged=logged,
         # Released histories imply this by the command's name. They must keep their digests, which tokens verify.
-        direct=is_direct and not world.recorder.ledger.commands[command].names_registry_tool,
+        direct=is_direct and not world.ledger.commands[command].names_registry_tool,
     )
 
 

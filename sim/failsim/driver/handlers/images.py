@@ -85,7 +85,7 @@ def _abandon_saves(world: World, killed: OperationKilled) -> None:
     save = world.saves.pop(killed.number, None)
     if save is None:
         return
-    checkpoint, saving = save.checkpoint, world.recorder.ledger.saving
+    checkpoint, saving = save.checkpoint, world.ledger.saving
     known = checkpoint in world.list_checkpoints(checkpoint.resource)
     claimed = world.claims.get((checkpoint.resource, checkpoint.number)) == checkpoint.key
     if (known or claimed) and world.disk.landed(checkpoint, saving[save.event].tree, save.version):
@@ -219,7 +219,7 @@ def _record_merge(world: World, running: RunningOperation, effect: engine.Record
     changes = _local_changes(effect.taken, checkpoint)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key, "changes": changes}
     # The usual base is omitted, so that released histories keep their digests.
-    newest = world.recorder.ledger.newest.get((checkpoint.resource, checkpoint.key))
+    newest = world.ledger.newest.get((checkpoint.resource, checkpoint.key))
     base = None if newest and newest.version == effect.base else effect.base
     world.report(running, events.Merged, require_host(running), base=base, **fields)
 

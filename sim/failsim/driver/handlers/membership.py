@@ -133,7 +133,7 @@ def move_witness(world: World, node: str, because: tuple[int, ...]) -> None:
     if holder is None or holder == node or not (is_stable and cluster.answers(node) and cluster.is_active(holder)):
         return
     acts = (ANY_FAULT,) if world.is_recorded else (step.act for step in world.steps)
-    if may_holder_matter(world.plan, acts, world.recorder.ledger.begin.expect):
+    if may_holder_matter(world.plan, acts, world.ledger.begin.expect):
         world.kill(lambda each: isinstance(each, RenewReservation | WatchWitness) and each.node == holder)
         world.changed(with_core_group_on(cluster, node))
         take_quorum(world, node, because)

@@ -182,14 +182,14 @@ def stop_and_restart(world: World, node: str, because: tuple[int, ...], *, known
 def plan_restart(world: World, node: str, because: tuple[int, ...], attempted: Container[int | None]) -> None:
     """Schedule the restart, or leave it to a later step (see `stop_and_restart`). `attempted`: the steps to ignore."""
     # The `may:` faults and failure rates after these steps are not certain, and their times can be symbolic.
-    foreseen = () if world.is_recorded else _sort_by_time(world.steps[: world.recorder.ledger.step_count])
+    foreseen = () if world.is_recorded else _sort_by_time(world.steps[: world.ledger.run_setup.step_count])
     steps = [world.steps[index] for index in foreseen if index not in world.done and index not in attempted]
     remaining = (step.act for step in steps if not _is_futile_stop(world, step, node))
     if next((verb for act in remaining for verb in _list_starts_and_stops(act, node)), None) is NodeVerb.START:
         world.changed(with_node(world.cluster, node, mode=Mode.DEFERRED))
         text = f"{node} stays down until a later step starts it"
         why = "Windows can restart a failed Cluster service sooner; remove the step to simulate that"
-        world.recorder.ledger.note(Entry(Status.ASSUMED, Location(0), text, why))
+        world.ledger.note(Entry(Status.ASSUMED, Location(0), text, why))
     else:
         schedule_restart(world, node, because)
 
@@ -215,7 +215,7 @@ def _list_earliest_repairs(world: World) -> Iterator[int]:
 
 
 def _find_earliest_start(world: World, index: int) -> int:
-    if index >= (world.recorder.ledger.step_count or 0):
+    if index >= (world.ledger.run_setup.step_count or 0):
         return 0  # a `may:` fault or a failure rate
     time = 0
     for step in world.steps[: index + 1]:
@@ -398,7 +398,7 @@ def crash(world: World, node: str, because: tuple[int, ...]) -> None:
 def _power_off(world: World, node: str, because: tuple[int, ...]) -> None:
     """End the node's services, processes, commands, handles and volatile keys. Its registry is what was flushed."""
     machine = world.machines[node]
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     machine.lose_power()
     isolation.end_unmonitored(world, because, node=node)
     stop_service(world, node, because, known=False, has_power=False)

@@ -28,7 +28,7 @@ _NEVER_MET = (Need(KeyPath(("SYSTEM",)), "an assumed prerequisite", AnyBut(None)
 
 def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
     """Ask before a process starts, and apply the answer."""
-    planned, ledger = world.plan.resources.get(resource), world.recorder.ledger
+    planned, ledger = world.plan.resources.get(resource), world.ledger
     if not world.has_scripts or planned is None or planned.type in NEVER_ASKED:
         return
     if is_assumed_to_fail(world, resource):
@@ -37,7 +37,7 @@ def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
         return  # no script is left that could react to the failure
 
     # Data with which the resource has already started cannot make it fail.
-    earlier_starts = [settings for name, settings in ledger.started_with if name == resource]
+    earlier_starts = [settings for name, settings in ledger.facts.started_with if name == resource]
     changed = dict.fromkeys(list_changed_values(world, node, planned.group))
     untried = tuple(each for each in changed if not any(each in settings for settings in earlier_starts))
     if not untried and world.case is None:
@@ -52,7 +52,7 @@ def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
     if answer == FAILS:
         assume_failure(world, resource, untried)
     elif untried or plain_starts < MAX_OCCURRENCES:  # the count ends, so that states can repeat
-        ledger.started_with += ((resource, frozenset(untried)),)
+        ledger.learn_more(started_with=[(resource, frozenset(untried))])
 
 
 def assume_failure(world: World, resource: str, causes: tuple[Need, ...]) -> None:
@@ -60,7 +60,7 @@ def assume_failure(world: World, resource: str, causes: tuple[Need, ...]) -> Non
     planned = world.plan.resources[resource]
     resources = {**world.plan.resources, resource: replace(planned, needs=planned.needs + (causes or _NEVER_MET))}
     world.changed(replace(world.cluster, plan=replace(world.plan, resources=resources)))
-    world.recorder.ledger.has_other_answer = True
+    world.ledger.learn(has_other_answer=True)
 
 
 def list_failing_groups(world: World) -> set[str]:
@@ -82,7 +82,7 @@ def stop_saving(world: World, node: str, resource: str) -> None:
 
 def list_changed_values(world: World, node: str, group: str) -> Iterator[Need]:
     """Yield the values that writes have changed on the node, in keys that are or were checkpointed in the group."""
-    ledger, members = world.recorder.ledger, world.plan.groups[group].resources
+    ledger, members = world.ledger, world.plan.groups[group].resources
     begin, here = ledger.begin, ledger.nodes[node]
     initial = begin.registry[begin.groups[group].owner if group in begin.groups else node]
     checkpoints = (*((each.resource, each.key) for each in begin.checkpoints), *ledger.newest)

@@ -10,7 +10,8 @@ leaves a checkpoint removed (`scripts.runbook.removals`). So they add no case to
 | INITIAL     | a resource or a role | it is Offline or Failed from the start              | before the first change |
 | STATE       | a resource or a role | the resource fails now                              | after it                |
 | MOVE        | a resource or a role | the role moves now, and the request waits for that  | after it                |
-| NODE, PAUSE | a node               | the node only seems Down or Paused to the script    | after it                |
+| NODE, PAUSE | a node               | the node only seems Down or Paused to the script    | at any time             |
+| JOIN        | a node               | the node only seems Joining to the script           | at any time             |
 
 None is asked in a disturbed run, whose disturbance is already tried at every moment.
 
@@ -41,7 +42,7 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import read_keys
 from failsim.driver.handlers.start_failures import NEVER_ASKED, assume_failure, list_changed_values, list_failing_groups
 from failsim.history.account import Location
-from failsim.history.questions import FAILS, SUCCEEDS, Question, QuestionKind
+from failsim.history.questions import FAILS, NODE_EVENTS, SUCCEEDS, Question, QuestionKind
 from failsim.scenario.cases import ROLE
 from failsim.scenario.script_protocol import Execute, Inspect, Query
 
@@ -73,7 +74,7 @@ def ask_whether_resource_has_failed(world: World, script: RunningScript, asked: 
 
 def _ask_initial_states(world: World, script: RunningScript, shown: Collection[str]) -> None:
     """Only record the questions. A case that answers one starts in that state (`scenario.cases`)."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     if world.case is None or ledger.is_disturbed or _has_changed_something(world):
         return
 
@@ -81,8 +82,9 @@ def _ask_initial_states(world: World, script: RunningScript, shown: Collection[s
     for claim, resources in _list_initial_claims(world, shown):
         question = Question(QuestionKind.INITIAL, location, claim, answers=(SUCCEEDS, FAILS), is_trial=True)
         # If the script has stopped the resources itself, their initial state makes no difference to this request.
-        if question.name in world.case.answers or State.ONLINE in map(world.cluster.state_of, resources):
-            ledger.has_other_answer |= world.ask(question) == FAILS
+        matters = question.name in world.case.answers or State.ONLINE in map(world.cluster.state_of, resources)
+        if matters and world.ask(question) == FAILS:
+            ledger.learn(has_other_answer=True)
 
 
 def _list_initial_claims(world: World, shown: Collection[str]) -> Iterator[tuple[str, tuple[str, ...]]]:
@@ -158,12 +160,12 @@ def _find_states(cluster: ClusterState, role: str) -> set[State]:
     }
 
 
-# --- a node is down or paused ---
+# --- a node is not up ---
 
 
 @contextmanager
 def ask_whether_node_is_down(world: World, script: RunningScript, asked: Execute | Query) -> Iterator[None]:
-    """Ask the NODE and PAUSE questions for a request. The answers apply only inside the block that answers it."""
+    """Ask the `NODE_EVENTS` for a request. The answers apply only inside the block that answers it."""
     actual = shown = world.cluster
     request = asked.command.request
     if isinstance(request, OnNode) and request.verb is NodeVerb.STATUS:
@@ -171,6 +173,8 @@ def ask_whether_node_is_down(world: World, script: RunningScript, asked: Execute
             # The node that runs the script cannot have gone down.
             if name != script.node and _is_shown_down(world, script, name):
                 shown = _with_status(shown, name, NodeStatus.DOWN)
+            elif name != script.node and _ask_late_event(world, script, QuestionKind.JOIN, f"the state of {name}"):
+                shown = _with_status(shown, name, NodeStatus.JOINING)
         for name in actual.nodes:
             may_be_paused = name != script.node or actual.is_up(name)
             if may_be_paused and _ask_late_event(world, script, QuestionKind.PAUSE, f"the state of {name}"):
@@ -190,16 +194,14 @@ def _is_shown_down(world: World, script: RunningScript, node: str) -> bool:
         script.down_polls -= 1
         return True
     is_member = node in world.cluster.view.members  # so of a loop's polls, only the last needs such a long run
-    has_node_left = world.cluster.view.epoch > 1  # a restart can also fail before the first change
-    text = f"the long-term state of {node}"
-    if is_member and _ask_late_event(world, script, QuestionKind.NODE, text, is_due=has_node_left):
+    if is_member and _ask_late_event(world, script, QuestionKind.NODE, f"the long-term state of {node}"):
         script.down_node, script.down_polls = node, MAX_POLLS
         return True
     return _ask_late_event(world, script, QuestionKind.NODE, f"the state of {node}")
 
 
 def _with_status(cluster: ClusterState, node: str, status: NodeStatus) -> ClusterState:
-    """Return the cluster in which the members see the node as Down or Paused. A paused node is a member."""
+    """Return the cluster in which the members see the node in this state. Only a paused node is a member."""
     is_paused = status is NodeStatus.PAUSED
     members = tuple(name for name in cluster.nodes if (is_paused if name == node else name in cluster.view.members))
     return replace(
@@ -226,33 +228,32 @@ def _list_shown_names(world: World, asked: Execute | Query | Inspect) -> set[str
     return set()
 
 
-def _ask_late_event(
-    world: World, script: RunningScript, kind: QuestionKind, text: str, *, is_due: bool = False
-) -> bool:
-    """Ask one of the `LATE_EVENTS`, and return whether it has happened. `is_due`: ask even before a change."""
-    ledger = world.recorder.ledger
+def _ask_late_event(world: World, script: RunningScript, kind: QuestionKind, text: str) -> bool:
+    """Ask one of the `LATE_EVENTS`, and return whether it has happened."""
+    ledger = world.ledger
     if world.case is None or ledger.is_disturbed or list_failing_groups(world):  # one failure at a time
         return False
 
-    # The number is part of the question's name, which stored tokens contain. The questions that are asked while the
-    # script has only removed a checkpoint are numbered 0, -1, -2, so that they do not renumber the others: 1, 2, 3.
-    if is_due or _has_changed_something(world):
+    # The number is part of the question's name, which stored tokens contain. The questions that are asked before the
+    # first change are numbered 0, -1, -2, so that they do not renumber the others: 1, 2, 3.
+    if _has_changed_something(world):
         number = script.inquiry.count(kind, text)
-    elif _has_removed_checkpoint(world):
+    elif kind in NODE_EVENTS or _has_removed_checkpoint(world):
         number = 1 - script.inquiry.count(kind, f"early: {text}")
     else:
         return False
 
     question = Question(kind, Location(script.machine.reached), text, number, (SUCCEEDS, FAILS), is_trial=True)
     has_happened = world.ask(question) == FAILS
-    ledger.has_other_answer |= has_happened
+    if has_happened:
+        ledger.learn(has_other_answer=True)
     return has_happened
 
 
 def _has_changed_something(world: World) -> bool:
     """Return whether the script has started a resource, or a node's registry contains a write of this run."""
-    ledger = world.recorder.ledger
-    return bool(ledger.started_with) or any(node.standing for node in ledger.nodes.values())
+    ledger = world.ledger
+    return bool(ledger.facts.started_with) or any(node.standing for node in ledger.nodes.values())
 
 
 def _has_removed_checkpoint(world: World) -> bool:

@@ -19,7 +19,7 @@ from failsim.registry import KeyPath, physical
 
 def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: int) -> None:
     """Ask about each stopped service whose failure could lose a command's change to `key`, and apply the answers."""
-    ledger = world.recorder.ledger
+    ledger = world.ledger
     if not world.is_procedure or ledger.is_disturbed:  # a disturbance already fails the service at every moment
         return
 
@@ -33,7 +33,7 @@ def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: 
         if not _has_stopped_unnoticed(world, name):
             continue
         if name not in needed:
-            ledger.has_open_timing = True  # the change races with a failover
+            ledger.learn(has_open_timing=True)  # the change races with a failover
             if may_restart(world.cluster, name, node, len(world.cluster.resources[name].failures) + 1):
                 continue
         answer = world.ask(Question(QuestionKind.POLL, Location(0), name, answers=(FALSE, TRUE)))
@@ -41,7 +41,7 @@ def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: 
             why = f"the change may be lost if the cluster's health check notices first that {name} has stopped"
             ledger.doubt(command, why, SEARCH_CASES)
         elif answer == TRUE:
-            ledger.has_other_answer = True
+            ledger.learn(has_other_answer=True)
             world.start(HandleFailure(node, name), ())
 
 

@@ -125,16 +125,16 @@ def _list_checkpointed_groups(world: World) -> list[str]:
 
 def track_open_timing(world: World) -> None:
     """Record whether the command that a script issues now could race with a move, start or stop."""
-    ledger = world.recorder.ledger
-    if not ledger.has_open_timing:
+    ledger = world.ledger
+    if not ledger.facts.has_open_timing:
         is_unsettled = any(_is_in_transition(world, group) for group in _list_checkpointed_groups(world))
-        ledger.has_open_timing = ledger.has_skipped_wait or is_unsettled
+        ledger.learn(has_open_timing=ledger.facts.has_skipped_wait or is_unsettled)
 
 
 def track_open_destination(world: World) -> None:
     """Record that the cluster chooses among several destinations, if a script is still running."""
     if has_running_script(world):
-        world.recorder.ledger.has_open_timing = True
+        world.ledger.learn(has_open_timing=True)
 
 
 def has_running_script(world: World) -> bool:
@@ -205,7 +205,8 @@ def draw_pending_time(world: World, resource: str, timer: str) -> int:
     span = world.plan.timer_of(resource, timer)
     scripts = world.scripts.values() if is_varied(world) else ()
     waits = [(script, _get_wait(world, script, resource)) for script in scripts]
-    world.recorder.ledger.has_skipped_wait |= any(wait != FOREVER for _, wait in waits)
+    if any(wait != FOREVER for _, wait in waits):
+        world.ledger.learn(has_skipped_wait=True)
 
     # A script can always continue after a time limit. One that does not wait counts only until its late command.
     can_continue = any(_is_time_limit(wait) or (wait is NO_WAIT and not script.is_late) for script, wait in waits)
@@ -239,7 +240,7 @@ def extend_pending_time(world: World, pending: PendingEffect) -> bool:
         # The script may still give up later. The resource finishes now, and the result states that assumption.
         if script.extended_by >= MAX_EXTENSION or script.requests_while_slow >= MAX_SLOW_REQUESTS:
             script.is_late = True
-            world.recorder.ledger.note(WAIT_LIMIT)
+            world.ledger.note(WAIT_LIMIT)
             continue
 
         if not script.is_extension_decided:
@@ -317,7 +318,7 @@ def _is_time_limit(wait: int | None) -> bool:
 
 def is_varied(world: World) -> bool:
     """Whether commands can be late and resources slow in this run."""
-    return world.has_scripts and not world.recorder.ledger.is_disturbed
+    return world.has_scripts and not world.ledger.is_disturbed
 
 
 def _is_in_transition(world: World, group: str) -> bool:

@@ -30,6 +30,7 @@ from failsim.judge.availability import Availability, summarize_role
 from failsim.judge.expectations import availability_failures
 from failsim.judge.monitor import Monitor
 from failsim.judge.outages import Outage, OutageCause
+from failsim.judge.state_fields import EXCEPTIONS
 
 SPARED = "spared"
 """The kind of aspect which says that a role, or quorum, has no problem in a run."""
@@ -84,6 +85,9 @@ class AvailabilityMonitor(Monitor):
             roles[role] = summarize_role(service, role, as_outages(downtime))
         losses = as_outages(0) if self.has_lost_quorum else ()
         return Availability(roles, losses, is_end_unknown=self.is_final_state_unknown)
+
+
+EXCEPTIONS[AvailabilityMonitor] = {"service has_lost_quorum limited edges": "in `AvailabilityFingerprints`"}
 
 
 class AvailabilityFingerprints(Fingerprints):

@@ -5,7 +5,7 @@ with the same fingerprint includes all of its times.
 
 Start with `Fingerprints.of`. It walks the world, and turns it into a nested tuple that is only compared and hashed.
 A new field of `World` or of a struct is included by itself. The methods in `_WALKS` that pick fields by hand, such as
-`_running_script`, `_flight` and `_machine`, must be extended when their type gets one.
+`_flight` and `_machine`, must be extended when their type gets one.
 
 Included: every field reachable from the world, except `IGNORED_FIELDS`. Omitting a relevant field is unsound; including
           an irrelevant one only costs time.
@@ -79,6 +79,15 @@ IGNORED_FIELDS: dict[type, frozenset[str]] = {
     ),
     QuorumDisk: frozenset({"_plan", "_cache", "files"}),  # the same in all runs of a search; see `_disk`
     Databases: frozenset({"setup_plan"}),  # what is read from it is the same in all runs of a search
+    RunningScript: frozenset(
+        {
+            "machine", "inquiry",  # see `_running_script`
+            "command",  # an event id; the facts have what follows from it
+            # These only decide when an extension stops: at a limit that the result then states, or in a loop that
+            # can reach no new state.
+            "requests_while_slow", "state_at_last_pause",
+        }
+    ),
 }  # fmt: skip
 """Fields that are omitted, or that a dedicated method handles."""
 
@@ -357,30 +366,8 @@ class Fingerprints:
         return self._operation(running), self._list(due), self._list(answers)
 
     def _running_script(self, script: RunningScript) -> object:
-        script_key = self._walk(script.ask), self._walk(script.answer), self._walk(script.machine.key())
-        asked = script.inquiry.key(), script.open_start, script.open_change, script.changed
-        timing = script.delayed, script.is_late, script.timed_out, script.added_run_time, script.accesses
-        # `requests_while_slow` and `state_at_last_pause` are omitted, so that more runs merge. They only decide when
-        # an extension stops: at a limit that the result then states, or in a loop that can reach no new state.
-        waiting = script.is_extension_decided, script.is_outlasted, script.extended_by, script.polls_endlessly
-        return (
-            script.node,
-            script.gone,
-            script.has_run,
-            script.awaits_move,
-            (script.down_node, script.down_polls),
-            script.unpaced_lines,
-            script.sessions,
-            script.missed,
-            script.seen,
-            script.shadow and (self._running_script(script.shadow), self._walk(script.shadow.machine.disks.files)),
-            (script.skipped_writes, script.skipped_command, script.trusted_writes, script.untraced_cells),
-            self._walk(script.trusted_files),
-            timing,
-            waiting,
-            script_key,
-            asked,
-        )
+        shadow_files = script.shadow and script.shadow.machine.disks.files
+        return self._object(script), self._list((script.machine.key(), shadow_files)), script.inquiry.key()
 
     def _flight(self, flight: PendingEffect) -> object:
         """Return the key of a pending effect. See `PendingEffect` for the fields."""
@@ -544,10 +531,10 @@ def _find_walker(kind: type) -> Walk:
 @cache
 def _included_names(kind: type) -> tuple[str, ...]:
     """Return the names of the included fields, apart from those in an instance's `__dict__`."""
-    if issubclass(kind, msgspec.Struct):
-        omitted = TIMES if issubclass(kind, Event) else {"because"}
-        return tuple(name for name in kind.__struct_fields__ if name not in omitted)
     left_out = IGNORED_FIELDS.get(kind, frozenset())
+    if issubclass(kind, msgspec.Struct):
+        omitted = TIMES if issubclass(kind, Event) else {"because", *left_out}
+        return tuple(name for name in kind.__struct_fields__ if name not in omitted)
     return tuple(name for base in kind.__mro__ for name in getattr(base, "__slots__", ()) if name not in left_out)
 
 

@@ -50,7 +50,7 @@ from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.history.events import AnyEvent
 from failsim.judge.anomalies import find_unsorted_anomalies
-from failsim.judge.monitor import Monitor, monitor_history
+from failsim.judge.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import inflect
 from failsim.registry import KeyTree
@@ -134,15 +134,7 @@ class Leaf(Struct):
         assert self.monitor is not None
         # Anomalies are reported in time order. A procedure expects none, and its case needs the run's own monitor.
         if self.monitor.begin.expect.changes is None and len(find_unsorted_anomalies(self.monitor, 0)) > 1:
-            history = self.history(self.region.roundest())
-            timed = monitor_history(history)
-            timed.account, timed.locations = self.monitor.account, self.monitor.locations
-            timed.script_texts, timed.callers = self.monitor.script_texts, self.monitor.callers
-            timed.positions = self.monitor.positions
-            timed.suppressions, timed.stopped = self.monitor.suppressions, self.monitor.stopped
-            for command in sorted(self.monitor.excused):
-                timed.excuse(command)
-            return summarize_outcome(Verdict(history, monitor=timed))
+            return summarize_outcome(Verdict(self.history(self.region.roundest())))
         return summarize_outcome(Verdict(self.events, monitor=self.monitor))
 
     def history(self, solution: list[int] | None = None) -> tuple[AnyEvent, ...]:

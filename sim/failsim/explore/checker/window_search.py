@@ -95,7 +95,7 @@ class _TimedFingerprints(Fingerprints):
 
         # The kind of a window depends on these, but no verdict does, so the monitor's own key omits them.
         causes = tuple((record.follows_disturbance, record.outrun_by_disturbance) for record in records)
-        return super()._world(world), tuple(relative_times), causes, monitor.have_steps_interfered
+        return super()._world(world), tuple(relative_times), causes, monitor.facts.have_steps_interfered
 
 
 class WindowSearch(MergingSearch):

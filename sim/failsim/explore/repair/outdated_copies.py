@@ -34,7 +34,7 @@ def list_forgotten_removals(verdict: Verdict) -> list[Removal]:
     A key that is deleted or machine-wide is meant to lose its checkpoint.
     """
     monitor = verdict.monitor
-    if monitor.has_stopped_early or FAILS in monitor.answers.values():
+    if monitor.has_stopped_early or FAILS in monitor.run_setup.answers.values():
         return []
     writes = (record.event for record in monitor.records.values())
     deleted = [write.key for write in writes if write.change is Change.DELETE and write.value is None]

@@ -111,7 +111,7 @@ def leaves_more_unresolved(changed: Verdict, before: Verdict) -> bool:
     # In a case that stops early or has an empty list, the added commands are skipped too, and another case runs them.
     ignored = (
         (STOPPED, NO_ELEMENTS)
-        if any(not asked.is_trial for asked in changed.monitor.questions) or changed.monitor.has_other_answer
+        if any(not asked.is_trial for asked in changed.monitor.questions) or changed.monitor.facts.has_other_answer
         else ()
     )
 

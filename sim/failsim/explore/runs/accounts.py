@@ -45,10 +45,10 @@ class MergedAccounts(Struct):
         assumed = dict.fromkeys(monitor.entries(Status.ASSUMED))
         self.merge(MergedAccounts(unresolved, assumed, monitor.entries(Status.NOT_REACHED)))
 
-        self.temporary |= dict.fromkeys(monitor.temporary)
+        self.temporary |= dict.fromkeys(monitor.facts.temporary)
         self.questions |= monitor.questions
         self.assumed_settings |= dict.fromkeys(select_assumptions(*monitor.notes_of_copies))
-        self.failed_steps |= dict.fromkeys(select_copy_warnings(monitor.scenario_notes))
+        self.failed_steps |= dict.fromkeys(select_copy_warnings(monitor.facts.scenario_notes))
         self.failed_steps |= dict.fromkeys(list_unchecked_state(monitor))
         if not monitor.is_disturbed:
             self.failed_steps |= dict.fromkeys(list_failed_steps(monitor))

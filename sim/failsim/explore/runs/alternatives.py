@@ -22,7 +22,7 @@ from failsim.judge.uncertainty import CERTAIN, Fact, Finding, Summary, Uncertain
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, overlap, physical
 from failsim.scenario.cases import with_holders
-from failsim.scenario.model import AssumedCheckpoint, Do, Scenario, Script
+from failsim.scenario.model import AssumedCheckpoint, Do, Fault, Scenario, Script
 from failsim.syntax import lazy_re as re
 
 _CHECKPOINT_COMMAND = re.compile(r"-ClusterCheckpoint|/(?:add|remove)?check|RegSync", re.IGNORECASE)
@@ -141,6 +141,14 @@ def judge_alternatives(result: RunResult, scenario: Scenario, policy: Policy | N
         rerun = run_scenario(variant.apply(scenario), policy=policy, until=until, source=PinnedSource(result.taken))
         summaries.append((variant.facts, summarize_run(rerun.verdict())))
     return compare(summaries)
+
+
+def may_be_uncertain(scenario: Scenario) -> bool:
+    """Whether the verdict on a run can depend on more than that run has recorded."""
+    if scenario.inferred or scenario.has_open_cases or scenario.expect.changes is not None:
+        return True
+    has_commands = not all(isinstance(act, Fault) for act in scenario.acts)
+    return bool(scenario.assumed_checkpoints) and (has_commands or len(list_variants(scenario, [])) > 1)
 
 
 def judge_run(

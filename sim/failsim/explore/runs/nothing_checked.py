@@ -33,7 +33,7 @@ def measure_progress(monitors: Sequence[Monitor]) -> Progress:
     writes = any(monitor.courses for monitor in monitors)
     commands = (command for monitor in monitors for command in monitor.commands.values())
     changes = writes or any(command.is_change for command in commands)
-    return Progress(writes, changes, monitors[0].stopped, monitors[0].stopped_by)
+    return Progress(writes, changes, monitors[0].facts.stopped, monitors[0].facts.stopped_by)
 
 
 def find_nothing_checked(

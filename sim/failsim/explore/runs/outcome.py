@@ -143,7 +143,7 @@ class SweepJob(Frozen):
 
             # Unlike `check`, a sweep also counts the failures of availability as part of the outcome.
             outcome = summarize_outcome(verdict)
-            timed = (failure.key for failure in verdict.failed if failure not in verdict.untimed_failed)
+            timed = (failure.general for failure in verdict.failed if failure not in verdict.untimed_failed)
             ignored = (entry for entry in verdict.assumptions if entry.code == IGNORED_SETTING)
             return (
                 replace(outcome, failures=(*outcome.failures, *timed)),
@@ -173,7 +173,7 @@ def _measure_run(verdict: Verdict) -> RunFigures:
         tuple(
             dict.fromkeys(
                 (
-                    *select_copy_warnings(verdict.monitor.scenario_notes),
+                    *select_copy_warnings(verdict.monitor.facts.scenario_notes),
                     *list_failed_steps(verdict.monitor),
                     *list_unchecked_state(verdict.monitor),
                     *list_unreached(verdict.monitor, verdict.not_reached),

@@ -214,7 +214,7 @@ def _matches_history(recipe: ReplayRecipe, history: tuple[AnyEvent, ...]) -> boo
     begin = history[0]
     assert isinstance(begin, Begin), f"a history begins with {begin!r}"
     with_original_name = replace(begin, file=PureWindowsPath(recipe.file).name)  # it may have been renamed
-    return digest((with_original_name, *history[1:])).startswith(recipe.history)
+    return digest((with_original_name, *history[1:-1], replace(history[-1], context=None))).startswith(recipe.history)
 
 
 def has_scenario_changed(found: ReplayRecipe, scenario: Scenario) -> bool:

@@ -139,7 +139,9 @@ def _reword_nodes(reading: HistoryIndex) -> _Rewording:
 
 def _reword_quorum(reading: HistoryIndex) -> _Rewording:
     """Show the votes with which the cluster survives a loss or forms again, and the text of unusual log entries."""
-    counts = list(count_votes(reading.history, reading.ledger.initial_votes)) if involves_votes(reading) else []
+    counts = (
+        list(count_votes(reading.history, reading.ledger.run_setup.initial_votes)) if involves_votes(reading) else []
+    )
     members = reading.begin.nodes
     for index, event in enumerate(reading.history):
         match event:
@@ -179,7 +181,7 @@ def _omit_routine_checkpoints(reading: HistoryIndex) -> _Rewording:
 def _show_expected_errors(reading: HistoryIndex) -> _Rewording:
     """Show which error met `fails: true`, unless the row of a rejected command has it."""
     rejected = {reading.ledger.commands[number].step for number in reading.ledger.refused}
-    errors = dict(reversed(reading.ledger.expected_errors))  # the first of each step
+    errors = dict(reversed(reading.ledger.facts.expected_errors))  # the first of each step
     for event in reading.history:
         if isinstance(event, events.Checked) and event.step in errors.keys() - rejected and not event.unmet:
             yield event.id, Row(event.at, "", f"step {event.step} failed as expected: {errors[event.step]}")

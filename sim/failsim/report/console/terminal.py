@@ -368,7 +368,7 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
     fates = {write.id: write.fate for write in verdict.writes}
     by_id = {write.write: write for write in writes}
     suffixes = _key_suffixes(verdict.reading.checkpoints)
-    votes = Stops(history, verdict.monitor.initial_votes).vote_counts
+    votes = Stops(history, verdict.monitor.run_setup.initial_votes).vote_counts
     with_effects = {cause for event in history for cause in event.because} | {write.command for write in writes}
     group_sizes = Counter(_get_write_group(write, fates) for write in writes)
     shown_groups = set()

@@ -160,7 +160,7 @@ def _events(verdict: Verdict) -> JsonObject:
     """The events by column; `carried` are the writes that a save or a restore brought along."""
     texts: InternTable[str] = InternTable()
     kinds: InternTable[str] = InternTable()
-    nodes = ["", *verdict.begin.nodes, *dict.fromkeys(verdict.monitor.outside_hosts.values())]
+    nodes = ["", *verdict.begin.nodes, *dict.fromkeys(verdict.monitor.run_setup.outside_hosts.values())]
     groups = list(EventGroup)
     history, witness = verdict.history, name_witness(verdict.begin)
     computers = (find_computer(event, verdict.reading) for event in history)

@@ -86,7 +86,7 @@ class _Picture:
     def __init__(self, reading: HistoryIndex) -> None:
         self.reading = reading
         self.nodes = reading.begin.nodes
-        self.computers = [*self.nodes, *dict.fromkeys(reading.ledger.outside_hosts.values())]
+        self.computers = [*self.nodes, *dict.fromkeys(reading.ledger.run_setup.outside_hosts.values())]
         self.lanes = [
             *map(escape_invisible, self.computers),
             reading.begin.store.removeprefix("the ").capitalize(),

@@ -46,7 +46,7 @@ class Follower:
     def __init__(self, verdict: Verdict) -> None:
         begin, history = verdict.begin, verdict.history
         opening = find_opening(verdict)
-        self.begin, self.layout, self.subjects = begin, verdict.monitor.layout, opening.roles
+        self.begin, self.layout, self.subjects = begin, verdict.monitor.run_setup.layout, opening.roles
         self.state, self.links = ObservedState(begin), Links(begin)
         self.values = ValueFollower(verdict, opening.write)
         self.owners = {name: group.owner for name, group in begin.groups.items()}
@@ -55,7 +55,7 @@ class Follower:
         self.is_forced = False
         self.availability, self.now = verdict.availability, 0
 
-        self._counts = count_votes(history, verdict.monitor.initial_votes)
+        self._counts = count_votes(history, verdict.monitor.run_setup.initial_votes)
         self._witness_states = list_witness_states(history)
         self._roles: dict[str, Role] = {}  # those that no event has affected since they were last drawn
         self._with_resources = set(self.state.role_of.values())

@@ -101,7 +101,7 @@ class _Narrator:
     def __init__(self, verdict: Verdict) -> None:
         self.follower = Follower(verdict)
         self.witness = name_witness(verdict.begin)
-        self.stops = Stops(verdict.history, verdict.monitor.initial_votes)
+        self.stops = Stops(verdict.history, verdict.monitor.run_setup.initial_votes)
         self.commands = verdict.monitor.commands
         writes = (record.event for record in verdict.monitor.records.values())
         self.writing = {write.command for write in writes if is_edit(verdict, write)}  # these are shown as their edits

@@ -106,13 +106,13 @@ def list_suppressed(runs: Iterable[Verdict], others: Iterable[LineFinding] = ())
     suppressed: list[Suppressed] = []
     suppressions: Sequence[Suppression] = ()
     for run in runs:
-        suppressions = run.monitor.suppressions
+        suppressions = run.monitor.run_setup.suppressions
         listed = {(finding.location, finding.id) for finding, _ in suppressed}
         remaining = {finding for finding in findings(run) if finding.rule not in WARNINGS}
 
         # The judge omits what is suppressed, so judge the run again without its suppressions.
         monitor = run.monitor.copy()
-        monitor.suppressions = ()
+        monitor.configure(suppressions=())
         for finding in findings(Verdict(run.history, monitor=monitor)):
             comment = find_suppression(suppressions, finding.location, finding.id)
             if comment and finding not in remaining and (finding.location, finding.id) not in listed:

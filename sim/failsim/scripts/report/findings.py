@@ -15,8 +15,8 @@ from failsim.history.events import ProcessEnded
 from failsim.history.fates import Fate
 from failsim.judge import rule_ids, warnings
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.expectations import Failure, Subject
 from failsim.judge.explain import describe_bad_value
+from failsim.judge.failure import Failure, Subject
 from failsim.judge.lost_settings import LostSetting
 from failsim.judge.uneven_nodes import list_uneven_nodes
 from failsim.judge.verdict import Verdict
@@ -128,7 +128,7 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
         mistakes += list_uneven_nodes(verdict.monitor)
     mistakes += [(location, text, rule_ids.LEFT_OFFLINE) for location, text in _find_left_offline(verdict)]
     mistakes += [(location, text, rule_ids.QUORUM_LOST) for location, text in _find_quorum_loss(verdict)]
-    for note, command in verdict.monitor.risky_commands.items():
+    for note, command in verdict.monitor.facts.risky_commands.items():
         mistakes.append((verdict.monitor.locations.get(command), note.message, rule_ids.RISKY_SETTING))
 
     return [
@@ -187,7 +187,7 @@ def _find_left_offline(verdict: Verdict) -> Iterator[tuple[Location | None, str]
         ending = f"at the end.{why}"
         if location is None and not why and _are_online_until_fault(verdict, names):
             ending = "after the simulated failover. Check whether the script leaves another node paused or stopped."
-        elif verdict.monitor.stopped:
+        elif verdict.monitor.facts.stopped:
             # A rollback's run is reported beside the normal one, which may leave everything online.
             ending = f"after the script stops with an error.{why}"
         yield location, f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} {ending}"

@@ -28,7 +28,11 @@ from failsim.history.account import (
     Entry,
 )
 from failsim.history.fates import Cause
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
+from failsim.history.note_wording import Label
+from failsim.history.notes import (
+    ScenarioNote,
+    make_assumption,
+)
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.fixes.advice import Advice
 from failsim.judge.loss_window import LossWindow, WindowKind, suggest_tolerance
@@ -471,14 +475,17 @@ def _show_fix(verdict: Verdict, context: RunbookContext, out: Console, advised: 
 
 def _list_notes(checks: Sequence[CheckedTimings], verdict: Verdict, context: RunbookContext) -> Iterator[ScenarioNote]:
     """The model's notes, and the assumptions about the commands and about how the procedure is run."""
-    yield from (note for note in context.notes or verdict.scenario_notes if note not in verdict.monitor.risky_commands)
+    yield from (
+        note for note in context.notes or verdict.scenario_notes if note not in verdict.monitor.facts.risky_commands
+    )
     entries = (entry for check in checks for entry in check.assumptions if not entry.is_about_cluster)
-    lines = [*account.format_assumptions(entries), *_describe_setting(verdict, context)]
+    yield from account.note_assumptions(entries).values()
+    lines = list(_describe_setting(verdict, context))
     if len(checks) > 1:
-        lines.append(f"Assumed: {CALM_START[0].lower()}{CALM_START[1:]}")
+        lines.append(f"{CALM_START[0].lower()}{CALM_START[1:]}")
     if context.pace:
-        lines.append(f"Assumed: {context.pace} between lines (--pace).")
-    yield from (ScenarioNote(ASSUMED_SETTING, "steps", 0, line, brief=line) for line in lines)
+        lines.append(f"{context.pace} between lines (--pace).")
+    yield from (make_assumption("steps", line) for line in lines)
 
     if context.acceptance.strict and all(check.passed is not False for check in checks):
         yield from explain_new_findings({(each.location, each.id) for each in context.acceptance.warnings})
@@ -486,7 +493,7 @@ def _list_notes(checks: Sequence[CheckedTimings], verdict: Verdict, context: Run
     if context.crashed_node is not None:
         kind = "manual failover" if context.is_failover_manual else "failover"
         text = f"Simulated: a {kind} after the last line ({context.crashed_node} loses power)."
-        yield ScenarioNote(ASSUMED_SETTING, "steps", 0, text, brief=text if context.is_failover_manual else "")
+        yield make_assumption("steps", text, is_shown=context.is_failover_manual, label=Label.NONE)
 
 
 def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str]:
@@ -510,4 +517,4 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
         subject = ", which initially" if is_only_node else f"; at the start, {node}"
         owners += f"{subject} owns {summarize_names(names)}"
     if nodes:
-        yield f"Assumed: {where} {summarize_names(nodes)}{owners}."
+        yield f"{where} {summarize_names(nodes)}{owners}."

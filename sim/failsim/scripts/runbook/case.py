@@ -13,8 +13,9 @@ from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entry, Locat
 from failsim.history.events import ResourceState, Write
 from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question, QuestionKind
-from failsim.judge.expectations import Subject
+from failsim.judge.failure import Failure, Subject
 from failsim.judge.loss_window import LossWindow
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.uncertainty import Fact, get_failure_subject
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown
@@ -40,13 +41,18 @@ class Action(NamedTuple):
     """Something that a procedure does and that can fail, such that two cases can be compared.
 
     `subject`: that of its failure, such as `writes: line 7`. `change`: for a write, its key, value name and data.
-    `callers`: the calls of a function that writes are different changes.
+    `callers`: the calls of a function that writes are different changes. `label`: that of a write.
     """
 
     subject: str
     location: Location | None = None
     change: tuple[str, str | None, object] | None = None
     callers: tuple[int, ...] = ()
+    label: str = ""
+
+    @staticmethod
+    def of(failure: Failure) -> "Action":
+        return Action(failure.key, failure.location, label=failure.name if failure.subject is Subject.WRITES else "")
 
 
 class ActionResult(NamedTuple):
@@ -55,6 +61,7 @@ class ActionResult(NamedTuple):
     fails: bool
     outcome: str
     text: str
+    fate: Fate | None = None
 
 
 @dataclass(eq=False)
@@ -132,7 +139,7 @@ class CheckedCase:
     @property
     def stopped(self) -> bool:
         """Whether the script stops with an error of its own."""
-        return self.run.monitor.stopped
+        return self.run.monitor.facts.stopped
 
     def reports_failure(self, other: "CheckedCase") -> bool:
         """Whether the script stops with an error, or has an exit code, error or warning that `other` lacks."""
@@ -189,7 +196,7 @@ class CheckedCase:
         shown = {action.subject for action, result in worst.items() if result.fails}
         for subject, why in self.failure_by_subject.items():
             if subject not in shown:
-                worst[Action(subject)] = ActionResult(True, why, "")
+                worst[Action.of(get_failure(why))] = ActionResult(True, why, "")
         return worst
 
     def _list_actions(self, verdict: Verdict) -> Iterator[tuple[Action, ActionResult]]:
@@ -201,12 +208,11 @@ class CheckedCase:
             is_unfinished = self.stopped and write.fate is not Fate.KEPT
             if fails or not is_unfinished:
                 outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
-                yield action, ActionResult(fails, outcome, write.command)
+                yield action, ActionResult(fails, outcome, write.command, write.fate)
         for failure in verdict.failed:
-            subject = failure.key
-            if failure.write is None and subject in self.failure_by_subject:
+            if failure.write is None and failure.key in self.failure_by_subject:
                 text = find_command([verdict], failure.location) if failure.subject is Subject.SETTINGS else ""
-                yield Action(subject, failure.location), ActionResult(True, failure.why, text)
+                yield Action.of(failure), ActionResult(True, failure.why, text)
 
     def writes_after_start(self, start: Question) -> bool:
         """Whether the default timing asks about a start, and has a write after that resource has begun to start."""
@@ -276,7 +282,9 @@ def to_action(verdict: Verdict, write: WriteVerdict) -> Action:
     unknown = read_unknown(event.data)
     name = None if write.value is None else _by_expression(write.value)
     change = _by_expression(write.key), name, event.data if unknown is None else unknown.expression
-    return Action(f"{Subject.WRITES}: {label}", write.location, change, verdict.monitor.callers.get(event.command, ()))
+    return Action(
+        f"{Subject.WRITES}: {label}", write.location, change, verdict.monitor.callers.get(event.command, ()), label
+    )
 
 
 def _by_expression(text: str) -> str:

@@ -10,7 +10,7 @@ A failed start also counts if it loses a rollback that a health check triggers, 
 that check to fail. A start without changed settings is a trial only if a write follows it.
 If a write has still run in no case, less likely failures are tried as a *last resort*: any other such start, several
 handled failures together, and a failed query or resource, a moved role or a down node when the script tests for one.
-The very last is a resource that is not online from the start. Such a case is dropped unless it may get to that write.
+The very last is a resource or a node that is not up from the start. Such a case counts only if it may reach that write.
 
 What can fail:
 - Whatever is not simulated, if the script handles errors or tests the status, even of a remote block or job.
@@ -30,8 +30,8 @@ from functools import cached_property
 from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, Entry, may_write_registry
 from failsim.history.fates import Fate
 from failsim.history.inquiry import MAX_OCCURRENCES
-from failsim.history.questions import FAILS, LATE_EVENTS, Question, QuestionKind
-from failsim.judge.expectations import Subject
+from failsim.history.questions import FAILS, LATE_EVENTS, NODE_EVENTS, Question, QuestionKind
+from failsim.judge.failure import Subject
 from failsim.scripts.runbook.case import SKIPPED, Action, CheckedCase, to_action
 from failsim.syntax.reason import get_argument
 
@@ -135,17 +135,25 @@ class Tally:
         Each failure is added to the latest case that still runs its command. So those that the script handles and
         survives accumulate, at the cost of one run for each.
         """
+        asked = dict.fromkeys(question for case in self.tried for question in case.questions)
+        early = [each for each in asked if each.kind in LATE_EVENTS and each.occurrence <= 0]
+        initial = [each for each in asked if each.kind is QuestionKind.INITIAL]
+        yield from self._find_failures([each for each in asked if each not in early + initial], asked)
+        yield from self._find_initial_states(initial)
+        # A role's event before the first change is only for `removals`. The initial states stand for it here.
+        # A node's event comes last, so that it does not hide a more harmful way to the same write.
+        yield from self._find_failures([each for each in early if each.kind in NODE_EVENTS], asked)
+
+    def _find_failures(
+        self, questions: list[Question], known: Container[Question]
+    ) -> Iterator[tuple[CheckedCase, Question]]:
         skipped = filter(may_write_registry, self.tried[0].outcome.not_reached)
         writes = {write for write in skipped if not any(_reaches(case, write) for case in self.tried)}
         bases = list(self.tried)
-        asked = (question for case in bases for question in case.questions)
-        # An event before the first change is only for `removals`. The initial states stand for it here.
-        known = dict.fromkeys(each for each in asked if each.kind not in LATE_EVENTS or each.occurrence > 0)
         # The latest test of a state comes first: an earlier failure would also hit writes that it does not guard.
         kinds = *LATE_EVENTS, QuestionKind.QUERY
-        tests = [question for kind in kinds for question in reversed(known) if question.kind is kind]
-        initial = [question for question in known if question.kind is QuestionKind.INITIAL]
-        for trial in [question for question in known if question not in tests + initial] + tests if writes else ():
+        tests = [question for kind in kinds for question in reversed(questions) if question.kind is kind]
+        for trial in [question for question in questions if question not in tests] + tests if writes else ():
             if not (trial.is_last_resort or trial in self._has_reaction) or (trial in tests and not writes):
                 continue
             base = next(case for case in bases if trial in case.questions)
@@ -162,7 +170,6 @@ class Tally:
             if reached or _asks_more(case, known):
                 writes -= reached
                 yield base, trial
-        yield from self._find_initial_states(initial)
 
     def _find_initial_states(self, questions: list[Question]) -> Iterator[tuple[CheckedCase, Question]]:
         """Yield each initial state that the script has a branch for, if it writes there."""
@@ -219,7 +226,7 @@ def _list_overwrites(case: CheckedCase) -> dict[Action, list[Action]]:
 
 
 def _enters_handler(trial: CheckedCase, control: CheckedCase) -> bool:
-    return not trial.run.monitor.handlers <= control.run.monitor.handlers
+    return not trial.run.monitor.facts.handlers <= control.run.monitor.facts.handlers
 
 
 def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object]) -> bool:
@@ -265,7 +272,7 @@ def _is_only_refused(case: CheckedCase, trial: Question) -> bool:
     if trial.kind is not QuestionKind.QUERY:
         return False
     fates = {write.fate for verdict in case.verdicts for write in verdict.writes if write.fails}
-    is_refused = any(failure.key.startswith(Subject.COMMANDS) for failure in case.verdict.failed)
+    is_refused = any(failure.subject is Subject.COMMANDS for failure in case.verdict.failed)
     return bool(fates or is_refused) and fates <= {Fate.REJECTED}
 
 
@@ -280,7 +287,7 @@ def _is_reported_gap(trial: CheckedCase, control: CheckedCase, command: str) -> 
     """Whether the script reports that `command` fails, and all that fails is the same write on the other nodes."""
     missing = {change for _, change in _list_writes(control) - _list_writes(trial)}
     failing = {action.change for action in trial.actions if trial.fails(action)}
-    messages = trial.run.monitor.messages - control.run.monitor.messages - {command}
+    messages = trial.run.monitor.facts.messages - control.run.monitor.facts.messages - {command}
     is_reported = messages or trial.reports_failure(control)
     return bool(is_reported and failing) and failing <= missing and _list_writes(trial) < _list_writes(control)
 

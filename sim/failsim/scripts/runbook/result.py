@@ -238,15 +238,11 @@ class ProcedureResult:
         assumed = self.outcome.assumptions
         if self.context.where:
             assumed = (*assumed, Entry(Status.ASSUMED, FIRST_LINE, "the script", f"it runs {self.context.where}"))
-        reported = self.verdict.monitor.risky_commands  # as findings
+        reported = self.verdict.monitor.facts.risky_commands  # as findings
         summary = Summary().with_notes(note for note in self.context.notes if note not in reported)
         return [
             *notes(assumed, self.context.conditions, passed=self.passed is not False),
-            *(
-                LineFinding(FIRST_LINE, ASSUMED, note.brief.removeprefix("Assumed: "))
-                for note in summary.shown
-                if note.brief
-            ),
+            *(LineFinding(FIRST_LINE, ASSUMED, note.describe_assumed()) for note in summary.shown if note.brief),
             *(LineFinding(FIRST_LINE, WARNING, note.message) for note in summary.warnings),
             *tolerated,
         ]

@@ -28,9 +28,11 @@ from failsim.history import events
 from failsim.history.account import IDLE_BACKOUT, IN_BACKOUT, STOPPED, UNCHECKED_BACKOUT, Entry, Location, Status
 from failsim.history.fates import Fate
 from failsim.history.questions import TRUE
-from failsim.judge.expectations import Subject, name_finished_answer
+from failsim.judge.expectations import name_finished_answer
+from failsim.judge.failure import Subject
 from failsim.judge.original_data import get_original, writes_original
 from failsim.judge.result import Result
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.uncertainty import Rollback, Site, UnfinishedWork
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import summarize_names
@@ -179,7 +181,7 @@ def judge_rollback(
     changing = [case for case in cases if not all(edit.restores for edit in _list_edits(case, case.verdict))]
     running = [case for case in changing if any(case in sites[site] for site in named)]
     losing = [case for case in running if any(case.fails(action) for action, always in of_rollback.items() if always)]
-    outcomes = (case.actions[action].outcome for action in of_rollback for case in cases if case.fails(action))
+    fates = (case.actions[action].fate for action in of_rollback for case in cases if case.fails(action))
     return Rollback(
         sites=tuple(sites),
         lines=tuple(callers[0] if callers else location.main_line for location, callers in named),
@@ -187,7 +189,7 @@ def judge_rollback(
         fails_sometimes=0 < len(losing) < len(running),
         change=change,
         result=_decide(of_rollback),
-        is_lost=all(outcome.startswith(Fate.LOST) for outcome in outcomes),
+        is_lost=all(fate is Fate.LOST for fate in fates),
         is_only_failure=not any(others.values()),
     )
 
@@ -216,7 +218,9 @@ def separate_backouts(searched: Searched) -> Searched:
         if _runs_backout(case):
             failures = case.failure_by_subject
             of_change = {
-                subject for subject in failures if subject.startswith(Subject.WRITES) and IN_BACKOUT not in subject
+                subject
+                for subject in failures
+                if get_failure(failures[subject]).subject is Subject.WRITES and IN_BACKOUT not in subject
             }
             proven = failures.keys() - of_change
             if _list_obstacles(case, searched):
@@ -245,7 +249,7 @@ def account_for_backouts(entries: Iterable[Entry], searched: Searched) -> tuple[
 
 
 def _runs_backout(case: CheckedCase) -> bool:
-    return any(mark == IN_BACKOUT for verdict in case.verdicts for _, mark in verdict.monitor.handlers)
+    return any(mark == IN_BACKOUT for verdict in case.verdicts for _, mark in verdict.monitor.facts.handlers)
 
 
 def _list_obstacles(case: CheckedCase, searched: Searched) -> list[Entry]:
@@ -355,7 +359,7 @@ def list_unfinished_work(cases: Sequence[CheckedCase]) -> tuple[UnfinishedWork, 
     found: dict[Location, UnfinishedWork] = {}
     normal = [case for case in cases if not case.stopped]
     excused = (case for case in cases if case.stopped and not case.failure_by_subject)
-    for case in sorted(excused, key=lambda case: bool(case.run.monitor.exit_code)):
+    for case in sorted(excused, key=lambda case: bool(case.run.monitor.facts.exit_code)):
         for work in _list_work(case):
             if not work.excused or (location := work.excused[0].site[0]) in found:
                 continue
@@ -364,7 +368,7 @@ def list_unfinished_work(cases: Sequence[CheckedCase]) -> tuple[UnfinishedWork, 
             text = f"{start} with this value changed only on {nodes}."
             if not nodes:
                 text = f"{start} after this rollback. The nodes then differ, unless it restores the original data."
-            if is_warning := not case.run.monitor.exit_code:
+            if is_warning := not case.run.monitor.facts.exit_code:
                 text += " Its exit code still reports success."
             found[location] = UnfinishedWork(location, text, is_warning)
     return tuple(found.values())

@@ -21,9 +21,12 @@ from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
 from failsim.explore.runs.rerun import RunResult, make_token
 from failsim.history.account import Entry
 from failsim.history.events import Fault, NodeState, Power
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
-from failsim.judge.expectations import Subject
+from failsim.history.notes import (
+    ScenarioNote,
+    make_assumption,
+)
 from failsim.judge.result import Result, decide
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.uncertainty import AllCases, Site, Uncertainty, get_failure_subject
 from failsim.judge.verdict import Verdict
 from failsim.results import Run
@@ -149,8 +152,8 @@ class Decision:
             complete=not self.searched.left,
             answers=dict(main.answers),
             account=account_for_backouts(tuple(filter(None, revised)), self.searched),
-            more_failures=tuple(
-                line for subject, line in other_failures.items() if subject not in main.failure_by_subject
+            more_failed=tuple(
+                get_failure(line) for subject, line in other_failures.items() if subject not in main.failure_by_subject
             ),
             conditions=conditions.explain_when_run(self.certain, self.cases),
             questions=conditions.list_questions(self.cases),
@@ -159,7 +162,7 @@ class Decision:
         if self.note:
             summary = replace(summary, account=(*summary.account, account.make_owner_note(self.note)))
 
-        labels = frozenset(action.subject.removeprefix(f"{Subject.WRITES}: ") for action in self.disputed)
+        labels = frozenset(action.label or action.subject for action in self.disputed)
         combined = replace(
             conditions.explain_disputes(self.disputed, self.cases),
             disputed_labels=labels,
@@ -264,7 +267,7 @@ class Decision:
 
         A loss that needs an assumed failure does not count, because another timing may lose the change without one.
         """
-        is_open = any(case.run.monitor.has_open_timing and case.writes for case in self.cases)
+        is_open = any(case.run.monitor.facts.has_open_timing and case.writes for case in self.cases)
         failing = [case for case in self.cases if case.failure_by_subject]
         needs_failure = bool(failing) and not self.certain and all(case.is_trial for case in failing)
         return is_open and self.check is None and (self.finds_no_problem or needs_failure)
@@ -309,5 +312,5 @@ def _list_deciding(decision: Decision) -> Iterator[ScenarioNote]:
             # A loss of quorum fails a procedure, but is not part of the verdicts that `find_deciding` compares.
             for setting in list_assumed_settings(case.scenario, own):
                 if setting.key == "quorum.model":
-                    text = f"Assumed: {setting.assumed}. Set {setting.setting}."
-                    yield ScenarioNote(ASSUMED_SETTING, setting.key, 0, text, brief=text)
+                    text = f"{setting.assumed}. Set {setting.setting}."
+                    yield make_assumption(setting.key, text)

@@ -11,6 +11,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.history.account import Entry
 from failsim.history.expect import PROCEDURE
 from failsim.history.notes import SCRIPT_ERROR, ScenarioNote, select_warnings
+from failsim.judge.failure import Failure, Subject
 from failsim.judge.rule_ids import QUORUM_LOST
 from failsim.judge.warnings import list_unreached
 from failsim.results import Run
@@ -36,10 +37,10 @@ def run_all_cases(
     assert cases is not None
     cases = replace(
         cases,
-        more_failures=(*cases.more_failures, *_list_quorum_losses(decision)),
+        more_failed=(*cases.more_failed, *_list_quorum_losses(decision)),
         account=(*cases.account, *_list_script_errors(decision, warnings)),
     )
-    shown.uncertainty, shown.case_warnings = replace(shown.uncertainty, cases=cases), warnings
+    shown.add_findings(uncertainty=replace(shown.uncertainty, cases=cases), case_warnings=warnings)
     return shown, main.scenario
 
 
@@ -49,7 +50,7 @@ def check_all_cases(
     """Return the check of the case that is shown, with the result of all cases."""
     decision = decide(CaseSearch(scenario, RunSettings(policy=policy, until=until)), lambda case: (check(case), ()))
     assert decision.check is not None
-    losses = dict.fromkeys(_list_quorum_losses(decision), Shown(schedules=0, replay="", departures=()))
+    losses = dict.fromkeys(map(str, _list_quorum_losses(decision)), Shown(schedules=0, replay="", departures=()))
     checked, warnings = decision.check, _collect_warnings(decision)
     errors = _list_script_errors(decision, warnings)
     return replace(
@@ -80,11 +81,11 @@ def _list_script_errors(decision: Decision, warnings: tuple[ScenarioNote, ...]) 
     return () if entry is None else (entry,)
 
 
-def _list_quorum_losses(decision: Decision) -> list[str]:
+def _list_quorum_losses(decision: Decision) -> list[Failure]:
     """A procedure fails if one of its commands costs the quorum, unless a comment accepts that."""
     if decision.scenario.expect != PROCEDURE:
         return []
     runs = (run for case in decision.cases if case in decision.shown or not case.stopped for run in case.verdicts)
     losses = (warning for run in runs for warning in list_warnings(run) if warning.id == QUORUM_LOST)
     kept = (loss for loss in losses if not is_suppressed_warning(loss, decision.scenario.suppressions))
-    return list(dict.fromkeys(f"quorum: {loss.location}: {loss.message}" for loss in kept))
+    return list(dict.fromkeys(Failure(Subject.QUORUM, str(loss.location), loss.message) for loss in kept))

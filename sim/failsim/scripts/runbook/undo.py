@@ -22,7 +22,11 @@ from failsim.driver.run import RunError
 from failsim.history.account import Entry, Location, may_write_registry
 from failsim.history.events import Cell, Change, Write
 from failsim.history.fates import Fate
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
+from failsim.history.note_wording import Label
+from failsim.history.notes import (
+    ScenarioNote,
+    make_assumption,
+)
 from failsim.judge import rule_ids
 from failsim.judge.original_data import writes_original
 from failsim.judge.wording import join_with_and
@@ -212,7 +216,7 @@ def _check_other_modes(
         moves = join_with_and([f"{role} to {after.first_owner(role)}" for role in moved])
         text = f"Also checked: the script with {' or '.join(done) or modes[0].name}, run after the change"
         text += f", which moves {moves}." if moves else "."
-        result.notes.append(ScenarioNote(ASSUMED_SETTING, "steps", 0, text, brief=text))
+        result.notes.append(make_assumption("steps", text, label=Label.NONE))
 
 
 def _check_undo_branches(result: UndoCheck, own: Decision, cluster: Scenario, decide_with: DecideWith) -> None:
@@ -282,7 +286,7 @@ def _list_certain_losses(undo: Decision) -> Iterator[tuple[Location, str]]:
 
 def _list_possible_losses(undo: Decision) -> Iterator[tuple[Location, str]]:
     results = ((action, case.actions[action]) for action in undo.disputed for case in undo.cases if case.fails(action))
-    lost = {each.location for each, result in results if each.change and not result.outcome.startswith(Fate.REJECTED)}
+    lost = {each.location for each, result in results if each.change and result.fate is not Fate.REJECTED}
     return ((entry.location, str(entry.why)) for entry in undo.uncertainty.disputes if entry.location in lost)
 
 
@@ -349,6 +353,6 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
             registry = {node: tree.with_value(event.key, event.value, event.data) for node, tree in registry.items()}
 
     changed = replace(cluster.cluster, resources=resources)
-    cluster = replace(cluster, shadow_data=world.recorder.ledger.shadow_data)
-    backups = dict(world.recorder.ledger.backup_keys)
+    cluster = replace(cluster, shadow_data=world.recorder.ledger.facts.shadow_data)
+    backups = dict(world.recorder.ledger.facts.backup_keys)
     return replace(cluster, cluster=changed, registry=registry, written_files=world.files, backup_keys=backups, text="")

@@ -40,7 +40,7 @@ def list_left(scenario: Scenario, policy: Policy | None) -> frozenset[Target]:
     cached: dict[Policy | None, frozenset[Target]] = vars(scenario).setdefault("left", {})
     if policy not in cached:
         run = run_scenario(accepting_rejections(scenario), policy=policy)
-        cached[policy] = frozenset(change.target for change in run.monitor.temporary)
+        cached[policy] = frozenset(change.target for change in run.monitor.facts.temporary)
     return cached[policy]
 
 

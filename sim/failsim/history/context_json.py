@@ -1,0 +1,100 @@
+"""Converts a `RunContext` to and from the `context` field of a saved `end` event.
+
+Holds:    a field that has its default is omitted, and an unknown field is ignored, so other releases can read the file.
+          The bytes depend neither on the order of a set nor on the folder of the scenario.
+"""
+
+from collections.abc import Iterator, Mapping
+from enum import Enum
+from functools import cache
+from pathlib import PureWindowsPath
+from typing import Any, TypeVar
+
+import msgspec
+
+from failsim.history.run_facts import RunContext, RunFacts, RunSetup
+from failsim.registry import KeyPath
+from failsim.syntax.reason import Reason
+
+T = TypeVar("T")
+
+UNSAVED: dict[type, set[str]] = {
+    RunSetup: {"paths"},  # they depend on the working directory
+    RunFacts: {
+        *("rejections", "started_with", "backup_keys", "shadow_data"),  # the driver's own state
+        *("handlers", "messages", "risky_commands"),  # only the script checker reads them, in runs of its own
+    },
+}
+"""The fields that no verdict reads, and that a file does not store."""
+
+_REASON = "$reason"
+"""The key that marks an object as a `Reason`. Any text field can hold one."""
+
+
+def encode_context(context: RunContext) -> object:
+    return _encode(context, context.setup.paths)
+
+
+def decode_context(data: object) -> RunContext:
+    """Invert `encode_context`. Raises `msgspec.ValidationError`."""
+    return convert_record(_restore_reasons(data), RunContext)
+
+
+def convert_record(data: object, kind: type[T]) -> T:
+    """Build a record from its JSON form. A record is returned as it is."""
+    return msgspec.convert(data, kind, str_keys=True, dec_hook=lambda _, text: KeyPath.parse(text))
+
+
+def _encode(value: object, paths: tuple[str, ...]) -> object:
+    match value:
+        case Enum():
+            return value.value
+        case Reason():
+            arguments = {name: each for name, each in value.arguments.items() if isinstance(each, str | int)}
+            return {_REASON: _encode((str(value), value.remedy, value.code, value.kind, arguments), paths)}
+        case str() | KeyPath():
+            text = str(value)
+            for path in filter(None, paths):
+                text = text.replace(f"{path}:", f"{PureWindowsPath(path).name}:")
+            return text
+        case msgspec.Struct():
+            return {name: _encode(item, paths) for name, item in _list_saved_fields(value)}
+        case Mapping():
+            return {str(key): _encode(item, paths) for key, item in value.items()}
+        case frozenset():
+            return sorted((_encode(item, paths) for item in value), key=repr)
+        case tuple() | list():
+            return [_encode(item, paths) for item in value]
+    return msgspec.to_builtins(value)
+
+
+def _list_saved_fields(record: msgspec.Struct) -> Iterator[tuple[str, object]]:
+    kind: type = type(record)
+    if tag := record.__struct_config__.tag:
+        yield "type", tag
+    for name, default in _find_defaults(kind).items():
+        if getattr(record, name) != default and name not in UNSAVED.get(kind, ()):
+            yield name, getattr(record, name)
+
+
+@cache
+def _find_defaults(kind: type) -> dict[str, object]:
+    """Return the default of each field, or `NODEFAULT`."""
+    return {
+        field.name: field.default_factory() if callable(field.default_factory) else field.default
+        for field in msgspec.structs.fields(kind)
+    }
+
+
+def _restore_reasons(data: Any) -> Any:
+    if isinstance(data, list):
+        return list(map(_restore_reasons, data))
+    if not isinstance(data, dict):
+        return data
+    if _REASON not in data:
+        return {name: _restore_reasons(item) for name, item in data.items()}
+
+    text, remedy, code, kind, arguments = _restore_reasons(data[_REASON])
+    reason = Reason(text, remedy, code)
+    reason.kind, reason.arguments = kind, arguments
+    return reason

@@ -1,0 +1,60 @@
+"""What is found out about a run after its end, mostly from other runs. Its history keeps that too."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec import ValidationError
+from msgspec.structs import replace
+
+from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
+from failsim.history.context_json import convert_record
+from failsim.history.events import AnyEvent, Attachment
+from failsim.history.expect import Invariant
+from failsim.history.ledger import HistoryError, Ledger, get_context
+from failsim.history.notes import ScenarioNote
+from failsim.history.run_facts import RunContext
+from failsim.json_types import Frozen
+from failsim.judge.uncertainty import CERTAIN, Uncertainty
+
+
+class LaterFindings(Frozen):
+    """Each field is an attribute of `Verdict`."""
+
+    uncertainty: Uncertainty = CERTAIN
+    """How the result differs in the other cases, and on the other clusters that the scenario allows."""
+
+    case_warnings: tuple[ScenarioNote, ...] | None = None
+    """The warnings of all cases, which replace the run's own."""
+
+    application_warnings: tuple[ScenarioNote, ...] = ()
+    """The findings of a simulation."""
+
+
+NO_FINDINGS = LaterFindings()
+
+
+def attach_findings(history: Sequence[AnyEvent], findings: LaterFindings) -> tuple[AnyEvent, ...]:
+    """Return the history with these findings in its `end` event."""
+    context = replace(get_context(history) or RunContext(), findings=None if findings == NO_FINDINGS else findings)
+    return *history[:-1], replace(history[-1], context=Attachment(context))
+
+
+def read_findings(history: Sequence[AnyEvent], ledger: Ledger) -> LaterFindings:
+    """Return the findings that a history has. `ledger` has taken its events. Raises `HistoryError`."""
+    context = get_context(history)
+    if context is None:
+        return LaterFindings(Uncertainty(disputes=tuple(_list_possible_errors(ledger))))
+    try:
+        return convert_record(context.findings or NO_FINDINGS, LaterFindings)
+    except ValidationError as error:
+        raise HistoryError(f"the 'end' event has invalid findings: {error}") from None
+
+
+def _list_possible_errors(ledger: Ledger) -> Iterator[Entry]:
+    """A history from before 0.9.0 does not say whether a script has stopped early. Its last exit code suggests it."""
+    if ledger.begin.expect.changes is not Invariant.SURVIVE:
+        return
+    for step, last in {command.step: command for command in ledger.commands.values()}.items():
+        if step and last.status and not (last.error or last.must_fail):
+            why = f"step {step} may have ended with an error, which a history from before 0.9.0 does not record"
+            remedy = "run the scenario again"
+            yield Entry(Status.UNRESOLVED, Location(0), last.text, why, remedy, step, NOTHING_CHECKED)
