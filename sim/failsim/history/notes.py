@@ -1,11 +1,13 @@
-"""Warnings and other notes about a scenario. Like the account, they are kept beside the history, not in it."""
+"""Warnings and other notes about a scenario. They are among a run's facts, and are not events."""
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec import to_builtins
+from msgspec.structs import replace
 
 from failsim.history.events import AnyEvent, Command, DataMovement, ForcedFailover
+from failsim.history.note_wording import Label, NoteParts, read_stored_note
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import Win32
 
@@ -49,6 +51,7 @@ class ScenarioNote(Frozen, omit_defaults=True):
     """A warning, an assumption or a hint. `key`: its setting or step. `text`: the whole line that reports show.
 
     `brief`: the short line that default output shows for an assumption. Without one, the assumption is only counted.
+    Both lines are views of `record`, which JSON does not have.
     """
 
     code: str
@@ -56,6 +59,22 @@ class ScenarioNote(Frozen, omit_defaults=True):
     line: int
     text: str
     brief: str = ""
+    record: NoteParts | None = None
+
+    @property
+    def parts(self) -> NoteParts:
+        return self.record or read_stored_note(self.text)
+
+    @property
+    def without_record(self) -> "ScenarioNote":
+        return replace(self, record=None)
+
+    def to_json(self) -> JsonObject:
+        return dict(to_builtins(self.without_record))
+
+    def with_parts(self, **changes: str) -> "ScenarioNote":
+        """Return the note with other parts, worded again."""
+        return make_note(self.code, self.key, replace(self.parts, **changes), self.line)
 
     @property
     def is_assumption(self) -> bool:
@@ -68,7 +87,7 @@ class ScenarioNote(Frozen, omit_defaults=True):
     @property
     def counted(self) -> "ScenarioNote":
         """The same note without its short line."""
-        return ScenarioNote(self.code, self.key, self.line, self.text)
+        return self.with_parts(short="")
 
     @property
     def is_warning(self) -> bool:
@@ -77,15 +96,34 @@ class ScenarioNote(Frozen, omit_defaults=True):
     @property
     def message(self) -> str:
         """The text of a warning without its prefix."""
-        return self.text.removeprefix("Warning: ")
+        return self.parts.describe(labeled=self.parts.label is not Label.WARNING)
+
+    def describe_assumed(self, *, brief: bool = True) -> str:
+        """The line to show under a heading that already says "Assumed"."""
+        return self.parts.describe(labeled=self.parts.label is not Label.ASSUMED, brief=brief)
+
+
+def make_note(code: str, key: str, parts: NoteParts, line: int = 0) -> ScenarioNote:
+    is_brief = parts.short and code not in WARNING_CODES  # a warning is shortened only if its details are shown anyway
+    return ScenarioNote(code, key, line, parts.describe(), parts.describe(brief=True) if is_brief else "", parts)
 
 
 def make_warning(code: str, key: str, message: str, line: int = 0) -> ScenarioNote:
-    return ScenarioNote(code, key, line, f"Warning: {message}")
+    return make_note(code, key, NoteParts(Label.WARNING, message), line)
+
+
+def make_step_warning(code: str, step: int, statement: str, **parts: str) -> ScenarioNote:
+    place = f"step {step}"
+    return make_note(code, place, NoteParts(Label.WARNING, statement, place=place, **parts))
+
+
+def make_assumption(key: str, statement: str, *, is_shown: bool = True, label: Label = Label.ASSUMED) -> ScenarioNote:
+    """Return an assumption that is either shown in full or only counted."""
+    return make_note(ASSUMED_SETTING, key, NoteParts(label, statement, statement if is_shown else ""))
 
 
 def accept_warning(code: str, line: int = 0) -> ScenarioNote:
-    return ScenarioNote(ACCEPTED_WARNING, code, line, f"Note: '{code}' warnings are accepted.")
+    return make_note(ACCEPTED_WARNING, code, NoteParts(Label.NOTE, f"'{code}' warnings are accepted."), line)
 
 
 def list_accepted(notes: Iterable[ScenarioNote]) -> set[str]:
@@ -95,7 +133,8 @@ def list_accepted(notes: Iterable[ScenarioNote]) -> set[str]:
 def select_warnings(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
     """Return the distinct warnings among the notes, except those that another of the notes accepts."""
     accepted = list_accepted(notes)
-    return tuple(dict.fromkeys(note for note in notes if note.is_warning and note.code not in accepted))
+    warnings = (note for note in notes if note.is_warning and note.code not in accepted)
+    return tuple({note.without_record: note for note in warnings}.values())  # a stored one may have no record
 
 
 def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
@@ -122,11 +161,10 @@ def warn_of_forced_failover(group: str, node: str) -> ScenarioNote:
     return make_warning(POSSIBLE_DATA_LOSS, _REPLICAS, text)
 
 
-FORCED_FAILOVER_NOTE = ScenarioNote(
+FORCED_FAILOVER_NOTE = make_warning(
     POSSIBLE_DATA_LOSS,
     _REPLICAS,
-    0,
-    "Warning: a forced failover can lose committed transactions, unless its target is synchronized. "
+    "a forced failover can lose committed transactions, unless its target is synchronized. "
     "Every database must then be resumed on the other replicas, but failsim knows only those that a command names.",
 )
 
@@ -144,8 +182,8 @@ def list_replica_notes(history: Iterable[AnyEvent], has_replicas: Mapping[str, b
                 if event.can_lose_data:
                     yield warn_of_forced_failover(group, str(node))
             case DataMovement(group=group, suspended=False) if forced_to.get(group) not in (None, event.node):
-                text = f"Assumed: {group} has only the databases that the commands resume. Each one must be resumed."
-                yield ScenarioNote(ASSUMED_SETTING, _REPLICAS, 0, text, brief=text)
+                text = f"{group} has only the databases that the commands resume. Each one must be resumed."
+                yield make_assumption(_REPLICAS, text)
             case Command(error=error) if error and error.name == Win32.HOST_NODE_NOT_RESOURCE_OWNER.title:
                 # Only the text names the role. One name can contain another, so the longest counts.
                 named = (
@@ -154,16 +192,16 @@ def list_replica_notes(history: Iterable[AnyEvent], has_replicas: Mapping[str, b
                 if not has_replicas.get(max(named, key=len, default=""), True):
                     continue
                 text = (
-                    "Note: a planned failover needs synchronous commit on both replicas, and a target that is "
+                    "a planned failover needs synchronous commit on both replicas, and a target that is "
                     "synchronized and not suspended. Otherwise, and after forced quorum, it must be forced."
                 )
-                yield ScenarioNote("rejected-failover", _REPLICAS, 0, text)
+                yield make_note("rejected-failover", _REPLICAS, NoteParts(Label.NOTE, text))
 
 
 def notes_to_json(notes: Iterable[ScenarioNote], warnings: Iterable[ScenarioNote] = ()) -> JsonObject:
     """The fields to add to a result, without the empty ones."""
     fields = {"scenario_notes": list(notes), "all_warnings": list(warnings)}
-    return {name: to_builtins(listed) for name, listed in fields.items() if listed}
+    return {name: [note.to_json() for note in listed] for name, listed in fields.items() if listed}
 
 
 def summarize_names(names: Sequence[str]) -> str:

@@ -1,0 +1,46 @@
+"""A note as data, and the only place that joins it into a line. Reports select parts, and never cut up a line."""
+
+import re
+from enum import StrEnum
+
+from failsim.json_types import Frozen
+
+
+class Label(StrEnum):
+    NONE = ""
+    WARNING = "Warning"
+    ASSUMED = "Assumed"
+    NOTE = "Note"
+    NEVER_REACHED = "Never reached"
+
+
+class NoteParts(Frozen, omit_defaults=True):
+    """What a note says."""
+
+    label: Label
+    statement: str
+    short: str = ""  # replaces the statement in default output
+    place: str = ""  # such as `step 2`
+    error: str = ""  # completes the statement, and can differ between timings
+    advice: str = ""  # for a warning that may be intended, or may follow from a failure
+
+    def describe(self, *, labeled: bool = True, brief: bool = False) -> str:
+        statement = f"{self.statement} {self.error}." if self.error else self.statement
+        if brief and self.short:
+            statement = self.short
+        line = ": ".join(filter(None, (self.label if labeled else "", self.place, statement)))
+        return f"{line} {self.advice}" if self.advice else line
+
+
+_STORED = (
+    r"(?s)(?:(Warning|Assumed|Note): )?(.*?)(?:(?<=' failed with) (\w+ \(\d+\))\.)?"
+    r"(?: ((?:If (?:the step must fail|it may fail|that is intended), |Check the target and the time).*))?"
+)
+
+
+def read_stored_note(text: str) -> NoteParts:
+    """Read a stored format: saved results and older sweep folders have only the line of a note."""
+    found = re.fullmatch(_STORED, text)
+    assert found is not None
+    label, statement, error, advice = found.groups("")
+    return NoteParts(Label(label), statement, error=error, advice=advice)
