@@ -4,6 +4,7 @@ import re
 
 import failsim
 from tests.library import ROOT
+from tests.quality.source_size import read_subsystems
 
 
 def test_each_package_has_a_test_folder():
@@ -19,11 +20,7 @@ def test_only_planted_bugs_and_searches_import_test_modules():
 
 
 def test_the_package_and_the_manual_name_the_enforced_subsystems():
-    contract = (ROOT / "pyproject.toml").read_text("utf-8").partition('"Package layers"')[2].partition("\n]\n")[0]
-    enforced = [
-        (name, sorted(re.findall(r"\w+", layers)))
-        for name, layers in re.findall(r'  # (.+)\n((?: +".+\n?)+)', contract)
-    ]
+    enforced = list(read_subsystems().items())
     assert len(enforced) == 9
 
     in_docstring = re.findall(r"(?m)^ *([A-Z][a-z ]+?)   +(.+)", failsim.__doc__)
