@@ -95,6 +95,7 @@ SEARCHES: dict[str, Search] = {
     "operations": Search("Drains and commands agree with a second model", "tests.reference.test_operations:check_seed"),
     # Laws
     "fates": Search("An online edit survives exactly if the service has it", "tests.laws.test_fates:check_seed"),
+    "saved": Search("A saved history gives its run's verdict", "tests.laws.test_saved_histories:check_seed"),
     "recovery": Search("Every role returns after the faults end", "tests.laws.recovery:assert_recovery"),
     "copies": Search("No copy serves after missing writes", "tests.laws.test_copies:check_seed"),
     "copies-takeover": Search("A current copy takes over", "tests.laws.test_copies:check_takeover"),

@@ -24,7 +24,8 @@ def test_digest_ignores_wording_but_not_data() -> None:
 
 def test_token_with_full_text_digest_still_replays() -> None:
     run = failsim.run(failsim.load(ROOT / "scenarios" / "offline-edit.yaml"), seed=3)
-    first = encode_token(replace(decode_token(run.replay), history=digest(run.history)))
+    as_released = (*run.history[:-1], replace(run.history[-1], context=None))
+    first = encode_token(replace(decode_token(run.replay), history=digest(as_released)))
     for token in (first, run.replay):
         assert failsim.replay(token).diverged is None
     assert failsim.replay(encode_token(replace(decode_token(run.replay), history="0" * 64))).diverged is not None

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 import failsim
 from failsim.cluster.profile import Profile
@@ -36,6 +37,7 @@ def verdict(monitor: Monitor) -> object:
 def test_copied_monitor_continues_independently(seed: int) -> None:
     profile = (Profile.NT4, Profile.WSFC)[seed % 2]
     history = failsim.run(failsim.loads(to_yaml(generate(seed))), profile=profile).history
+    history = (*history[:-1], replace(history[-1], context=None))  # the other monitors get only the events
     whole, middle = monitor_history(history), len(history) // 2
     first = Monitor(history[0])
     for event in history[1:middle]:

@@ -17,7 +17,7 @@ from failsim.judge.verdict import Verdict
 from failsim.scenario import loader
 from failsim.simulated.run import start_run
 from tests import sizes
-from tests.library import NAMES, ROOT, scenario, verdict_of
+from tests.library import NAMES, ROOT, scenario
 
 TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]
 
@@ -35,18 +35,6 @@ def test_copied_world_continues_like_the_original(name: str) -> None:
             break
     assert run.finish() == whole
     assert copies > 1, "nothing happened to copy in the middle of"
-
-
-@pytest.mark.bulk(first=90)
-@pytest.mark.parametrize("name", NAMES)
-def test_deserialized_history_gives_the_same_verdict(name: str) -> None:
-    run = verdict_of(name)
-    verdict = Verdict(run.history, run.replay, run.file)
-    lines = to_lines(verdict.history)
-    again = Verdict(from_lines(lines), verdict.replay, verdict.file)
-    assert again.history == verdict.history
-    assert again.to_json() == verdict.to_json()
-    assert to_lines(again.history) == lines
 
 
 def test_a_truncated_history_is_refused() -> None:

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 import msgspec
 
+from failsim.history.account import Location
 from failsim.history.run_facts import RunContext, RunFacts, RunSetup
 from failsim.registry import KeyPath
 from failsim.syntax.reason import Reason
@@ -50,7 +51,9 @@ def _encode(value: object, paths: tuple[str, ...]) -> object:
         case Enum():
             return value.value
         case Reason():
-            arguments = {name: each for name, each in value.arguments.items() if isinstance(each, str | int)}
+            # A verdict words a reason again, and reads none of its other data.
+            shown = {name: str(each) if isinstance(each, Location) else each for name, each in value.arguments.items()}
+            arguments = {name: each for name, each in shown.items() if isinstance(each, str | int)}
             return {_REASON: _encode((str(value), value.remedy, value.code, value.kind, arguments), paths)}
         case str() | KeyPath():
             text = str(value)

@@ -1,4 +1,4 @@
-"""The rejected commands that a running script may still make up for. They are kept beside the history."""
+"""The rejected commands that a running script may still make up for."""
 
 from failsim.history.account import Entry
 from failsim.json_types import Frozen

@@ -1,4 +1,4 @@
-"""Cluster changes that a procedure normally undoes before it ends. They are not part of the history."""
+"""Cluster changes that a procedure normally undoes before it ends."""
 
 from enum import Enum
 

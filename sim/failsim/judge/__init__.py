@@ -1,1 +1,1 @@
-"""The judge: computes each write's fate, an explanation and a suggested fix from the event history alone."""
+"""The judge: computes each write's fate, an explanation and a suggested fix from a history and its context."""
