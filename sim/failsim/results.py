@@ -20,7 +20,9 @@ from failsim.explore.runs.token import decode_token
 from failsim.history.fates import Fate
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
+from failsim.judge.failure import Subject
 from failsim.judge.outages import Diagnosis
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
 from failsim.scenario.model import Fault, Scenario
@@ -107,11 +109,11 @@ class Check(check.Check, kw_only=True):
     def _judge_label(self, label: str) -> tuple[str, bool | None, str]:
         """Return the figure's row for a label: the question, the answer, and when a write does not survive."""
         question = f"{label}: always survives?"
-        failures = [line for line in self.failing if line.startswith(f"writes: {label}: ")]
+        failures = [line for line in self.failing if get_failure(line).heading == (Subject.WRITES, label)]
         for fate, shown in self.writes[label].fates.items():
             if not all(Fate(part).survives for part in fate.split("+")):
                 # A failure with this fate may know more than the example does.
-                own = [line for line in failures if f"found {fate}" in line]
+                own = [line for line in failures if get_failure(line).fate == fate]
                 when = self.describe_when(own[0]) if len(own) == 1 else describe_example(shown.departures)
                 return question, False, ", ".join(filter(None, (fate, when)))
         return question, self.complete or None, ""
@@ -124,7 +126,9 @@ class Check(check.Check, kw_only=True):
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self.to_json(), self.scenario, self.deciding, replay_failures(self)))
+        return shown(
+            add_summary(to_document(self), self.scenario, self.deciding, replay_failures(self), self.all_warnings)
+        )
 
 
 class Sweep(sweep.Sweep, kw_only=True):
@@ -153,7 +157,9 @@ class Sweep(sweep.Sweep, kw_only=True):
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self.to_json(), self.scenario, self.deciding, replay_failures(self)))
+        return shown(
+            add_summary(to_document(self), self.scenario, self.deciding, replay_failures(self), self.all_warnings)
+        )
 
 
 class LossMap(lossmap.LossMap, kw_only=True):
@@ -190,7 +196,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         from failsim.report.notebook import render_loss_map as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self._named(), self.scenario, self.deciding))
+        return shown(add_summary(self._named(), self.scenario, self.deciding, warnings=self.all_warnings))
 
     def _shown(self, write: str | None) -> str:
         labels = list(dict.fromkeys(label for part in self.parts for label, _ in part.fates))
@@ -211,7 +217,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         for number, act in enumerate((may.as_stated for may in self.scenario.may), 1):
             what = f"{act.kind} {act.target or act.resource or ''}" if isinstance(act, Fault) else act.commands[0].text
             called[f"may/{number}/at/1"] = what.strip()
-        document = self.to_json()
+        document = to_document(self)
         if len({called.get(name, name) for name, _ in self.windows}) < len(self.windows):
             return document
         for part in (document, *document["regions"]):
@@ -231,6 +237,11 @@ def _fates(writes: Mapping[str, check.CheckedWrites] | Mapping[str, sweep.SweptW
 def _first_few(items: Iterable[str], limit: int = 3) -> str:
     distinct = list(dict.fromkeys(items))
     return ", ".join(distinct[:limit]) + (f" and {len(distinct) - limit:,} more" if len(distinct) > limit else "")
+
+
+def to_document(result: check.Check | sweep.Sweep | lossmap.LossMap) -> JsonObject:
+    """Return a result's JSON for the reports, in which each failure still has its record."""
+    return result.to_json() | {"failures": list(result.failure_lines)}
 
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:

@@ -29,7 +29,9 @@ from failsim.explore.runs.outcome import Outcome
 from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.json_types import JsonObject
+from failsim.judge.failure import Subject
 from failsim.judge.result import combine_results, decide, exit_code
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.availability.document import get_availability
@@ -46,7 +48,7 @@ from failsim.report.console.terminal import console
 from failsim.report.csv_text import to_csv
 from failsim.report.page import exploration
 from failsim.report.result_summary import add_summary, get_summary
-from failsim.results import replay_failures
+from failsim.results import replay_failures, to_document
 from failsim.scenario.model import Fault, Scenario
 
 LONG_SEARCH = 1_000
@@ -123,7 +125,7 @@ def sweep(
         print_stderr(f"{found.file}: interrupted after {done:,} of {seeds:,} runs; {advice}")
         return 130
 
-    document = add_summary(result.to_json(), found, result.deciding, replay_failures(result))
+    document = add_summary(to_document(result), found, result.deciding, replay_failures(result), result.all_warnings)
     if page is not None:
         _write_page(page, document, found)
     if csv is not None:
@@ -132,7 +134,7 @@ def sweep(
     if as_json:
         print_result(document)
     elif not show_briefly(found, document):
-        tokens = [share.replay for share in result.failing.values()]
+        tokens = [share.replay for share in result.failed.values()]
         show_sweep(
             document, tokens, found.expect, console(), verbose=verbose, outage=_explain_downtime(found, document)
         )
@@ -354,7 +356,8 @@ def _compute_map(
 def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:
     """Map the times at which a write fails, for a page without --map. None unless the whole map is cheap."""
     # Only a search of all timings gives exact windows, and the map repeats that search.
-    windows = next((each.windows for line, each in checked.failing.items() if line.startswith("writes: ")), ())
+    of_writes = (each.windows for line, each in checked.failing.items() if get_failure(line).subject is Subject.WRITES)
+    windows = next(of_writes, ())
     if not windows or checked.interrupted:
         return None
     drawing = _compute_map(checked.scenario, windows, checked.policy, checked.until, 5 * MAX_BRANCHES, limits)
@@ -364,11 +367,13 @@ def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:
 def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
     """Return the document of a check, a map, or both. Its summary is about both, like the exit code."""
     first, last = outcomes[0], outcomes[-1]
-    document = first.to_json() | ({} if last is first else {"map": last.to_json()})
+    document = to_document(first) | ({} if last is first else {"map": to_document(last)})
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
     worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
     failing = replay_failures(first) if isinstance(first, Check) else ()
-    return add_summary(document | worse, scenario, first.deciding, failing) | document
+    summarized = add_summary(document | worse, scenario, first.deciding, failing, first.all_warnings)
+    summarized.update(document)
+    return summarized
 
 
 def _explain_downtime(scenario: Scenario, document: JsonObject, policy: str | None = None) -> str:
@@ -394,7 +399,7 @@ def _show(
     out, expect = console(), scenario.expect
     if drawing is not None and drawing.parts:
         cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
-        show_map(drawing.to_json(), cells, expect, out, overlapping=drawing.overlapping)
+        show_map(to_document(drawing), cells, expect, out, overlapping=drawing.overlapping)
     if "regions" in document:
         show_summary(get_summary(document), out, verbose=verbose)
         return

@@ -2,11 +2,18 @@
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from failsim.commands.reasons import get_remedy
 from failsim.history.events import Begin
+from failsim.history.expect import ExpectedWrite
+from failsim.history.note_wording import read_stored_note
+from failsim.judge.expectations import check_write
 from failsim.judge.outages import Obstacle, ObstacleKind
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Phrase
+from failsim.judge.warnings import REJECTED_STEP_ADVICE
+from failsim.judge.write_judgment import Judgment
 from failsim.syntax.reason import STANDARD_REMEDIES, Reason
 
 FIX_EARLIER = (
@@ -43,3 +50,17 @@ def stated_number(begin: Begin, path: Sequence[str], name: str, default: int) ->
 
 def without_finding(failure: str) -> str:
     return failure.rpartition(", found ")[0] or failure
+
+
+def describe_unexpected(expected: ExpectedWrite, judged: Judgment) -> str:
+    failure = check_write("", expected, judged)
+    return failure.why if failure else ""
+
+
+def drop_advice(text: str) -> str:
+    return replace(read_stored_note(text), advice="").describe()
+
+
+def drop_repeated_advice(texts: list[str]) -> list[str]:
+    repeated = [text for text in texts if text.endswith(REJECTED_STEP_ADVICE)][:-1]
+    return [drop_advice(text) if text in repeated else text for text in texts]

@@ -3,7 +3,8 @@
 An assumption has no short line if a search covers its alternative, or if `failsim.explore.deciding` tries it.
 """
 
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, summarize_names
+from failsim.history.note_wording import Label, NoteParts
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, make_note, summarize_names
 from failsim.json_types import Frozen
 
 
@@ -17,8 +18,8 @@ class Assumption(Frozen):
     def note(self, *subjects: str, matters: bool = True) -> ScenarioNote:
         """`matters`: the run has met the situation in a way that can change its result."""
         text = self.text.format(summarize_names(subjects))
-        brief = f"Assumed: {self.brief}." if matters and self.brief else ""
-        return ScenarioNote(ASSUMED_SETTING, self.key, 0, f"Assumed: {text}", brief)
+        brief = f"{self.brief}." if matters and self.brief else ""
+        return make_note(ASSUMED_SETTING, self.key, NoteParts(Label.ASSUMED, text, brief))
 
 
 # --- membership and quorum ----------------------------------------------------------------------------------------

@@ -13,7 +13,11 @@ from typing import Any
 
 import msgspec
 
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, summarize_names
+from failsim.history.notes import (
+    ScenarioNote,
+    make_assumption,
+    summarize_names,
+)
 from failsim.json_types import Frozen
 
 
@@ -81,8 +85,8 @@ class Unsimulated(Frozen):
     scope: tuple[str, ...] = ()
 
     def note(self, *, matters: bool) -> ScenarioNote:
-        text = f"Assumed: {self.text.replace('{}', summarize_names(self.holders), 1)}."
-        return ScenarioNote(ASSUMED_SETTING, self.key, 0, text, text if matters else "")
+        text = self.text.replace("{}", summarize_names(self.holders), 1)
+        return make_assumption(self.key, f"{text}.", is_shown=matters)
 
 
 class _Section(Frozen):

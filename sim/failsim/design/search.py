@@ -84,7 +84,7 @@ def review(
         raise KeyboardInterrupt
     if stopped is not None:
         searches.keep_finished()
-        reviewer.unsearched = Answer(Survives.INCONCLUSIVE, reason=incomplete_reasons(0, {}, at_most, stopped)[0])
+        reviewer.unsearched = Answer(Survives.INCONCLUSIVE, reason=str(incomplete_reasons(0, {}, at_most, stopped)[0]))
     return answer_rows(is_interrupted=stopped == INTERRUPTED)  # this repeats no search and no run
 
 

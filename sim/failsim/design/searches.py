@@ -83,7 +83,7 @@ class PartSearch(Frozen):
         search, stopped = search_availability(self.work, explore, PATIENCE)
         if stopped == INTERRUPTED:
             raise KeyboardInterrupt
-        doubts = incomplete_reasons(0, search.reasons, self.at_most, stopped)
+        doubts = tuple(map(str, incomplete_reasons(0, search.reasons, self.at_most, stopped)))
         doubts += tuple(entry.why for run in search.examples.values() for entry in run.verdict().passed_over)
         answers = Answers(_read_answers(search, doubts, subjects))
         answers.courses, answers.transfers = None if doubts else sharing.courses, sharing.transfers

@@ -13,7 +13,10 @@ from failsim.design.requirements import is_restricted
 from failsim.design.results import Cell, Survival, Survives, format_bound, worst
 from failsim.design.settings import describe_setting_changes
 from failsim.design.suggestions import Suggestion
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
+from failsim.history.note_wording import Label
+from failsim.history.notes import (
+    make_assumption,
+)
 from failsim.judge.outages.parts import describe_parts
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.report import csv_text
@@ -50,10 +53,10 @@ def build_table(
         settings += [line if is_shared else f"{name}: {line}" for line in lines]
 
     summary = summarize_notes(results)
-    notes = summary.list_notes(verbose=verbose)
+    notes = summary.select_notes(verbose=verbose)
+    assumed = [note.describe_assumed(brief=not verbose) for note in notes.values() if note.parts.label is Label.ASSUMED]
     if not verbose:
-        notes.append(f"Assumed: {summary.describe_counted()} (--verbose)")
-    assumed = [text.removeprefix("Assumed: ") for text in notes if text.startswith("Assumed: ")]
+        assumed.append(f"{summary.describe_counted()} (--verbose)")
     left_out = _merge(
         item
         for result, conclusion in zip(results, conclusions, strict=True)
@@ -65,7 +68,7 @@ def build_table(
         WHY_NOT: reasons,
         "Registry": _merge(settings),
         OTHER_CHANGES: [each.describe() for each in suggestions if each.change != conclusions[0].change],
-        "Settings": [text for text in notes if not text.startswith("Assumed: ")],
+        "Settings": [line for line, note in notes.items() if note.parts.label is not Label.ASSUMED],
         "Assumed": [text[0].upper() + text[1:] for text in assumed],
         "Left out": [f"{join_with_and(left_out)}."],
         "Hint": _merge(hint for result in results for hint in list_hints(result)),
@@ -229,9 +232,9 @@ def summarize_notes(results: Sequence[Survival]) -> Summary:
     notes = [note for result in results for note in result.notes]
     for result in results:
         defaults = set(_list_defaults(result.design))
-        for line in list_assumptions(result.design):
-            text = f"Assumed: {line}"
-            notes.append(ScenarioNote(ASSUMED_SETTING, "cluster", 0, text, "" if line in defaults else text))
+        notes += (
+            make_assumption("cluster", line, is_shown=line not in defaults) for line in list_assumptions(result.design)
+        )
 
     return Summary().with_notes(notes, [note for result in results for note in result.deciding])
 

@@ -9,14 +9,14 @@ from enum import StrEnum
 from itertools import islice
 
 from failsim.checkpoint.policy import Policy
-from failsim.cluster.components.health import LEASE
+from failsim.cluster.components.health import HEALTH_CHECK, LEASE
 from failsim.cluster.profile import Profile
 from failsim.driver.core.choices import ASSUMED_SUBJECTS, PinnedSource
 from failsim.driver.core.witness_holder import SPLITTING, list_acts
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failure_wording import word_failure
+from failsim.judge.shown_failures import word_failure
 from failsim.scenario.model import Fault, Scenario
 
 MAX_RUNS = 40
@@ -51,7 +51,7 @@ class Chance(Frozen):
     """A choice that decided an expectation, with a run in which it is made differently.
 
     `departure`: that choice, in words. `failures`: the expectations that fail in that run. `replay`: its token.
-    `worded`: the first failure, as its expectation was written.
+    `worded`: the first failure, as its expectation was written. `setting`: the one that would settle it, if any.
     """
 
     kind: ChanceKind
@@ -59,6 +59,7 @@ class Chance(Frozen):
     failures: tuple[str, ...]
     replay: str
     worded: tuple[str, ...] = ()
+    setting: str = ""
 
     def to_json(self) -> JsonObject:
         example = {"departure": self.departure, "failures": list(self.failures), "replay": self.replay}
@@ -98,7 +99,11 @@ def find_chances(scenario: Scenario, result: RunResult, policy: Policy | None, u
                 lines = tuple(failed[expectation] for expectation in order)
                 token = make_token(scenario, other, policy=policy, until=until)
                 worded = tuple(word_failure(other.verdict(), line) for line in lines[:1])
-                chances.append(Chance(kind, _describe_option(scenario, kind, name, option), lines, token, worded))
+                departure = _describe_option(scenario, kind, name, option)
+                setting = (
+                    HEALTH_CHECK if name.startswith(("health-default/", f"timeout-varies/{HEALTH_CHECK}/")) else ""
+                )
+                chances.append(Chance(kind, departure, lines, token, worded, setting))
                 break
     return tuple(chances)
 

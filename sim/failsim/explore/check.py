@@ -87,6 +87,7 @@ from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.history.trail import get_trail
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failure import fail_warnings
 from failsim.judge.loss_window import (
     LossWindow,
     WindowKind,
@@ -96,13 +97,15 @@ from failsim.judge.loss_window import (
     windows_to_json,
 )
 from failsim.judge.losses import Losses
-from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
+from failsim.judge.result import decide, warn_of_truth_test
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import list_unchecked_losses, list_unreached, list_unused_answers
 from failsim.judge.wording import describe_example, format_count
 from failsim.scenario.model import Act, App, Do, Fault, Scenario, Script
 from failsim.simulated.run import start_run
+from failsim.syntax.reason import with_arguments
 
 ALONE = 500
 """Up to this many schedules are explored without starting worker processes."""
@@ -138,7 +141,7 @@ class Shown(Frozen, kw_only=True):
 
 
 def _to_json(outcomes: dict[str, Shown]) -> JsonObject:
-    return {name: shown.to_json() for name, shown in outcomes.items()}
+    return {str(name): shown.to_json() for name, shown in outcomes.items()}
 
 
 class CheckedWrites(Frozen):
@@ -257,10 +260,18 @@ class Check(Frozen, kw_only=True, dict=True):
     @property
     def failures(self) -> tuple[str, ...]:
         """A line for each way in which an expectation fails, and when it does."""
-        lines = [", ".join(filter(None, (line, self.describe_when(line)))) for line in self.failing]
+        return tuple(map(str, self.failure_lines))
+
+    @property
+    def failure_lines(self) -> tuple[str, ...]:
+        """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+        lines = []
+        for line in self.failing:
+            when = self.describe_when(line)
+            lines.append(str(replace(get_failure(line), condition=when and f", {when}")))
         if self.uncertainty.cases:
             lines += self.uncertainty.cases.more_failures
-        return *map(str, lines), *self.strict_failures  # serializers reject a `FailureLine`
+        return *lines, *self.strict_failures
 
     def always_fails(self, line: str) -> bool:
         """Whether every timing has this failure of `failing`."""
@@ -321,7 +332,7 @@ class Check(Frozen, kw_only=True, dict=True):
             "file": self.scenario.file,
             "schedules": self.schedules,
             "complete": self.complete,
-            "left": list(self.left),
+            "left": list(map(str, self.left)),
             "expected": self.scenario.expect.stated,
             "changes": self.scenario.expect.changes,
             "passed": self.passed,
@@ -479,7 +490,8 @@ def _with_windows(checked: Check, work: CheckJob, progress: Progress | None) -> 
 
     found: list[Losses] = []
     if stop_reason := run_until_stopped(lambda: found.append(search_windows(work, watch).losses)):
-        unfinished = (f"no loss is tolerated, because the search for its window stopped early ({stop_reason})",)
+        line = f"no loss is tolerated, because the search for its window stopped early ({stop_reason})"
+        unfinished = (with_arguments(line, cause=stop_reason),)
         is_interrupted = stop_reason == INTERRUPTED
         if scenario.tolerate is None:  # only the suggestion is missing
             return replace(checked, interrupted=is_interrupted)

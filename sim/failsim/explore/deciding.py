@@ -23,9 +23,12 @@ from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.runs.token import decode_token
 from failsim.explore.upgrade import explain_upgrade
-from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
-from failsim.judge.expectations import Subject
-from failsim.judge.failure_wording import word_failure
+from failsim.history.notes import (
+    ScenarioNote,
+    make_assumption,
+)
+from failsim.judge.failure import Subject
+from failsim.judge.shown_failures import word_failure
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
@@ -79,11 +82,11 @@ def find_deciding(
         return effect or compare_further(changed, others)
 
     untested = _find_untested(scenario, stated)
-    notes = {note.key: replace(note, brief=note.text) for note in used if note.key in untested}
+    notes = {note.key: note.with_parts(short=note.parts.statement) for note in used if note.key in untested}
     for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
         if setting.key not in skipped and (effect := _find_effect(setting, compare)):
-            text = f"Assumed: {setting.assumed}. {effect}. Set {setting.setting}."
-            notes[setting.key] = ScenarioNote(ASSUMED_SETTING, setting.key, 0, text, brief=text)
+            text = f"{setting.assumed}. {effect}. Set {setting.setting}."
+            notes[setting.key] = make_assumption(setting.key, text)
 
     def passes(changed: Scenario) -> bool:
         return all(run.passed for run in repeat(changed))
@@ -134,8 +137,8 @@ def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scop
         return describe_outcome(()) + scope
     if (end := after.monitor.end) and end.unfinished:
         return f"the run ends before {end.unfinished[0]} completes"
-    lines = [failure.key if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
-    return describe_outcome([word_failure(after, line) for line in lines or after.failures])
+    lines = [failure.general if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
+    return describe_outcome([word_failure(after, line) for line in lines or after.failure_lines])
 
 
 def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:

@@ -40,7 +40,8 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import Entry
 from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions, select_warnings
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
+from failsim.judge.failure import fail_warnings
+from failsim.judge.result import decide, warn_of_truth_test
 from failsim.judge.uncertainty import CERTAIN
 from failsim.judge.warnings import list_unchecked_losses, list_unreached
 from failsim.scenario.model import Scenario
@@ -133,13 +134,18 @@ class LossMap(Frozen, kw_only=True):
     summed: bool
     schedules: int
     left: tuple[str, ...]
-    failures: tuple[str, ...] = ()
+    failure_lines: tuple[str, ...] = ()
     interrupted: bool = False
     unresolved: tuple[Entry, ...] = ()
     run_warnings: tuple[ScenarioNote, ...] = ()
     strict_failures: tuple[str, ...] = ()
     assumed_settings: tuple[ScenarioNote, ...] = ()
     deciding: tuple[ScenarioNote, ...] = ()  # the assumed settings that change the result of a sample of timings
+
+    @property
+    def failures(self) -> tuple[str, ...]:
+        """A line for each way in which an expectation fails. `failure_lines` also has their records."""
+        return tuple(map(str, self.failure_lines))
 
     @property
     def complete(self) -> bool:
@@ -159,7 +165,7 @@ class LossMap(Frozen, kw_only=True):
     def as_strict(self) -> Self:
         """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
         added = fail_warnings(self.all_warnings)
-        return replace(self, failures=tuple(dict.fromkeys((*self.failures, *added))), strict_failures=added)
+        return replace(self, failure_lines=tuple(dict.fromkeys((*self.failure_lines, *added))), strict_failures=added)
 
     def __bool__(self) -> bool:
         return warn_of_truth_test(self)
@@ -205,7 +211,7 @@ class LossMap(Frozen, kw_only=True):
             "file": self.scenario.file,
             "schedules": self.schedules,
             "complete": self.complete,
-            "left": list(self.left),
+            "left": list(map(str, self.left)),
             "passed": self.passed,
             "failures": list(self.failures),
             "windows": {name: _seconds(bounds) for name, bounds in self.windows},
@@ -287,7 +293,7 @@ def loss_map(
         summed=drawing.summed,
         schedules=drawing.schedules,
         left=(*unfinished, *map(describe_unresolved, unresolved)),
-        failures=tuple(str(line) for line in drawing.failing if uncertainty.is_certain(line)),
+        failure_lines=tuple(filter(uncertainty.is_certain, drawing.failing)),
         interrupted=interrupted,
         unresolved=unresolved,
         assumed_settings=select_assumptions(*default.scenario_notes, *drawing.accounts.assumed_settings),

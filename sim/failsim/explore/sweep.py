@@ -76,6 +76,8 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failure import Failure, fail_warnings
+from failsim.judge.failure_wording import word_line
 from failsim.judge.loss_window import (
     LossWindow,
     list_accepted_failures,
@@ -84,8 +86,9 @@ from failsim.judge.loss_window import (
     windows_to_json,
 )
 from failsim.judge.outages.parts import FaultsAndEffect
-from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
+from failsim.judge.result import decide, warn_of_truth_test
 from failsim.judge.rule_ids import NOT_REACHED
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.warnings import list_unchecked_losses
 from failsim.scenario.left_out import describe_rates, list_unrated
 from failsim.scenario.loader import list_digests
@@ -212,7 +215,8 @@ class Sweep(Frozen, kw_only=True, dict=True):
     `outdated`: the figures are those of stored runs that no longer repeat. `left` says so, and there are no tokens.
     `unlabeled`: the changes of steps without a label that do not survive.
     `run_warnings`: the failed steps of all runs, and the other warnings of the default run.
-    `loss_windows`: as for a check, if the scenario has `tolerate`. `failing` lacks the tolerated losses.
+    `loss_windows`: as for a check, if the scenario has `tolerate`.
+    `failed`: the runs that have each failure, without the tolerated losses.
     """
 
     scenario: Scenario
@@ -220,7 +224,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
     guided: bool = False
     writes: dict[str, SweptWrites]
     anomalies: dict[str, Share]
-    failing: dict[str, Share]
+    failed: dict[Failure, Share]
     left: tuple[str, ...] = ()
     unresolved: tuple[Entry, ...] = ()
     availability: SweptAvailability = SweptAvailability(0, {}, {})
@@ -246,19 +250,29 @@ class Sweep(Frozen, kw_only=True, dict=True):
         fates = (share.replay for writes in self.writes.values() for share in writes.fates.values())
         roles = self.availability.roles
         worst = (roles[name].worst_replay for name in rank_roles(self.scenario, roles))
-        tokens = (*(share.replay for share in self.failing.values()), *worst, *fates)
+        tokens = (*(share.replay for share in self.failed.values()), *worst, *fates)
         seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
         examples: list[Timing] = [*read_examples(self.scenario, tokens), *seeded]
         used = self.assumed_settings if self.passed else ()
         return find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs", used=used)
 
     @property
+    def failing(self) -> dict[str, Share]:
+        """`failed`, by the text of each failure."""
+        return {word_line(failure): share for failure, share in self.failed.items()}
+
+    @property
     def failures(self) -> tuple[str, ...]:
         """A line for each expectation that failed in a run."""
-        lines = (
-            f"{line} (in {share.count:,} of {share.runs:,} runs, first with seed {share.first_seed})"
-            for line, share in self.failing.items()
-        )
+        return tuple(map(str, self.failure_lines))
+
+    @property
+    def failure_lines(self) -> tuple[str, ...]:
+        """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+        lines = []
+        for failure, share in self.failed.items():
+            runs = f" (in {share.count:,} of {share.runs:,} runs, first with seed {share.first_seed})"
+            lines.append(str(replace(failure, condition=runs)))
         return *lines, *self.strict_failures
 
     @property
@@ -339,7 +353,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
         return document
 
     def _shares_to_json(self, shares: dict[str, Share]) -> JsonObject:
-        return {name: share.to_json(estimated=not self.guided) for name, share in shares.items()}
+        return {str(name): share.to_json(estimated=not self.guided) for name, share in shares.items()}
 
 
 def sweep(
@@ -395,7 +409,7 @@ def _without_tolerated(swept: Sweep) -> Sweep:
     """Remove the failures that a check tolerates. A sample of runs cannot show how long a window is."""
     scenario, branches = swept.scenario, count()
     is_asked = scenario.tolerate is not None and scenario.has_single_disturbance
-    if not (is_asked and any(map(may_be_unavoidable, swept.failing))):
+    if not (is_asked and any(may_be_unavoidable(str(failure)) for failure in swept.failed)):
         return swept
 
     def count_branch(*_: int) -> None:
@@ -411,8 +425,8 @@ def _without_tolerated(swept: Sweep) -> Sweep:
         return replace(swept, left=(*swept.left, reason))
 
     tolerated = list_accepted_failures(checked.loss_windows)
-    failing = {line: share for line, share in swept.failing.items() if line not in tolerated}
-    return replace(swept, failing=failing, loss_windows=checked.loss_windows)
+    failed = {failure: share for failure, share in swept.failed.items() if str(failure) not in tolerated}
+    return replace(swept, failed=failed, loss_windows=checked.loss_windows)
 
 
 def _make_header(work: SweepJob, first_history: Sequence[AnyEvent]) -> JournalHeader:
@@ -548,7 +562,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
             for label in labels
         },
         anomalies=count_by(lambda outcome: outcome.anomalies),
-        failing=count_by(lambda outcome: tuple(map(str, outcome.failures))),
+        failed={get_failure(line): share for line, share in count_by(lambda outcome: outcome.failures).items()},
         left=tuple(f"{describe_unresolved(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
         unresolved=tuple(unresolved),
         assumptions=tuple(entry for entry in entries if entry not in unresolved),
@@ -589,11 +603,12 @@ def _group_seeds(work: SweepJob, seeds: int, batches: list[SeedBatch]) -> dict[O
             if seed < seeds:  # a journal may have more seeds than this call asks for
                 seeds_of.setdefault(outcome, []).append(seed)
 
-    # An older release may have stored an outcome in other words. Count it under today's.
+    # A folder stores failures as text, perhaps in an older release's words. Count them under today's records.
     for stored in [outcome for outcome in seeds_of if outcome.failures]:
         current = work.outcome(min(seeds_of[stored]))
-        if current != stored and normalize_wording(current) == normalize_wording(stored):
-            seeds_of.setdefault(current, []).extend(seeds_of.pop(stored))
+        if normalize_wording(current) == normalize_wording(stored):
+            moved = seeds_of.pop(stored)  # first, because both outcomes may be equal
+            seeds_of.setdefault(current, []).extend(moved)
 
     counted = sum(map(len, seeds_of.values()))
     assert counted == seeds, f"{counted} of {seeds} seeds were counted"

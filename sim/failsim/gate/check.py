@@ -104,6 +104,7 @@ def build_report(target: Target, result: ProcedureResult, detail: Detail) -> Fil
         source=result.text,
         guessed=target.cluster is None,
         text=_render(result, detail) if detail.text else "",
+        reason=result.summarize().reason if detail.text else "",
         fix=result.context.recommended,
         document=result.to_json() if detail.document else {},
     )

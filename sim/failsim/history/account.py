@@ -77,13 +77,14 @@ def find_suppression(suppressions: Iterable[Suppression], location: Location | N
 REPORTED = "reported"
 """In `RunFacts.handlers`, this marks a line that writes to the error or warning stream."""
 
-INITIAL_STATE = "the result depends on that"
+INITIAL_STATE = Reason.of("assumed.initial-state")
 """The reason of an assumption about a resource's state before the script."""
 
-ARGUMENTS, CALL = "the script's arguments", "called after the script has run"
+ARGUMENTS = Reason.of("assumed.arguments")
+CALL = Reason.of("assumed.call")
 """The reasons of the assumptions that a script's inputs give."""
 
-DECLARED = "declared harmless"
+DECLARED = Reason.of("assumed.declared")
 """The reason of an assumption that comes from `--harmless`."""
 
 ON_EACH_NODE = "you make this change on each node, because the cluster does not copy it"

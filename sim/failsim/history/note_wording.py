@@ -33,7 +33,7 @@ class NoteParts(Frozen, omit_defaults=True):
 
 
 _STORED = (
-    r"(?s)(?:(Warning|Assumed|Note): )?(.*?)(?:(?<=' failed with) (\w+ \(\d+\))\.)?"
+    r"(?s)(?:(Warning|Assumed|Note): )?(.*?)(?:(?<=' failed with) (\w+ \(\d+\))\.|(?<= stops the script:) (.*?)\.)?"
     r"(?: ((?:If (?:the step must fail|it may fail|that is intended), |Check the target and the time).*))?"
 )
 
@@ -42,5 +42,6 @@ def read_stored_note(text: str) -> NoteParts:
     """Read a stored format: saved results and older sweep folders have only the line of a note."""
     found = re.fullmatch(_STORED, text)
     assert found is not None
-    label, statement, error, advice = found.groups("")
-    return NoteParts(Label(label), statement, error=error, advice=advice)
+    label, statement, rejection, uncaught, advice = found.groups("")
+    short = f"{statement.removesuffix(':')}." if uncaught else ""
+    return NoteParts(Label(label), statement, short, error=rejection or uncaught, advice=advice)

@@ -6,8 +6,11 @@ from math import ceil
 
 from failsim.history.account import Location
 from failsim.history.fates import Cause
-from failsim.history.notes import ScenarioNote
+from failsim.history.note_wording import Label, NoteParts
+from failsim.history.notes import ScenarioNote, make_note
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failure_wording import Wanted
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import describe_disturbance
 
 LOSS_WINDOW = "loss-window"
@@ -80,7 +83,8 @@ Windows = Mapping[str, tuple[LossWindow, ...]]
 
 def may_be_unavoidable(failure: str) -> bool:
     """Whether a line of `Check.failing` is about an unsaved write. Only its window can show that it is unavoidable."""
-    return failure.endswith(f"({Cause.UNSAVED})")
+    record = get_failure(failure)
+    return record.kind is Wanted.VALUE and record.cause is Cause.UNSAVED
 
 
 def list_accepted_failures(windows: Collection[LossWindow]) -> set[str]:
@@ -106,9 +110,9 @@ def list_window_notes(windows: Collection[LossWindow]) -> Iterator[ScenarioNote]
         text = f"{word} ({', '.join(window.rules)}) of {window.label}: {window.describe()}."
         if window.kind is WindowKind.BOUNDED:
             text += " It is not tolerated, because a different procedure could avoid it."
-        yield ScenarioNote(LOSS_WINDOW, window.label, 0, text, brief=text)
+        yield make_note(LOSS_WINDOW, window.label, NoteParts(Label.NONE, text, short=text))
     if advice := suggest_tolerance(windows, or_key=True):
-        yield ScenarioNote(LOSS_WINDOW, "tolerate", 0, advice, brief=advice)
+        yield make_note(LOSS_WINDOW, "tolerate", NoteParts(Label.NONE, advice, short=advice))
 
 
 def windows_to_json(windows: Collection[LossWindow]) -> JsonObject:

@@ -4,7 +4,13 @@ from collections.abc import Collection, Iterator
 
 from failsim.declarations.assumptions import NO_DISK
 from failsim.history.account import Location
-from failsim.history.notes import CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA, ScenarioNote
+from failsim.history.note_wording import Label, NoteParts
+from failsim.history.notes import (
+    CLUSTER_SERVICE_DISABLED,
+    MISSING_ON_REPLICA,
+    ScenarioNote,
+    make_note,
+)
 
 UPGRADE = "upgrade"
 _NEW_RULES = CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA
@@ -31,4 +37,4 @@ def explain_new_findings(findings: Collection[tuple[Location, str]]) -> Iterator
 
 def make_upgrade_note(key: str, changes: list[str], edits: list[str], scope: str = "") -> ScenarioNote:
     text = f"Changed in 0.8.0: {'; '.join(changes)}. To keep the earlier result{scope}, {', and '.join(edits)}."
-    return ScenarioNote(UPGRADE, key, 0, text, brief=text)
+    return make_note(UPGRADE, key, NoteParts(Label.NONE, text, short=text))

@@ -54,7 +54,6 @@ from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFI
 from failsim.judge.step_checks import list_early_checks, list_unintended_errors
 from failsim.judge.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.warnings import (
-    drop_advice,
     find_removal_warnings,
     find_write_warnings,
     list_failed_steps,
@@ -66,6 +65,7 @@ from failsim.judge.warnings import (
 from failsim.judge.wording import MAX_LISTED
 from failsim.judge.write_judgment import Judgment
 from failsim.registry import KeyPath, KeyTree, as_typed
+from failsim.syntax.reason import with_arguments
 
 Adviser = Callable[["Verdict", int], Advice]
 """A callback that suggests a fix for a write and tests it by repeating the run."""
@@ -494,7 +494,8 @@ class Verdict:
         if all(monitor.commands[record.event.command].label for record in monitor.records.values()):
             return ()  # spares a sweep the cost of explaining each write
         lost = (write for write in self.told if write.label is None and not write.survives)
-        return tuple(dict.fromkeys(f"a change by {self.name_source(write.id)} is {write._outcome}" for write in lost))
+        fates = {f"a change by {self.name_source(write.id)} is {write._outcome}": write.fate for write in lost}
+        return tuple(with_arguments(line, fate=fate) for line, fate in fates.items())
 
     expected_failure = ""
     """Why the scenario is known to fail. Only a test runner sets it, and it never changes `passed`."""
@@ -502,8 +503,7 @@ class Verdict:
     def as_strict(self) -> Self:
         """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
         strict = copy(self)
-        brief = (structs.replace(note, text=drop_advice(note.text)) for note in self.all_warnings)
-        strict.strict_failures = fail_warnings(brief if self.failed else self.all_warnings)
+        strict.strict_failures = fail_warnings(self.all_warnings, advice=not self.failed)
         return strict
 
     def __bool__(self) -> bool:

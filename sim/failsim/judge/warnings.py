@@ -309,23 +309,6 @@ def _warn_of_rejection(monitor: Monitor, step: int, problem: str, error: str = "
     return make_step_warning(REJECTED_COMMAND, step, problem, error=error, advice=REJECTED_STEP_ADVICE)
 
 
-def drop_repeated_advice(texts: list[str]) -> list[str]:
-    """Keep the advice on rejected steps only in the last warning that has it. A search can find dozens."""
-    advice = f" {_IF_INTENDED} {_IF_TOLERATED}"
-    repeated = [text for text in texts if text.endswith(advice)][:-1]
-    return [text.removesuffix(advice) if text in repeated else text for text in texts]
-
-
-def drop_advice(text: str) -> str:
-    """Remove the advice from a warning of a test that also fails for another reason.
-
-    The warning then usually follows from that failure, and to accept it would only weaken the test.
-    """
-    return re.sub(
-        r" (If (the step must fail|it may fail|that is intended), |Check the target and the time).*", "", text
-    )
-
-
 def _warn_of_script_error(monitor: Monitor, step: int, why: str) -> ScenarioNote:
     """Describe an uncaught error, or else the exit code and the script's last message."""
     warn = partial(make_step_warning, SCRIPT_ERROR, step, advice=_IF_INTENDED)
@@ -394,8 +377,12 @@ def list_unchecked_losses(
         parts = {Fate(part) for fate in fates[label] for part in fate.split("+")} - {Fate.REJECTED}
         if label not in expect.writes and not all(part.survives for part in parts):
             yield _warn_of_loss(loss)
-    # Sweep folders store these losses as lines.
-    yield from (_warn_of_loss(loss) for loss in unlabeled if not loss.endswith(Fate.REJECTED))
+    yield from (_warn_of_loss(loss) for loss in unlabeled if not _is_rejection(loss))
+
+
+def _is_rejection(loss: str) -> bool:
+    """A loss without data has a stored format: sweep folders have only its line, which ends with the fate."""
+    return (get_argument(loss, "fate") or loss.rpartition(" ")[2]) == Fate.REJECTED
 
 
 def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:

@@ -47,7 +47,10 @@ def format_elapsed(at: int) -> str:
 
 
 def convert_long_times(sentence: str) -> str:
-    """Apply `format_elapsed` to a sentence that JSON has in seconds. Quoted data is left as it is."""
+    """Apply `format_elapsed` to a sentence that JSON has in seconds. Quoted data is left as it is.
+
+    This is the last step before a sentence is shown, so nothing may be decided from its result.
+    """
 
     def convert(found: re.Match[str]) -> str:
         return format_elapsed(round(float(found[1]) * 1_000_000)) if found[1] else found[0]

@@ -19,6 +19,7 @@ from failsim.explore.runs.deadline import use_deadline
 from failsim.limits import memory_limit
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time
+from failsim.syntax.reason import with_arguments
 
 RESERVED_SHARE, RESERVED_SECONDS = 0.2, 15.0
 """The part of the time limit that searches leave for the rest of the command, and the maximum of that part."""
@@ -75,7 +76,8 @@ class Limits:
         if time.monotonic() - self._measured < MEMORY_INTERVAL:
             return ""
         if memory_limit.measure_memory() > self.max_memory:
-            return f"--max-memory {memory_limit.format_size(self.max_memory)} was reached"
+            size = memory_limit.format_size(self.max_memory)
+            return with_arguments(f"--max-memory {size} was reached", is_memory_full=True)
         self._measured = time.monotonic()
         return ""
 

@@ -8,7 +8,6 @@ Holds:    files are read only by `OwnGame.__init__`. An answer does not depend o
 """
 
 import os
-import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -22,7 +21,6 @@ from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.inventory.model import is_collected
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import drop_advice
 from failsim.judge.wording import format_elapsed
 from failsim.playground.own_actions import TURN, OwnAction, OwnRequest, build_steps, list_settings
 from failsim.playground.own_scenario import build_test, check_test
@@ -145,7 +143,7 @@ def _list_frames(verdict: Verdict, turns: int, warnings: Sequence[ScenarioNote])
 
 def word_warning(note: ScenarioNote) -> str:
     """Return a warning without the step number and the advice, which are for the author of a scenario."""
-    return re.sub(r"\bstep \d+: ", "", drop_advice(note.text))
+    return note.with_parts(place="", advice="").text
 
 
 def _list_results(verdict: Verdict, start: int) -> Iterator[str]:

@@ -19,17 +19,13 @@ from failsim.history.account import (
     Entry,
     Location,
 )
+from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.expectations import NEVER_COMPLETED
-from failsim.judge.failure_wording import name_misplaced_role as name_misplaced_role  # noqa: PLC0414 (released here)
-from failsim.judge.failure_wording import word_failure as word_failure  # noqa: PLC0414
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, format_line_ranges, inflect, summarize_names
 from failsim.report.entry_text import describe_hint
 from failsim.syntax.quoting import TargetShell
-
-_FOUND_ON = ", found on "
-_INPUTS = {ARGUMENTS: "you run the script with these arguments", CALL: "you load the script, and then run"}
+from failsim.syntax.reason import as_variant, get_kind
 
 
 def format_source(label: str, location: Location | None) -> str:
@@ -56,47 +52,32 @@ def describe_entry(entry: Entry) -> str:
     return f"{entry.text} ({entry.why})" + (f"; {describe_hint([entry])}" if entry.remedy else "")
 
 
-def merge_failures(failures: Iterable[str]) -> dict[int, str]:
-    """The failures to show, by index.
-
-    Steps that did not complete in the same runs share the line of the first, as do the wrong owners of one role.
-    """
-    alike: dict[object, list[tuple[int, str]]] = {}
-    for index, failure in enumerate(failures):
-        _, is_unfinished, runs = failure.partition(NEVER_COMPLETED)
-        alike.setdefault(runs if is_unfinished else failure.partition(_FOUND_ON)[0], []).append((index, failure))
-
-    shown = {}
-    for (index, first), *later in alike.values():
-        failure = " or on ".join((first, *(line.partition(_FOUND_ON)[2] for _, line in later if _FOUND_ON in line)))
-        wording = f"never completed, nor did {format_count(len(later), 'later step')}" if later else NEVER_COMPLETED
-        # The line counts from the start of the step's own text, so line 1 would be mistaken for that of the file.
-        shown[index] = failure.replace(f", line 1) {NEVER_COMPLETED}", f") {wording}").replace(NEVER_COMPLETED, wording)
-    return shown
-
-
 def format_assumptions(entries: Iterable[Entry]) -> list[str]:
-    """A line for each kind of assumption, with the lines that it concerns.
+    return [note.text for note in note_assumptions(entries).values()]
+
+
+def note_assumptions(entries: Iterable[Entry]) -> dict[Entry, ScenarioNote]:
+    """The first entry and a note for each kind of assumption, with the lines that it concerns.
 
     A `--harmless` option is listed once, not again for each command that it covers.
     """
     entries = list(entries)
-    if any(entry.why == DECLARED and not entry.location.line for entry in entries):
-        entries = [entry for entry in entries if entry.why != DECLARED or not entry.location.line]
+    if any(get_kind(entry.why) == DECLARED.kind and not entry.location.line for entry in entries):
+        entries = [entry for entry in entries if get_kind(entry.why) != DECLARED.kind or not entry.location.line]
 
     alike: dict[object, list[Entry]] = {}
     for entry in entries:
         kind = UNLISTED_KEY if entry.code == UNLISTED_KEY else (entry.why, entry.remedy, bool(entry.location.line))
         alike.setdefault(kind, []).append(entry)
-    return [f"Assumed: {_describe_alike(group)}" for group in alike.values()]
+    return {group[0]: make_assumption("steps", _describe_alike(group)) for group in alike.values()}
 
 
 def _describe_alike(entries: list[Entry]) -> str:
     first, places = entries[0], {entry.location for entry in entries}
     texts = list(dict.fromkeys(entry.text for entry in entries))
-    if first.why in _INPUTS:
-        return f"{_INPUTS[first.why]}: {', '.join(texts)}"
-    if first.why == INITIAL_STATE:  # its line starts the resource, which would only confuse
+    if get_kind(first.why) in (ARGUMENTS.kind, CALL.kind):
+        return f"{as_variant(first.why, 'lead')}: {', '.join(texts)}"
+    if get_kind(first.why) == INITIAL_STATE.kind:  # its line starts the resource, which would only confuse
         return f"{first.text}; {first.remedy}"
     if not first.location.line:
         return describe_entry(replace(first, text=", ".join(texts)))

@@ -3,7 +3,6 @@
 Holds:    every note is either shown or counted. A warning is always shown, as is an assumption with a `brief`.
 """
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import islice
 from typing import Any, Self
@@ -22,35 +21,41 @@ from failsim.history.account import (
     Location,
 )
 from failsim.history.expect import Expect
-from failsim.history.notes import ASSUMED_SETTING, SCRIPT_ERROR, ScenarioNote, select_assumptions, select_warnings
-from failsim.json_types import Frozen, JsonObject
-from failsim.judge.result import fail_warnings
+from failsim.history.note_wording import Label, NoteParts
+from failsim.history.notes import (
+    REJECTED_COMMAND,
+    SCRIPT_ERROR,
+    ScenarioNote,
+    make_assumption,
+    select_assumptions,
+    select_warnings,
+)
+from failsim.json_types import Frozen, JsonObject, encode_text
+from failsim.judge.failure import fail_warnings
+from failsim.judge.failure_wording import Wanted
+from failsim.judge.shown_failures import merge_failures, name_misplaced_role, word_failure
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.upgrade_notes import explain_new_warnings
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import describe_losses, drop_advice, drop_repeated_advice
+from failsim.judge.warnings import REJECTED_STEP_ADVICE, describe_losses
 from failsim.judge.wording import RESULT_WORDS, format_count, inflect, summarize_names
-from failsim.report.account import (
-    describe_failing_warnings,
-    format_assumptions,
-    merge_failures,
-    name_misplaced_role,
-    word_failure,
-)
+from failsim.report.account import describe_failing_warnings, note_assumptions
 from failsim.report.availability.document import get_availability, get_roles
 from failsim.report.entry_text import use_step_keys
 from failsim.report.last_line import count_expectations, get_run_result, summarize_scenario
 from failsim.report.next_step import list_causes, suggest_next_step
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
+from failsim.syntax.reason import get_kind
 from failsim.syntax.reason_wording import WORDINGS
 
 Document = Mapping[str, Any]
 
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
-_TIMERS = "Assumed: durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
-_TIMERS_BRIEF = "Assumed: default durations, except for those that you set under 'timing:'."
-_RESTART = WORDINGS["assumed.restart"].rpartition("}")[2]  # in JSON, all such entries have the same code
-_ONLY_STEPS = "Assumed: only the faults in the steps happen. Use 'may:' to add faults at any moment."
+_TIMERS = "durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
+_TIMERS_BRIEF = "default durations, except for those that you set under 'timing:'."
+_STORED_RESTART = WORDINGS["assumed.restart"].rpartition("}")[2]  # in JSON, all such entries have the same code
+_ONLY_STEPS = "only the faults in the steps happen. Use 'may:' to add faults at any moment."
 
 
 class Summary(Frozen):
@@ -88,17 +93,24 @@ class Summary(Frozen):
 
     def _shorten(self, warning: ScenarioNote) -> ScenarioNote:
         """Omit a script's error message if `unresolved` already quotes it, and the advice after a failure."""
-        error = warning.text.partition(" stops the script")[2].rpartition(". If ")[0]
-        if self.failures:
-            warning = replace(warning, text=drop_advice(warning.text))
-        is_repeated = error and any(error in line for line in self.unresolved)
-        return replace(warning, brief=warning.text.replace(f"script{error}", "script")) if is_repeated else warning
+        parts = warning.parts
+        if self.failures and parts.advice:
+            warning = warning.with_parts(advice="")
+        is_repeated = parts.short and any(f": {parts.error}" in line for line in self.unresolved)
+        return replace(warning, brief=warning.parts.describe(brief=True)) if is_repeated else warning
 
     def list_notes(self, *, verbose: bool = False) -> list[str]:
         """The lines for the assumptions, then for the warnings. `verbose`: all of them, in full."""
-        notes = (*(self.counted if verbose else ()), *self.shown, *self.warnings)
-        lines = (note.text if verbose else note.short_text for note in notes)
-        return drop_repeated_advice(list(dict.fromkeys(lines)) if verbose else _merge_rejections(lines))
+        return list(self.select_notes(verbose=verbose))
+
+    def select_notes(self, *, verbose: bool = False) -> dict[str, ScenarioNote]:
+        """The lines of `list_notes`, each with its note."""
+        warnings = self.warnings if verbose else _merge_rejections(self.warnings)
+        # A search can find dozens of rejected steps, so only the last has the advice.
+        repeated = [note for note in warnings if note.parts.advice == REJECTED_STEP_ADVICE][:-1]
+        shortened = (note.with_parts(advice="") if note in repeated else note for note in warnings)
+        notes = (*(self.counted if verbose else ()), *self.shown, *shortened)
+        return {note.text if verbose else note.short_text: note for note in notes}
 
     def describe_counted(self) -> str:
         """Such as `4 assumptions`, or empty if all are shown."""
@@ -106,18 +118,23 @@ class Summary(Frozen):
         return format_count(len(self.counted), f"{more}assumption") if self.counted else ""
 
     def to_json(self) -> JsonObject:
-        fields = to_builtins(self).items()
+        notes = {name: [note.to_json() for note in getattr(self, name)] for name in ("warnings", "shown", "counted")}
+        fields = (to_builtins(self, enc_hook=encode_text) | notes).items()
         return {name: list(value) if isinstance(value, tuple) else value for name, value in fields}
 
 
-def _merge_rejections(lines: Iterable[str]) -> list[str]:
-    """Return each line once, and one warning for a command that fails with different errors in different timings."""
-    errors: dict[tuple[str, str], list[str]] = {}
-    for line in dict.fromkeys(lines):
-        found = re.fullmatch(r"(.*' failed with )(\w+ \(\d+\))(.*)", line)
-        before, error, after = found.groups() if found else (line, "", "")
-        errors.setdefault((before, after), []).append(error)
-    return [before + " or ".join(names) + after for (before, after), names in errors.items()]
+def _merge_rejections(warnings: Iterable[ScenarioNote]) -> list[ScenarioNote]:
+    """Return each warning once, and one for a command that fails with different errors in different timings."""
+    alike: dict[NoteParts, dict[str, ScenarioNote]] = {}
+    for note in warnings:
+        common = replace(note.parts, error="") if note.code == REJECTED_COMMAND else note.parts
+        alike.setdefault(common, {})[note.parts.error] = note
+
+    merged = []
+    for by_error in alike.values():
+        first, *others = by_error.values()
+        merged.append(first.with_parts(error=" or ".join(by_error)) if others else first)
+    return merged
 
 
 def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[ScenarioNote]) -> Summary:
@@ -125,7 +142,7 @@ def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[
     doubts = [format_count(len(deciding), "assumption")] if deciding else []
     doubts += ["a detail that the scenario leaves open"] if any(note.key == "choices" for note in summary.shown) else []
     clauses = [f"depends on {' and on '.join(doubts)}"] if doubts else []
-    if warnings := _merge_rejections(note.text for note in summary.warnings):
+    if warnings := _merge_rejections(summary.warnings):
         clauses.append(f"has {format_count(len(warnings), 'warning')}")
     if not (summary.passed and clauses and expect and expect.stated):
         return summary
@@ -143,20 +160,17 @@ def is_specific(note: ScenarioNote) -> bool:
     return note.brief == note.text
 
 
-def _assume(key: str, text: str, *, is_shown: bool = True) -> ScenarioNote:
-    return ScenarioNote(ASSUMED_SETTING, key, 0, text, text if is_shown else "")
-
-
-def _assume_for_step(text: str) -> ScenarioNote:
+def _count_restart(note: ScenarioNote, why: str) -> ScenarioNote:
     """The length of a restart is only counted, because other lengths are tried."""
-    return _assume("timing.node_boot", text, is_shown=False) if _RESTART in text else _assume("steps", text)
+    is_restart = get_kind(why) == "assumed.restart" or why.endswith(_STORED_RESTART)
+    return replace(note.counted, key="timing.node_boot") if is_restart else note
 
 
 def _list_timer_notes(expect: Expect, recovering: Collection[str]) -> Iterator[ScenarioNote]:
     """The timers can decide a result only through a limit, other than zero, on a role that recovers from an outage."""
     if recovering:
         has_limit = any(role.max_downtime for name, role in expect.roles.items() if name in recovering)
-        yield ScenarioNote(ASSUMED_SETTING, "timing", 0, _TIMERS, _TIMERS_BRIEF if has_limit else "")
+        yield make_assumption("timing", _TIMERS).with_parts(short=_TIMERS_BRIEF if has_limit else "")
 
 
 # --- one run ------------------------------------------------------------------------------------------------------
@@ -166,17 +180,17 @@ def summarize_run(verdict: Verdict) -> Summary:
     """Summarize a run. For a `Run`, this tries its other chances and assumed settings."""
     expect, roles = verdict.begin.expect, verdict.availability.roles
     deciding, chances = getattr(verdict, "deciding", ()), getattr(verdict, "chances", ())
-    sole_reasons = verdict.all_warnings if verdict.failures == verdict.strict_failures != () else ()
+    sole_reasons = verdict.all_warnings if verdict.failure_lines == verdict.strict_failures != () else ()
     notes = [
         *(note for note in verdict.scenario_notes if not note.is_warning),
         *(() if verdict.strict_failures else verdict.all_warnings),
         *explain_new_warnings(sole_reasons),
         *_list_timer_notes(expect, [name for name, role in roles.items() if role.outages and role.serves_clients]),
-        *(_assume_for_step(line) for line in format_assumptions(verdict.assumptions)),
+        *(_count_restart(note, entry.why) for entry, note in note_assumptions(verdict.assumptions).items()),
         *(
-            _assume("choices", str(each))
+            make_assumption("choices", str(each), label=Label.NONE)
             for each in chances
-            if all(note.key not in each.departure for note in deciding)
+            if all(note.key != each.setting for note in deciding)
         ),
     ]
     undecided = merge_skipped(verdict.undecided, (entry.to_json() for entry in verdict.unresolved))
@@ -187,7 +201,9 @@ def summarize_run(verdict: Verdict) -> Summary:
     summary = Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
-        failures=tuple(merge_failures(word_failure(verdict, line) for line in verdict.failures).values()),
+        failures=tuple(
+            map(str, merge_failures(word_failure(verdict, line) for line in verdict.failure_lines).values())
+        ),
         unresolved=tuple(undecided),
         next_step=suggest_next_step(verdict) or _explain_acceptance(sole_reasons),
         causes=list_causes(verdict),
@@ -203,21 +219,24 @@ def summarize_search(
     expect: Expect | None = None,
     deciding: Collection[ScenarioNote] = (),
     role_of: Mapping[str, str] | None = None,
+    warnings: Collection[ScenarioNote] = (),
 ) -> Summary:
     """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details.
 
     `role_of`: the role of each resource, to word a failure as its expectation was written.
+    `warnings`: those of the document, with their records.
     """
-    warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
-    strict = sum(line in document["failures"] for line in fail_warnings(warnings))
+    warnings = warnings or [ScenarioNote(**note) for note in document.get("all_warnings", ())]
+    strict = sum(get_failure(line).kind is Wanted.NO_WARNING for line in document["failures"])
     failures = tuple(merge_failures(document["failures"]).values())
     if expect and role_of:
         failures = tuple(name_misplaced_role(line, expect, role_of) for line in failures)
-    ways = [line for line in failures if line not in fail_warnings(warnings)]
+    ways = [line for line in failures if get_failure(line).kind is not Wanted.NO_WARNING]
     unmet = count_expectations(ways)
     sole_reasons = warnings if strict and not unmet else ()
     next_step = _explain_acceptance(sole_reasons)
-    failures = tuple(map(drop_advice, failures)) if unmet else failures
+    shortened = dict(zip(fail_warnings(warnings), fail_warnings(warnings, advice=not unmet), strict=True))
+    failures = tuple(str(shortened.get(line, line)) for line in failures)
 
     if document["passed"]:
         reason = _explain_pass(document, expect)
@@ -238,20 +257,34 @@ def summarize_search(
     return _qualify_pass(summary, expect, deciding)
 
 
+class _SummarizedDocument(dict[str, Any]):
+    """A document that also keeps its summary as a record, because JSON has only the lines of the notes."""
+
+    summary: Summary
+
+
 def get_summary(document: Document, expect: Expect | None = None) -> Summary:
     """Return the summary in the document of a search, or make one if it has none."""
+    if isinstance(document, _SummarizedDocument):
+        return document.summary
     return convert(document["summary"], Summary) if "summary" in document else summarize_search(document, expect)
 
 
 def add_summary(
-    document: Document, scenario: Scenario, deciding: Collection[ScenarioNote] = (), failing: Iterable[Verdict] = ()
+    document: Document,
+    scenario: Scenario,
+    deciding: Collection[ScenarioNote] = (),
+    failing: Iterable[Verdict] = (),
+    warnings: Collection[ScenarioNote] = (),
 ) -> JsonObject:
     """`failing`: runs that show the failures. The first gives the summary its causes and its next step."""
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
-    summary = summarize_search(document, scenario.expect, deciding, role_of)
+    summary = summarize_search(document, scenario.expect, deciding, role_of, warnings)
     for run in islice(failing, 1):
         summary = replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
-    return {**document, "summary": summary.to_json()}
+    summarized = _SummarizedDocument(document, summary=summary.to_json())
+    summarized.summary = summary
+    return summarized
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:
@@ -268,11 +301,12 @@ def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[Sc
     recorded = (ScenarioNote(**note) for note in document.get("scenario_notes", ()))
     yield from (note for note in recorded if not note.is_warning)
 
-    for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
+    for label, key in ((Label.NEVER_REACHED, "not_reached"), (Label.ASSUMED, "assumptions")):
         for entry in document.get(key, ()):
             location = Location(entry.get("called_line", entry["line"]), entry.get("called_file", ""))
             where = f"{location}: " if entry["line"] else ""
-            yield _assume_for_step(f"{title}: {where}{entry['text']} ({entry['why']})")
+            note = make_assumption("steps", f"{where}{entry['text']} ({entry['why']})", label=label)
+            yield _count_restart(note, entry["why"])
 
     # A check knows that a role has no downtime only if it has a bound.
     recovering = [
@@ -285,9 +319,9 @@ def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[Sc
 
     if bounds := document.get("bounds"):
         if not bounds["may"]:
-            yield _assume("may", _ONLY_STEPS, is_shown=False)
+            yield make_assumption("may", _ONLY_STEPS, is_shown=False)
         if bounds.get("until", 0) is None:
-            yield _assume("until", f"Assumed: {DEFAULT_END}.", is_shown=False)
+            yield make_assumption("until", f"{DEFAULT_END}.", is_shown=False)
 
 
 def _list_unresolved(document: Document) -> Iterator[str]:

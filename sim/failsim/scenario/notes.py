@@ -18,6 +18,7 @@ from failsim.declarations import assumptions
 from failsim.declarations.properties import Situation
 from failsim.declarations.service_values import SERVICE_VALUES, is_unsimulated_block
 from failsim.declarations.settings import SINCE, check_private_value, default_value, effective_value, has_setting
+from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import (
     AMBIGUOUS_INPUT,
     ASSUMED_SETTING,
@@ -28,6 +29,7 @@ from failsim.history.notes import (
     RISKY_SETTING,
     ScenarioNote,
     accept_warning,
+    make_note,
     make_warning,
     summarize_names,
 )
@@ -215,17 +217,24 @@ def _fault_settings(steps: list[YamlNode]) -> Iterator[tuple[str, int]]:
                 yield _SETS_QUORUM, item.line
 
 
+def note_default_release(scope: str = "") -> ScenarioNote:
+    text = (
+        f"no release is set{scope}, so NT 4.0 to Server 2003 is simulated. "
+        "To choose one, add a line such as 'release: 2022' under 'cluster:'."
+    )
+    return make_note(DEFAULT_RELEASE, "release", NoteParts(Label.NOTE, text))
+
+
 def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     """Yield the notes for a file that is simulated with this plan, which may have another profile than the file."""
     if origin.is_default and plan.profile is Profile.NT4:
-        text = "Note: no release is set, so NT 4.0 to Server 2003 is simulated. To choose one, add a line such as"
-        yield ScenarioNote(DEFAULT_RELEASE, "release", 0, f"{text} 'release: 2022' under 'cluster:'.")
+        yield note_default_release()
     for text, line in origin.assumed:
         if text.startswith(NODES_NOT_UP):
             remedy = f"Collect the cluster again when they are up, or set 'accept_warnings: [{IGNORED_STATE}]'."
-            yield ScenarioNote(IGNORED_STATE, "assumed", line, f"Warning: {text} {remedy}")
+            yield make_warning(IGNORED_STATE, "assumed", f"{text} {remedy}", line)
         else:
-            yield ScenarioNote(ASSUMED_SETTING, "assumed", line, f"Note: {text}", f"Note: {text}")
+            yield make_note(ASSUMED_SETTING, "assumed", NoteParts(Label.NOTE, text, short=text), line)
 
     for name, storage in plan.storage.items():
         if storage.replication == "asynchronous":
@@ -315,7 +324,7 @@ def list_ignored_changes(before: ClusterPlan, plan: ClusterPlan) -> Iterator[Sce
     """Yield the warnings that a file would get for the properties that a command has just set."""
     for name, value in plan.properties.items():
         if value != before.properties.get(name) and (why := _explain_ignored(f"properties.{name}", [plan])):
-            yield ScenarioNote(IGNORED_SETTING, f"properties.{name}", 0, f"Warning: {name} is ignored {why}.")
+            yield make_warning(IGNORED_SETTING, f"properties.{name}", f"{name} is ignored {why}.")
     earlier = list(_list_ignored_properties(before))
     yield from (note for note in _list_ignored_properties(plan) if note not in earlier)
     for setting in list_unused_settings(plan):
@@ -337,10 +346,10 @@ def _list_ignored_properties(plan: ClusterPlan) -> Iterator[ScenarioNote]:
             if is_unused or is_unknown_failover_setting(name):
                 owners.setdefault(name, []).append(owner)
             elif why := check_private_value(name, value.plain()):
-                yield ScenarioNote(IGNORED_SETTING, f"properties.{name}", 0, f"Warning: {owner}: {why}.")
+                yield make_warning(IGNORED_SETTING, f"properties.{name}", f"{owner}: {why}.")
     for name, names in owners.items():
-        text = f"Warning: {name} of {summarize_names(names)} is not simulated, but can affect a real failover."
-        yield ScenarioNote(IGNORED_SETTING, f"properties.{name}", 0, text)
+        text = f"{name} of {summarize_names(names)} is not simulated, but can affect a real failover."
+        yield make_warning(IGNORED_SETTING, f"properties.{name}", text)
 
 
 def list_registry_notes(registry: dict[str, KeyTree]) -> Iterator[ScenarioNote]:
@@ -349,10 +358,10 @@ def list_registry_notes(registry: dict[str, KeyTree]) -> Iterator[ScenarioNote]:
         for key, name, _ in SERVICE_VALUES:
             if (value := (tree.at(key) or EMPTY).value(name)) and is_unsimulated_block(key, name, value):
                 text = (
-                    f"Warning: {name} in {as_typed(key)} can keep the Cluster service on {node} from starting, "
+                    f"{name} in {as_typed(key)} can keep the Cluster service on {node} from starting, "
                     "which is not simulated."
                 )
-                yield ScenarioNote(IGNORED_SETTING, "registry", 0, text)
+                yield make_warning(IGNORED_SETTING, "registry", text)
 
 
 def _list_group_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
@@ -360,11 +369,11 @@ def _list_group_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     for name in filter(partial(health.is_group, plan), plan.resources):
         if name not in plan.availability_groups:
             text = (
-                f"Warning: the replicas of {name} are not simulated, because its instance is unknown. A real group can "
+                f"the replicas of {name} are not simulated, because its instance is unknown. A real group can "
                 "stay down after forced quorum, a hang, or a failover to a replica that is not synchronized. "
                 "Set 'InstanceName' under the resource's 'parameters:'."
             )
-            yield ScenarioNote(IGNORED_SETTING, "parameters.InstanceName", 0, text)
+            yield make_warning(IGNORED_SETTING, "parameters.InstanceName", text)
 
 
 def list_version_notes(plan: ClusterPlan, registry: KeyTree, origin: Origin) -> Iterator[ScenarioNote]:
@@ -398,4 +407,4 @@ def _list_ignored_settings(origin: Origin, plan: ClusterPlan) -> Iterator[Scenar
             why = f"with --profile {plan.profile}, which simulates release {plan.release}"
         if why:
             where = _locate(origin.file, line)
-            yield ScenarioNote(IGNORED_SETTING, key, line, f"Warning: {where}: '{key}' is ignored {why}.")
+            yield make_warning(IGNORED_SETTING, key, f"{where}: '{key}' is ignored {why}.", line)

@@ -4,13 +4,20 @@ from collections.abc import Iterator
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Span, Window
-from failsim.history.notes import ASSUMED_SETTING, IGNORED_SETTING, POSSIBLE_DATA_LOSS, ScenarioNote
+from failsim.history.note_wording import Label, NoteParts
+from failsim.history.notes import (
+    IGNORED_SETTING,
+    POSSIBLE_DATA_LOSS,
+    ScenarioNote,
+    make_assumption,
+    make_note,
+    make_warning,
+)
 from failsim.json_types import Frozen
 from failsim.scenario.times import UNITS
 
-UNUSED = ScenarioNote(
-    IGNORED_SETTING, "operator", 0, "Note: this command ignores 'operator'. It applies to 'run', 'check' and 'sweep'."
-)
+_UNUSED = "this command ignores 'operator'. It applies to 'run', 'check' and 'sweep'."
+UNUSED = make_note(IGNORED_SETTING, "operator", NoteParts(Label.NOTE, _UNUSED))
 
 
 class Operator(Frozen):
@@ -40,15 +47,15 @@ def describe_span(span: Span) -> str:
 
 def list_operator_notes(operator: Operator, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     if not (operator.forces_quorum or list_attended_roles(operator, plan)):
-        text = "Note: 'operator' has no effect, because no role has a manual failover that 'may_force' allows."
-        yield ScenarioNote(IGNORED_SETTING, "operator", 0, text)
+        text = "'operator' has no effect, because no role has a manual failover that 'may_force' allows."
+        yield make_note(IGNORED_SETTING, "operator", NoteParts(Label.NOTE, text))
         return
     text = (
-        f"Assumed: an operator responds in {describe_span(operator.responds_in)}, "
+        f"an operator responds in {describe_span(operator.responds_in)}, "
         f"{'forces a failover if needed' if operator.forces_failover else 'makes only failovers that lose no data'}, "
         f"{'forces' if operator.forces_quorum else 'never forces'} quorum, and moves no role back."
     )
-    yield ScenarioNote(ASSUMED_SETTING, "operator", 0, text, brief=text)
+    yield make_assumption("operator", text)
     if operator.forces_failover or operator.forces_quorum:
-        text = "Warning: what 'may_force' allows can lose committed data. Uptime does not measure that loss."
-        yield ScenarioNote(POSSIBLE_DATA_LOSS, "operator", 0, text)
+        text = "what 'may_force' allows can lose committed data. Uptime does not measure that loss."
+        yield make_warning(POSSIBLE_DATA_LOSS, "operator", text)

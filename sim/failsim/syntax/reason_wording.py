@@ -66,6 +66,7 @@ WORDINGS = {
     "stopped.after-handler-not-found:cause": _HANDLER,
     "stopped.exit": "{problem}",
     "stopped.uncaught": "an error on {where} stops the script: {error}",
+    "stopped.uncaught:short": "an error on {where} stops the script",
     "own-node-down": "the script shuts down its own node, {node}, so the remaining commands do not run",
     "race.shutdown": "this line may run before or after {node} shuts down, because the script does not wait",
     "race.background": "this line may run before or after {job}, which runs in the background",
@@ -101,6 +102,12 @@ WORDINGS = {
     "unchecked-handler.has-stop": "no simulated failure reaches this error handler, but a real one might",
     "unchecked-handler.stops": "the error handler stops early: {cause}",
     "nothing-checked": "none of the script's registry changes ran, because {cause}",
+    "assumed.arguments": "the script's arguments",
+    "assumed.arguments:lead": "you run the script with these arguments",
+    "assumed.call": "called after the script has run",
+    "assumed.call:lead": "you load the script, and then run",
+    "assumed.declared": "declared harmless",
+    "assumed.initial-state": "the result depends on that",
     "assumed.restart": "{node} is back up after {length}, before any later manual step",
 }
 

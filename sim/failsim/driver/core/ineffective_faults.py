@@ -1,6 +1,6 @@
 """Warns about a step whose fault changed nothing, because the scenario then tests less than it seems to.
 
-Holds:    the warning is a note beside the history, and never changes a result.
+Holds:    the warning is a note, and never changes a result.
 """
 
 from collections.abc import Iterator

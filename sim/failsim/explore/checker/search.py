@@ -56,6 +56,7 @@ from failsim.judge.wording import inflect
 from failsim.registry import KeyTree
 from failsim.scenario.model import Scenario
 from failsim.simulated.backend import SimulatedBackend
+from failsim.syntax.reason import with_arguments
 
 
 class Reduction(StrEnum):
@@ -422,7 +423,7 @@ def run_until_stopped(search: Callable[[], object], is_open: Callable[[], object
     try:
         search()
     except StopSearch as stop:
-        return str(stop) if is_open() else None
+        return next(iter(stop.args), "") if is_open() else None
     except MemoryError:
         return OUT_OF_MEMORY
     except KeyboardInterrupt:
@@ -435,7 +436,7 @@ def incomplete_reasons(forks: int, reasons: dict[str, int], at_most: int, ended:
     lines = []
     if forks or ended is not None:
         why = ended or f"--at-most {at_most} was reached"
-        lines.append(f"the search stopped early ({why}), so some timings were not checked")
+        lines.append(with_arguments(f"the search stopped early ({why}), so some timings were not checked", cause=why))
     for reason, count in reasons.items():
         lines.append(f"the search skipped {count:,} {inflect(count, 'branch', 'branches')}, because {reason}")
     return tuple(lines)

@@ -180,7 +180,7 @@ def _measure_run(verdict: Verdict) -> RunFigures:
                 )
             )
         ),
-        select_assumptions(*verdict.monitor.notes_of_copies),
+        tuple(note.without_record for note in select_assumptions(*verdict.monitor.notes_of_copies)),  # saves space
         {name: role.partly_online.length for name, role in roles.items() if role.partly_online.length},
         tuple(name for name, role in roles.items() if _includes_takeover(verdict, role)),
     )

@@ -22,6 +22,12 @@ class AvailabilityLine(NamedTuple):
     is_problem: bool = False
     departures: tuple[str, ...] = ()
     is_detail: bool = False  # of the line above
+    problem: str = ""
+    reason: str = ""
+
+
+def _explain(problem: str, reason: str, replay: str, departures: tuple[str, ...] = ()) -> AvailabilityLine:
+    return AvailabilityLine(f"{problem}: {reason}", replay, True, departures, problem=problem, reason=reason)
 
 
 def describe_explored(document: Document) -> list[AvailabilityLine]:
@@ -130,13 +136,13 @@ def _describe_failures(what: str, by_reason: Document, runs: int) -> Iterator[Av
     total = f"{what} in {count:,} of {format_count(runs, 'run')} ({100 * count / runs:.3g}%)"
     if len(groups) == 1:
         only = groups[0]
-        yield AvailabilityLine(f"{total}, first seed {only.first_seed}: {only.reason}", only.replay, is_problem=True)
+        yield _explain(f"{total}, first seed {only.first_seed}", only.reason, only.replay)
         return
 
     yield AvailabilityLine(f"{total}. By set of faults, smallest first:", is_problem=True)
     for group in groups[:MAX_FAULT_SETS]:
         text = f"{format_count(group.runs, 'run')}, first seed {group.first_seed}: {group.reason}"
-        yield AvailabilityLine(text, group.replay, is_detail=True)
+        yield AvailabilityLine(text, group.replay, is_detail=True, reason=group.reason)
     if rest := groups[MAX_FAULT_SETS:]:
         text = f"{format_count(sum(group.runs for group in rest), 'run')} with {format_count(len(rest), 'other set')}"
         yield AvailabilityLine(f"{text}; --json lists every reason", is_detail=True)
@@ -144,7 +150,7 @@ def _describe_failures(what: str, by_reason: Document, runs: int) -> Iterator[Av
 
 def _describe_check(availability: Document, worst: Document, *, is_complete: bool) -> Iterator[AvailabilityLine]:
     def disproof(what: str, example: Document) -> AvailabilityLine:
-        return AvailabilityLine(f"{what}: {example['reason']}", example["replay"], True, tuple(example["departures"]))
+        return _explain(what, example["reason"], example["replay"], tuple(example["departures"]))
 
     # `always` is True if the check has proved the property, False if a run disproves it, and None otherwise.
     can_stop = availability["keeps_quorum"]["always"] is False

@@ -1,7 +1,7 @@
 """The availability of one run in words, for the terminal, pages, notebooks and test failures."""
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 
 from failsim.history import events
 from failsim.judge.availability import Availability, RoleAvailability, derive_availability
@@ -14,19 +14,22 @@ MAX_OUTAGES = 5
 """Only this many outages of a role are listed: the longest."""
 
 
-def describe_availability(found: Availability) -> list[str]:
+def describe_availability(found: Availability, explained: Container[str] = ()) -> list[str]:
     """A line for each role with outages, followed by indented lines if it has several.
 
     Then the roles that were partly online, unless that was only part of a move or a recovery, and the quarantines.
+    An outage that never ends is left out if its reason is already `explained`.
     """
     alike: dict[RoleAvailability, list[str]] = {}  # roles with the same outages share their lines
     for name, role in found.roles.items():
         if role.outages:
             alike.setdefault(role, []).append(name)
-    lines = [line for role, names in alike.items() for line in _describe_role(names, role)]
+    lines = [line for role, names in alike.items() for line in _describe_role(names, role, explained)]
 
     if not any(outage.cause is OutageCause.QUORUM_LOST for role in alike for outage in role.outages):
-        lines += [f"The cluster was down {_describe(loss)}" for loss in found.quorum_losses[:MAX_OUTAGES]]
+        lines += [
+            f"The cluster was down {each}" for each in _describe_new(found.quorum_losses[:MAX_OUTAGES], explained)
+        ]
     lines += [
         f"{name} was partly online for {format_clock(partly.length)}, which is not downtime: "
         f"it served clients without {summarize_names(partly.resources)}."
@@ -58,11 +61,11 @@ def _describe_quarantines(quarantines: Sequence[Quarantine]) -> Iterator[str]:
         )
 
 
-def _describe_role(names: Sequence[str], role: RoleAvailability) -> Iterator[str]:
+def _describe_role(names: Sequence[str], role: RoleAvailability, explained: Container[str]) -> Iterator[str]:
     subject = f"{summarize_names(names)} {inflect(len(names), 'was', 'were')} down"
     outages = role.outages
     if len(outages) == 1:
-        yield f"{subject} {_describe(outages[0])}"
+        yield from (f"{subject} {each}" for each in _describe_new(outages, explained))
         return
 
     # An outage that lasts to the end of the run counts as the longest.
@@ -70,7 +73,11 @@ def _describe_role(names: Sequence[str], role: RoleAvailability) -> Iterator[str
     counts = f"{len(outages):,} outages, {format_count(role.failovers, 'failover')}"
     selection = f"; the {MAX_OUTAGES} longest" if len(outages) > MAX_OUTAGES else ""
     yield f"{subject} for {format_clock(role.downtime)} in total ({counts}){selection}:"
-    yield from (f"  {_describe(outage)}" for outage in outages if outage in longest)
+    yield from (f"  {each}" for each in _describe_new([outage for outage in outages if outage in longest], explained))
+
+
+def _describe_new(outages: Sequence[Outage], explained: Container[str]) -> list[str]:
+    return [_describe(outage) for outage in outages if outage.end is not None or outage.reason not in explained]
 
 
 def _describe(outage: Outage) -> str:

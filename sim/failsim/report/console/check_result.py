@@ -11,6 +11,9 @@ from rich.console import Console
 
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
+from failsim.judge.failure import Failure, Subject
+from failsim.judge.failure_wording import Found, Wanted
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, convert_long_times, describe_choice, format_count, format_seconds
 from failsim.report.availability.explored import describe_explored
@@ -200,25 +203,29 @@ def _explain(verdict: Verdict, label: str, out: Console) -> None:
             show_command(out, line, indent=6)
 
 
+def _is_about_outage(failure: Failure) -> bool:
+    is_of_step = bool(failure.step) or failure.kind is Wanted.COMPLETION
+    return is_of_step or failure.subject in (Subject.ROLES, Subject.RESOURCES, Subject.QUORUM)
+
+
 def _show_failures(
     failures: tuple[str, ...], document: Document, replay: ReplayFunction, tokens: ReplayPrinter, out: Console
 ) -> None:
     """Print the failures with a counterexample."""
+    examples = [line for line in document["failures"] if get_failure(line).finding is Found.DOWNTIME]
     for failure in failures:
-        is_example = failure.startswith("roles: ") and " of downtime, found " in failure and failure.endswith(" s")
-        example = " in one run; other timings may be worse" if is_example else ""
+        example = " in one run; other timings may be worse" if failure in examples else ""
         print_paragraph(
             out, f"{choose_symbols(out)['bad']} {convert_long_times(failure)}{example}", style="bold red", hang=2
         )
 
-    if document["counterexample"] and failures[0].startswith(("roles: ", "resources: ", "quorum: ", "step ")):
+    if document["counterexample"] and _is_about_outage(get_failure(document["failures"][0])):
         example_run = replay(document["counterexample"])
         for timed in (each for each in example_run.failed if each.at is not None):
             print_item(out, convert_long_times(f"For example, {timed}"))
         if (holder := example_run.begin.quorum_owner) != example_run.begin.nodes[0]:
             print_item(out, f"In this run, {holder} holds the witness at the start.")
-        explained = {line.text.partition(": ")[2] + "." for line in describe_explored(document)}
-        for line in describe_availability(example_run.availability):
-            if line.partition(" to the end of the run: ")[2] not in explained:
-                print_paragraph(out, convert_long_times(line.strip()), indent=4 if line.startswith(" ") else 2, hang=2)
+        explained = {line.reason for line in describe_explored(document)}
+        for line in describe_availability(example_run.availability, explained):
+            print_paragraph(out, convert_long_times(line.strip()), indent=4 if line.startswith(" ") else 2, hang=2)
     tokens.show(document["counterexample"] or "", indent=2)

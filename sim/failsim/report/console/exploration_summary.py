@@ -36,11 +36,11 @@ def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[s
 def show_availability(document: Document, tokens: ReplayPrinter, out: Console, cause: str = "") -> None:
     """Print what happens to each role and to quorum, and the `cause` of an outage, followed by an empty line."""
     lines, arrow = describe_explored(document), choose_symbols(out)["arrow"]
-    previous = ""
+    previous = None
     for line in lines:
-        what, _, reason = line.text.partition(": ")
-        text = f"{what}, for the same reason" if line.is_problem and reason and reason == previous else line.text
-        previous, style = reason, "yellow" if line.is_problem else ""
+        text = f"{line.problem}, for the same reason" if line.problem and line.reason == previous else line.text
+        previous = line.reason
+        style = "yellow" if line.is_problem else ""
         print_paragraph(out, convert_long_times(text), style=style, indent=2 if line.is_detail else 0, hang=2)
         for departure in line.departures:
             print_paragraph(out, f"{arrow} {departure}", indent=4, hang=len(arrow) + 1)

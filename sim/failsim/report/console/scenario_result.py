@@ -23,6 +23,7 @@ from failsim.report.entry_text import use_step_keys
 from failsim.report.expected_failure import combine_marked
 from failsim.report.last_line import mark_run, summarize_scenarios
 from failsim.report.result_summary import Summary, is_specific, summarize_run
+from failsim.scenario.notes import note_default_release
 from failsim.syntax.quoting import quote_path
 
 
@@ -115,7 +116,7 @@ def show_batch_result(out: Console, passed: bool | None, summary: str, invalid: 
 def _add_scope(note: ScenarioNote, files: Sequence[str]) -> ScenarioNote:
     """Say which files a shared note is about."""
     if note.code == DEFAULT_RELEASE:
-        return replace(note, text=note.text.replace(" is set,", f" is set in {len(files)} of these files,"), brief="")
+        return note_default_release(f" in {len(files)} of these files")
     more = f" and {len(files) - 1} more" if len(files) > 1 else ""
     line = note.text if note.code == RISKY_SETTING else note.brief  # a step of one scenario can set it
     return replace(note, brief=line and f"{files[0]}{more}: {line}")

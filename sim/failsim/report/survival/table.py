@@ -39,7 +39,7 @@ class SurvivalTable(NamedTuple):
 
     def list_slide_notes(self) -> dict[str, list[str]]:
         """Return the notes without which the table could be misread, by heading. Advice and defaults are omitted."""
-        assumed = [note.short_text.removeprefix("Assumed: ") for note in self.notes.shown if note.is_assumption]
+        assumed = [note.describe_assumed() for note in self.notes.shown if note.is_assumption]
         notes = {
             WHY_NOT: self.sections.get(WHY_NOT, []),
             "Key": [self.caption.replace(" (--all)", "")] if self.caption else [],

@@ -560,7 +560,7 @@ def _sqlcmd(shell: BatchState, text: str, words: list[Word], line: int) -> Shell
         _assume_unmodelled(shell, "sqlcmd")
         return _note_node_setting(shell, text, line)
     if is_declared_harmless("sqlcmd", shell.surroundings.inputs.harmless):
-        return shell.pass_over(line, text, DECLARED)
+        return shell.pass_over(line, text, str(DECLARED))
     from failsim.scripts.tsql.script import NotAnalyzedError, start_sqlcmd  # noqa: PLC0415 - only for T-SQL
 
     if unknown := explain_unknown_value(shell, shell.read or ""):

@@ -21,7 +21,7 @@ class FileReport:
     `name`: `file`, followed by the arguments if the file has several sets. `passed`: None if inconclusive or invalid.
     `error`: the message for invalid input. `notes`: assumptions, which are not findings. `remarks`: lines for standard
     error. `text`: the terminal output for this file alone. `fix`: the recommended change, if one was searched for.
-    `document`: the output of `--json`. `source`: the decoded script.
+    `document`: the output of `--json`. `source`: the decoded script. `reason`: that of the last line of `text`.
     `is_internal_error`: `error` is a bug in failsim instead.
     `guessed`: no cluster was given, so failsim guessed one.
     `loaded_by`: if the file was skipped because it only defines functions, the scripts that load it.
@@ -38,6 +38,7 @@ class FileReport:
     remarks: tuple[str, ...] = ()
     source: str = ""
     text: str = ""
+    reason: str = ""
     fix: str = ""
     document: JsonObject = field(default_factory=dict)
     guessed: bool = False

@@ -96,8 +96,7 @@ def _show_heading(report: FileReport, out: Console) -> None:
         word, style, text = "SKIPPED", "dim", f"only defines functions; loaded by {summarize_names(report.loaded_by)}."
     else:
         word, style = RESULT_WORDS[report.passed], STYLES[report.passed]
-        last_line = report.text.rstrip().split("\n")[-1]
-        _, _, text = last_line.partition(": ")
+        text = report.reason
     _show_line(out, (f"{report.name}: ", "bold"), (word, style), (f": {text}", ""))
 
 

@@ -398,7 +398,7 @@ def _describe_unchanged(labels: Sequence[str]) -> str:
 def _show_search_hints(checks: Sequence[CheckedTimings], slow_lines: Sequence[str], out: Console) -> None:
     """Print how to let an incomplete search finish."""
     if any(check.unfinished and not check.interrupted for check in checks):
-        is_full = any("--max-memory" in line for check in checks for line in check.unfinished)
+        is_full = any(get_argument(line, "is_memory_full") for check in checks for line in check.unfinished)
         limits = "--max-memory" if is_full else "--at-most or --within"
         hint = f"To finish the check, raise {limits}, or use a smaller --pace range."
         print_warning(out, hint)

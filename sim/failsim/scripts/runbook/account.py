@@ -20,7 +20,7 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
 from failsim.syntax import lazy_re as re
-from failsim.syntax.reason import HarmlessOffer, Reason, get_argument
+from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
 
 
 def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> tuple[Entry, ...]:
@@ -50,7 +50,7 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
         entry
         for case in cases
         for entry in case.outcome.assumptions
-        if not (entry.is_about_cluster or (entry.why == account.INITIAL_STATE and case.forced_failures))
+        if not (entry.is_about_cluster or (get_kind(entry.why) == account.INITIAL_STATE.kind and case.forced_failures))
     )
     return *unresolved, *not_reached, *dict.fromkeys(assumed)
 

@@ -272,7 +272,7 @@ class ProcedureResult:
 
         document["passed"] = self.passed
         key = "unresolved" if self.passed is None else "failures"
-        document["summary"] = summarize_result(*self._to_report()).to_json() | {key: list(self.reasons)}
+        document["summary"] = self.summarize().to_json() | {key: list(self.reasons)}
         if self.strict or self.scenario.suppressions:
             document |= self.acceptance.to_json()
         return document
@@ -289,6 +289,10 @@ class ProcedureResult:
     def show(self, out: Console | None = None, *, timeline: bool = False, verbose: bool = False) -> None:
         """Print the result as the command does."""
         show_result(*self._to_report(timeline=timeline, verbose=verbose), out or console())
+
+    def summarize(self) -> Summary:
+        """The last line, the fix and the notes."""
+        return summarize_result(*self._to_report())
 
     def _to_report(
         self, *, timeline: bool = False, verbose: bool = False
