@@ -116,7 +116,7 @@ def run(
             with batch.continuing(scenario.file), exit_on_run_error(scenario):
                 result = api.run(scenario, naive=naive, **settings)
                 verdicts.append(result.as_strict() if strict else result)
-                verdicts[-1].expected_failure = find_excuse(scenario, verdicts[-1].failures)
+                verdicts[-1].expected_failure = find_excuse(scenario, verdicts[-1].failure_lines)
                 if folder is not None or page is not None:
                     reported.append(judge_scenario(scenario, result, RunSettings(strict=strict)))
                 if shows_cluster:

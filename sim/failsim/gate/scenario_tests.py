@@ -65,7 +65,7 @@ class ReportedRun(Run):
     @property
     def failure_lines(self) -> tuple[str, ...]:
         own = self._run.failure_lines
-        return *(own or (self.check.failures if self.check is not None else ())), *self.strict_failures
+        return *(own or (self.check.failure_lines if self.check is not None else ())), *self.strict_failures
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
@@ -132,7 +132,7 @@ def judge_scenario(
     reported = reported.as_strict() if settings.strict else reported
     # The run that is shown may lack a failure of another timing.
     reported.expected_failure = find_excuse(
-        scenario, (*reported.failures, *(checked.failures if checked is not None else ()))
+        scenario, (*reported.failure_lines, *(checked.failure_lines if checked is not None else ()))
     )
     return reported
 
@@ -147,4 +147,4 @@ def explain_result(result: ReportedRun) -> list[str]:
     hint = f"For the full timeline: failsim run {quote_path(result.file)}"
     if result.is_other_timing or result.begin.seed is not None:
         hint = f"To repeat this run: failsim replay {result.replay}"
-    return [*explain_failures(result, result.failures), *unresolved, "", *filter(None, [summary.next_step]), hint]
+    return [*explain_failures(result, result.failure_lines), *unresolved, "", *filter(None, [summary.next_step]), hint]

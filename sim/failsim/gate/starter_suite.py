@@ -20,8 +20,8 @@ from failsim.design.parts import Part, split_design
 from failsim.driver.core.choices import ChoiceSource, default_choice
 from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.availability import RoleAvailability
+from failsim.judge.stored_failures import name_failure
 from failsim.scenario.cases import with_owner
-from failsim.scenario.known_failures import name_failure
 from failsim.scenario.loader import expand_suite_file, load_suite_test
 from failsim.scenario.loading.expectations import expect
 from failsim.scenario.loading.node_references import list_other_owners, resolve_node_references
@@ -153,7 +153,7 @@ class TableWriter:
                 recorded = (
                     f", which is now recorded as an expected failure in {path.with_name(self.table.name).as_posix()}"
                 )
-                rows = {Row(test.role, FAILS, test.item, name_failure(line)): line for line in result.failures}
+                rows = {Row(test.role, FAILS, test.item, name_failure(line)): line for line in result.failure_lines}
                 failures = rows | failures
             if result.reasons and test.role not in self._earlier_roles:
                 self.weaknesses.append(

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from failsim.history.account import Entry, Location
 from failsim.history.expect import Invariant
 from failsim.history.fates import Fate
-from failsim.judge.expectations import describe_unexpected, is_failing_change
+from failsim.judge.expectations import check_write, is_failing_change
 from failsim.judge.loss_window import LossWindow, WindowKind
 from failsim.judge.rule_ids import write_rule_id
 from failsim.judge.verdict import Verdict
@@ -95,7 +95,7 @@ def _is_unwanted(verdict: Verdict, write: int) -> bool:
     """Whether a write breaks an expectation. A failure names only the first such write of a label."""
     monitor, judged = verdict.monitor, verdict.judged(write)
     expect, command = monitor.begin.expect, monitor.commands[monitor.records[write].event.command]
-    if command.label in expect.writes and describe_unexpected(expect.writes[command.label], judged):
+    if command.label in expect.writes and check_write(command.label, expect.writes[command.label], judged):
         return True
     if expect.changes is None or monitor.is_suppressed(command.id, write_rule_id(judged)):
         return False

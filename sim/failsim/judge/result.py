@@ -3,14 +3,8 @@
 A result is True (pass), False (fail) or None (inconclusive).
 """
 
-from __future__ import annotations
-
 import warnings
-from collections.abc import Iterable, Sized
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:  # --help imports this module, and must stay fast
-    from failsim.history.notes import ScenarioNote
+from collections.abc import Sized
 
 Result = bool | None
 
@@ -20,11 +14,6 @@ def decide(*, failures: Sized, unresolved: Sized, incomplete: bool = False) -> R
     if len(failures):
         return False
     return None if len(unresolved) or incomplete else True
-
-
-def fail_warnings(notes: Iterable[ScenarioNote]) -> tuple[str, ...]:
-    """Return the failure that each warning is under `--strict`."""
-    return tuple(f"warning ({note.code}): {note.message}" for note in notes)
 
 
 def warn_of_truth_test(result: object) -> bool:

@@ -14,8 +14,9 @@ from msgspec.structs import replace
 from failsim.history.account import DISPUTED, GUESSED, Entry, Location, Status
 from failsim.history.questions import Question
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.expectations import FailureLine, Subject
+from failsim.judge.failure import Failure, Subject
 from failsim.judge.result import Result
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import join_with_and
 
 LIST_CHECKPOINTS = "Get-ClusterCheckpoint | Format-List"
@@ -114,7 +115,7 @@ class AllCases(Frozen, kw_only=True):
     """The results that the other cases of a procedure add to the one that is shown.
 
     `count`: the cases that differ in the answers to the `questions`. `answers`: those of the shown case, apart from the
-    defaults. `account`: the entries of all cases, which replace its own. `more_failures`: those of other cases.
+    defaults. `account`: the entries of all cases, which replace its own. `more_failed`: the failures of other cases.
     `conditions`: when each failing line runs, unless it always does. `unfinished`: what a reported error leaves.
     """
 
@@ -123,10 +124,14 @@ class AllCases(Frozen, kw_only=True):
     questions: tuple[Question, ...]
     answers: dict[str, str]
     account: tuple[Entry, ...]
-    more_failures: tuple[str, ...] = ()
+    more_failed: tuple[Failure, ...] = ()
     conditions: tuple[tuple[Location, str], ...] = ()
     rollback: Rollback | None = None
     unfinished: tuple[UnfinishedWork, ...] = ()
+
+    @property
+    def more_failures(self) -> tuple[str, ...]:
+        return tuple(map(str, self.more_failed))
 
     def to_json(self) -> JsonObject:
         questions = [
@@ -301,13 +306,16 @@ def _outcome(summary: Summary, disputed: frozenset[str], shared: frozenset[str])
         parts.append(f"the {noun} of {join_with_and(labels)} {verb} {outcome}")
 
     reported = shared | {f"{Subject.WRITES}: {label}" for label in disputed}
-    others = (failure for failure in summary.failures if get_failure_subject(failure) not in reported)
-    parts += [failure.removeprefix(f"{Subject.COMMANDS}: ") for failure in others]
+    others = (failure for failure in map(get_failure, summary.failures) if failure.key not in reported)
+    # A command is shown like a step, without its subject.
+    parts += [
+        str(replace(each, subject=Subject.STEPS) if each.subject is Subject.COMMANDS else each) for each in others
+    ]
     if summary.passed is None:
         parts += summary.left[:1]
     return "; ".join(parts) or ("nothing fails" if summary.passed else "nothing else fails")
 
 
 def get_failure_subject(failure: str) -> str:
-    """The `Failure.key` of a line. Any other line, such as that of an internal error, is its own key."""
-    return failure.key if isinstance(failure, FailureLine) else failure
+    """The `Failure.key` of a line."""
+    return get_failure(failure).key

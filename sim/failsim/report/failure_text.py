@@ -7,12 +7,14 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 
 from failsim.history.fates import AnomalyKind
-from failsim.judge.expectations import Subject, format_failure_briefly
+from failsim.judge.failure import Subject
 from failsim.judge.outages import Outage
+from failsim.judge.shown_failures import merge_failures, word_failure
+from failsim.judge.stored_failures import format_failure_briefly
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock, format_count
 from failsim.log_text import blank_unprintable
-from failsim.report.account import distinguish_write, merge_failures, word_failure
+from failsim.report.account import distinguish_write
 from failsim.report.availability.run import describe_availability
 from failsim.report.next_step import list_causes
 

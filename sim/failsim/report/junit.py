@@ -10,10 +10,11 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree
 
-from failsim.judge.expectations import Subject
+from failsim.judge.failure import Failure, Subject
+from failsim.judge.shown_failures import word_failure
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
-from failsim.report.account import word_failure
 from failsim.report.availability.run import report_availability
 from failsim.report.failure_text import explain_failures
 from failsim.report.last_line import mark_run
@@ -133,12 +134,13 @@ def _cases(verdict: Verdict, unresolved: Iterable[str]) -> dict[str, list[str]]:
         if failure.at is not None:
             name = IN_STEPS
         elif (worded := word_failure(verdict, str(failure))) != str(failure):
-            name = worded.partition(": expected ")[0]
+            name = ": ".join(get_failure(worded).heading)
         cases[name if name in cases else EVERY_STEP].append(str(failure))
 
     # Other timings, or other cases of a script, can fail in ways that this run does not.
     assigned = {*map(str, verdict.failed), *verdict.strict_failures}
-    cases[EVERY_STEP] += [line for line in (*verdict.failures, *unresolved) if line not in assigned]
+    cases[EVERY_STEP] += [line for line in verdict.failure_lines if line not in assigned]
+    cases[EVERY_STEP] += [str(Failure(Subject.STEPS, "", line)) for line in unresolved]
     if verdict.strict_failures:
         cases[NO_WARNINGS] = list(verdict.strict_failures)
     return cases

@@ -30,11 +30,12 @@ from failsim.history.account import (
     Location,
 )
 from failsim.history.fates import Fate
-from failsim.judge.expectations import Subject, name_expectation
+from failsim.judge.failure import Subject
+from failsim.judge.shown_failures import merge_failures, name_expectation, word_failure
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, inflect
 from failsim.registry import Win32
-from failsim.report.account import describe_failing_warnings, merge_failures, word_failure
+from failsim.report.account import describe_failing_warnings
 from failsim.report.availability.run import summarize_availability
 from failsim.report.expected_failure import MarkedResult, count_results
 
@@ -62,7 +63,7 @@ def summarize_scenario(verdict: Verdict) -> str:
 
     if verdict.diverged is not None:
         clauses.append("the run differs from the recorded one")
-    unmet = (word_failure(verdict, line) for line in verdict.failures if line not in verdict.strict_failures)
+    unmet = (word_failure(verdict, line) for line in verdict.failure_lines if line not in verdict.strict_failures)
     if failed := count_expectations(merge_failures(unmet).values()):
         clauses.append(f"{format_count(failed, 'expectation')} {inflect(failed, 'is', 'are')} not met")
     if verdict.strict_failures:

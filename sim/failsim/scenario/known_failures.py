@@ -1,15 +1,9 @@
 """Which failures of a test are known, so that an expected failure cannot hide a new one."""
 
-import re
 from collections.abc import Collection
 
+from failsim.judge.stored_failures import name_failure
 from failsim.scenario.model import Scenario
-
-
-def name_failure(line: str) -> str:
-    """Return what a failure is about, without the figures that depend on the timing: `roles: Shop` or `quorum`."""
-    known = re.match(r"(?:step \d+: )?(warning \([\w-]+\)|.*?(?=: expected ))", line)
-    return known[1] if known else line
 
 
 def find_excuse(scenario: Scenario, failures: Collection[str]) -> str:

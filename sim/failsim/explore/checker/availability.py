@@ -48,7 +48,8 @@ from failsim.explore.runs.rerun import RunResult, make_token
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.availability import Availability
-from failsim.judge.expectations import Failure, availability_failures
+from failsim.judge.expectations import availability_failures
+from failsim.judge.failure import Failure
 
 
 class Guarantee(Frozen):

@@ -29,7 +29,8 @@ from failsim.explore.checker.search_position import STEP
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
-from failsim.judge.expectations import format_failure_briefly
+from failsim.judge.failure_wording import Wanted
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 
 Aspect = tuple[str, ...]
@@ -46,8 +47,10 @@ def split_outcome(outcome: Outcome) -> Iterator[Aspect]:
         yield from (("cause", label, cause) for cause in causes)
     yield "written", *(label for label, _, _ in outcome.writes)
     yield from (("anomaly", kind) for kind in outcome.anomalies)
-    # An unexpected anomaly's description has a version number, which merging changes.
-    yield from (("failure", format_failure_briefly(line, outcome.anomalies)) for line in outcome.failures)
+    for line in outcome.failures:
+        # An unexpected anomaly's description has a version number, which merging changes.
+        failure = get_failure(line)
+        yield "failure", failure.key if failure.kind is Wanted.NO_ANOMALY else line
 
 
 def judge_ended_run(run: ActiveRun, accounts: MergedAccounts) -> Iterator[Aspect]:

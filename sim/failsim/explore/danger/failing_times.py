@@ -21,8 +21,10 @@ from failsim.explore.checker.search import INTERRUPTED, Leaf, PathSearch, Progre
 from failsim.explore.runs.deviations import describe_axis, describe_optional_fault
 from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
 from failsim.explore.runs.token import decode_token
-from failsim.judge.expectations import availability_failures, name_expectation
+from failsim.judge.expectations import availability_failures
+from failsim.judge.failure_wording import Wanted
 from failsim.judge.range_wording import describe_offset, describe_range
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds
 from failsim.scenario.model import Scenario
@@ -77,7 +79,7 @@ class _FailingTimes:
         self.lines = [
             line
             for line, shown in checked.failing.items()
-            if shown.replay and not checked.always_fails(line) and not name_expectation(line).endswith("downtime")
+            if shown.replay and not checked.always_fails(line) and get_failure(line).kind is not Wanted.DOWNTIME
         ]
         self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
         self.is_exact = False
@@ -124,7 +126,7 @@ class _FailingTimes:
         unavailable = []
         if expect.has_availability:
             unavailable = [each.key for each in availability_failures(expect, Verdict(leaf.history()).availability)]
-        found = [line for line in lines if line in failures or name_expectation(line) in unavailable]
+        found = [line for line in lines if line in failures or get_failure(line).key in unavailable]
 
         projected = self._project(leaf) if found else {}
         for line in found:

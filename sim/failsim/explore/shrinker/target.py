@@ -8,8 +8,8 @@ from failsim.cluster.membership import QUORUM_LOST
 from failsim.history import events
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge import expectations
-from failsim.judge.expectations import Subject
+from failsim.judge import failure as records
+from failsim.judge.failure import Subject
 from failsim.judge.fate import judge
 from failsim.judge.monitor import Monitor
 from failsim.judge.outages import Outage, OutageCause
@@ -66,7 +66,7 @@ class FailureTarget(Frozen):
     is_outvoted: bool = False
 
     def shown_by(self, verdict: Verdict) -> bool:
-        is_failed = self.line in verdict.failures or self.line in map(_identify, verdict.failed)
+        is_failed = self.line in verdict.failure_lines or self.line in map(_identify, verdict.failed)
         return is_failed and _describe_failure(verdict, self.line, self.stated) == self
 
     @property
@@ -111,9 +111,9 @@ ShrinkTarget = WriteTarget | FailureTarget | AnomalyTarget
 LOSS_FATES = (Fate.LOST, Fate.STRANDED)
 
 
-def _identify(failure: expectations.Failure) -> str:
+def _identify(failure: records.Failure) -> str:
     """Return a failure's line without the number and the time of its step, which shrinking changes."""
-    return str(failure) if failure.at is None else failure.why
+    return str(failure if failure.at is None else failure.with_facts(name="", step=0, at=None))
 
 
 def _describe_failure(verdict: Verdict, line: str, stated: JsonObject) -> FailureTarget:
@@ -156,7 +156,7 @@ def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tu
     if write is not None:
         return _make_write_target(verdict, _find_write(verdict, write))
     if verdict.failures:
-        line = _identify(verdict.failed[0]) if verdict.failed else verdict.failures[0]
+        line = _identify(verdict.failed[0]) if verdict.failed else verdict.failure_lines[0]
         return _describe_failure(verdict, line, stated), None
 
     expect = verdict.begin.expect

@@ -9,8 +9,8 @@ from rich.table import Column, Table
 from failsim.history.expect import Expect
 from failsim.history.notes import FEW_OUTAGES
 from failsim.json_types import JsonObject
+from failsim.judge.shown_failures import merge_failures
 from failsim.judge.wording import convert_long_times, format_count
-from failsim.report.account import merge_failures
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
 from failsim.report.console.summary import ReplayPrinter, show_summary

@@ -10,6 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from failsim.json_types import JsonObject
+from failsim.judge.failure_wording import Wanted
+from failsim.judge.shown_failures import merge_failures
+from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import convert_long_times, summarize_departures
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.explored import describe_explored
@@ -33,16 +36,17 @@ def render_result(document: Document, *, has_loss: bool) -> str:
         others = summary.failures[MAX_HEADLINE_FAILURES:]
         lines = filter(None, (*others, *summary.causes, *summary.unresolved, summary.next_step))
         rest = render_list(map(convert_long_times, lines)) + render_notes(summary)
-        summary = Summary(summary.passed, summary.reason, failures, next_step=_describe_periods(document, failures))
+        summary = Summary(summary.passed, summary.reason, failures, next_step=_describe_periods(document))
 
     answer = render_answer(summary, has_loss=has_loss, has_expectations=document["expected"])
     return answer + (rest and f'<aside class="panel more-results" aria-label="More about the result">{rest}</aside>\n')
 
 
-def _describe_periods(document: Document, failures: Sequence[str]) -> str:
+def _describe_periods(document: Document) -> str:
     """Too much downtime has no range of times, but the check knows during which steps a fault causes it."""
     periods = [line.text for line in describe_explored(document) if line.is_problem and line.is_detail]
-    if not (periods and any(" of downtime, found " in line for line in failures)):
+    failures = list(merge_failures(document["failures"]).values())[:MAX_HEADLINE_FAILURES]
+    if not (periods and any(get_failure(line).kind is Wanted.DOWNTIME for line in failures)):
         return ""
     more = " More cases are listed below." if len(periods) > MAX_HEADLINE_FAILURES else ""
     return f"An expectation can fail if {', or if '.join(periods[:MAX_HEADLINE_FAILURES])}.{more}"

@@ -10,11 +10,12 @@ from msgspec.structs import replace
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen
-from failsim.judge.expectations import Failure, Subject
+from failsim.judge.failure import Failure, Subject
+from failsim.judge.failure_wording import Wanted
 from failsim.judge.outages import Outage, OutageCause
+from failsim.judge.shown_failures import word_failure
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import convert_long_times, format_elapsed, inflect, summarize_names
-from failsim.report.account import word_failure
 
 MAX_QUOTED = 24
 """A sentence leaves a longer value to the picture."""
@@ -118,8 +119,8 @@ def _open_role(verdict: Verdict, failure: Failure, role: str, found: Opening) ->
     found = replace(found, what=convert_long_times(f"{role}: {failure.why}."))
 
     # An owner or a number of failovers is explained by the role's last move, and in the second case, not by a command.
-    is_count = "failover" in expectation
-    if is_count or expectation.startswith("expected on "):
+    is_count = failure.kind is Wanted.FAILOVERS
+    if is_count or failure.kind is Wanted.OWNER:
         moves = (each for each in verdict.history[: found.position + 1] if isinstance(each, events.GroupOwner))
         commands = verdict.monitor.commands.keys() if is_count else frozenset[int]()
         times = [move.at for move in moves if move.group == role and commands.isdisjoint(move.because)]
@@ -130,7 +131,7 @@ def _open_role(verdict: Verdict, failure: Failure, role: str, found: Opening) ->
 
     # Any outage counts against a limit on downtime. Otherwise, only one that lasts when the failure is found does.
     time = verdict.history[found.position].at if failure.at is None else failure.at
-    relevant = [each for each in outages if "downtime" in expectation or includes(each, time)]
+    relevant = [each for each in outages if failure.kind is Wanted.DOWNTIME or includes(each, time)]
     if not relevant:
         return found
     opening = _open_outage(verdict, max(relevant, key=lambda outage: (outage.end is None, outage.length)), role)

@@ -17,7 +17,7 @@ from failsim.history.account import (
 )
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.expectations import Subject
+from failsim.judge.failure import Subject
 from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
 from failsim.judge.uncertainty import Rollback

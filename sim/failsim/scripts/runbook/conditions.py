@@ -16,7 +16,6 @@ from failsim.history.account import CONDITIONAL, MAYBE_REJECTED, Entry, Location
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import SUCCEEDS, TRUE, Question, QuestionKind
 from failsim.judge import rule_ids, uncertainty
-from failsim.judge.expectations import Subject
 from failsim.judge.uncertainty import Fact, Summary, Uncertainty
 from failsim.judge.wording import join_with_and
 from failsim.scenario.cases import CHECKPOINT
@@ -248,7 +247,7 @@ def _summarize(case: CheckedCase, actions: Sequence[Action]) -> Summary:
     for action in actions:
         if not action.change or action not in case.actions:
             continue
-        label = action.subject.removeprefix(f"{Subject.WRITES}: ")
+        label = action.label
         result = case.actions[action]
         outcome = result.outcome
         if result.fails and label in checked_writes and len(checked_writes[label].fates) > 1:

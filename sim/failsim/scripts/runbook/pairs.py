@@ -27,7 +27,7 @@ from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.expectations import Subject
+from failsim.judge.failure import Subject
 from failsim.judge.loss_window import LossWindow, WindowKind
 from failsim.judge.rule_ids import write_rule_id
 from failsim.judge.uncertainty import get_failure_subject
@@ -230,7 +230,7 @@ class _Failure(NamedTuple):
 
 
 _Failures = dict[Loss | str, _Failure]
-"""Failures by their identity: a `Loss`, or else the text of the failure."""
+"""Failures by their identity: a `Loss`, or else the line, which compares by its record."""
 
 
 def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
@@ -238,7 +238,7 @@ def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
 
     A line that makes several writes fails with the first one that is lost, so the example of each cause is read too.
     """
-    # A failure without a replay token has no run to read, so its text identifies it.
+    # A failure without a replay token has no run to read, so its line identifies it.
     failures: _Failures = {line: _Failure(line, shown) for line, shown in checked.failing.items() if not shown.replay}
     examples = list(checked.failing.values())
     if examples:

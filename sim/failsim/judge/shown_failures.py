@@ -1,0 +1,81 @@
+"""Restates failures for a reader. JSON and golden verdicts keep the lines that they have always had."""
+
+from collections.abc import Iterable, Mapping
+
+from msgspec.structs import replace
+
+from failsim.history.expect import Expect
+from failsim.judge.failure import Failure, Subject
+from failsim.judge.failure_wording import Found
+from failsim.judge.stored_failures import get_failure
+from failsim.judge.verdict import Verdict
+
+
+def name_misplaced_role(failure: str, expect: Expect, role_of: Mapping[str, str]) -> str:
+    """Name the role whose `node` or `state` is expected at the end, instead of only one of its resources."""
+    record = get_failure(failure)
+    return failure if record.step else str(_name_role(record, expect, role_of))
+
+
+def _name_role(failure: Failure, expect: Expect, role_of: Mapping[str, str]) -> Failure:
+    if failure.topic[:1] != (Subject.RESOURCES,):
+        return failure
+    resource = failure.topic[-1]
+    role = role_of.get(resource, "")
+    if failure.step:
+        named = failure.with_facts(target=(Subject.ROLES, role))
+    else:
+        named = replace(failure, subject=Subject.ROLES, name=role)
+
+    if role in expect.roles and failure.finding is Found.OWNER:
+        return named
+    if resource in expect.role_states.get(role, ()):
+        return named.with_facts(finding=Found.MEMBER, detail=resource)
+    return failure
+
+
+def word_failure(verdict: Verdict, line: str) -> str:
+    """As `name_misplaced_role`. Also, a role that runs nowhere is not "found on" the node that owns it."""
+    failure = next((get_failure(own) for own in verdict.failure_lines if own == line), None) or get_failure(line)
+    role_of = {name: resource.group for name, resource in verdict.begin.resources.items()}
+    if (
+        expect := verdict.monitor.run_setup.step_expectations.get(failure.step)
+        if failure.step
+        else verdict.begin.expect
+    ):
+        failure = _name_role(failure, expect, role_of)
+
+    if failure.finding is Found.OWNER and failure.topic[0] == Subject.ROLES and line in map(str, verdict.failed):
+        at = verdict.ended_at if failure.at is None else failure.at
+        outages = verdict.outages.get(failure.topic[1], ())
+        if any(each.start <= at and (each.end is None or at < each.end) for each in outages):
+            failure = failure.with_facts(finding=Found.OWNER_WHILE_DOWN)
+    return str(failure)
+
+
+def merge_failures(failures: Iterable[str]) -> dict[int, str]:
+    """The failures to show, by index.
+
+    Steps that did not complete in the same runs share the line of the first, as do the wrong owners of one role.
+    """
+    alike: dict[object, dict[int, Failure]] = {}
+    for index, failure in enumerate(map(get_failure, failures)):
+        shared = {Found.UNFINISHED: failure.condition, Found.OWNER: failure.key}.get(failure.finding, failure)
+        alike.setdefault(shared, {})[index] = failure
+    return {min(group): str(_merge(*group.values())) for group in alike.values()}
+
+
+def _merge(first: Failure, *later: Failure) -> Failure:
+    if first.finding is Found.OWNER:
+        return replace(first, other_owners=later)
+    if first.finding is not Found.UNFINISHED:
+        return first
+    # `End` counts lines from the start of a step's own text, so line 1 would be mistaken for that of the file.
+    step = first.expected[0].replace(", line 1)", ")")
+    return first.with_facts(expected=(step,), finding=Found.LATER_STEPS if later else first.finding, amount=len(later))
+
+
+def name_expectation(failure: str) -> str:
+    """What is the same for every way in which a line's expectation can fail. All anomalies or events count as one."""
+    record = get_failure(failure)
+    return record.subject if record.subject in (Subject.ANOMALIES, Subject.EVENTS) else record.key
