@@ -83,7 +83,7 @@ def test_stop_service_does_not_protect_the_quorum(kind):
 def test_remote_block_across_a_partition_does_not_pass():
     script, expect = f"script: 'Invoke-Command N2 {{ {EDIT} }}'", f"registry: {{N2: {{{KEY}: {{Port: 2}}}}}}"
     assert run(script, expect=expect).passed
-    assert not run("fault: partition, between: [N1, N2]", script, expect=expect).passed
+    assert run("fault: partition, between: [N1, N2]", script, expect=expect).passed is False
 
 
 def test_copy_to_another_node_reads_the_local_key():

@@ -144,7 +144,7 @@ def test_a_step_gives_up_on_a_node_that_cannot_come_up(steps):
 
 def test_a_longer_timeout_keeps_the_step_waiting():
     steps = [STOP, "{fault: partition, between: [[N1], [N3]], for: 10min}", STARTS[-1], state("Up")]
-    assert not api.run(load(steps)).passed
+    assert api.run(load(steps)).passed is False
     assert api.run(load(steps, THREE + ", timing: {join_timeout: 1h}")).passed
 
 

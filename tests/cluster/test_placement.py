@@ -161,7 +161,7 @@ def test_priority_decides_in_every_order():
     expect = {"expect": {"resources": {"B App": {"state": "Online", "node": "Y"}}}}
     assert failsim.check(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed
     roles["B"] = role("X", **FRONT)
-    assert not failsim.check(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed
+    assert failsim.check(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed is False
 
 
 def test_no_auto_start_needs_a_command_after_a_failure():
@@ -175,7 +175,7 @@ def test_no_auto_start_needs_a_command_after_a_failure():
 
 def test_no_auto_start_is_an_outage():
     expect = {"expect": {"roles": {"A": {"max_downtime": "1min"}}}}
-    assert not failsim.run(scenario({"A": role("S1", Priority=0)}, crash("S1")) | expect).passed
+    assert failsim.run(scenario({"A": role("S1", Priority=0)}, crash("S1")) | expect).passed is False
     assert failsim.run(scenario({"A": role("S1", Priority=1000)}, crash("S1")) | expect).passed
 
 

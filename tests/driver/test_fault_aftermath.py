@@ -103,7 +103,7 @@ def test_disk_witness_supplies_a_missed_change():
 def test_disk_witness_may_lack_a_direct_edit(fault):
     steps = "at: 10s, fault: crash, node: A, for: 2min", "at: 60s, do: cluster res R /priv X=1"
     edit = r"at: 70s, on: B, do: 'reg add HKLM\Cluster /v Y /d 1 /f', as: edit"
-    assert not run(*steps, edit, f"at: 100s, fault: {fault}, node: B", cluster=DISK, expect=KEPT).passed
+    assert run(*steps, edit, f"at: 100s, fault: {fault}, node: B", cluster=DISK, expect=KEPT).passed is None
 
 
 def test_replaced_disk_is_behind_the_file_share_witness():
@@ -152,7 +152,7 @@ def test_check_varies_the_timing_for_a_checkpoint_that_the_script_adds():
     script = r"Add-ClusterCheckpoint -ResourceName R -RegistryCheckpoint SOFTWARE\R; "
     script += r"Move-ClusterGroup G -Node B -Wait 0; Set-ItemProperty HKLM:\SOFTWARE\R Port 1"
     scenario = load(f"at: 10s, shell: powershell, script: '{script}'", resources="R: {}", expect="changes: survive")
-    assert not failsim.check(scenario).passed
+    assert failsim.check(scenario).passed is False
 
 
 def test_service_fault_during_a_boot_lasts_its_time():

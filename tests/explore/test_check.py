@@ -195,7 +195,7 @@ def test_check_reports_each_possible_fate_and_its_schedule() -> None:
     assert sum(shown.schedules for shown in edit.fates.values()) == checked.schedules
     for fate, shown in edit.fates.items():
         assert failsim.replay(shown.replay).writes["edit"].fate == fate
-    assert not failsim.replay(checked.counterexample or "").passed
+    assert failsim.replay(checked.counterexample or "").passed is False
     assert edit.fates["lost"].departures[0].startswith("step 1 (edit) comes at 10.8 s")
 
 

@@ -54,7 +54,7 @@ def test_only_the_dangerous_steps_are_listed():
     assert list_periods(checked.danger)[-2:] == [("during", 3), ("after", 3)]
     assert ("during", 1) not in list_periods(checked.danger)
     assert "Every other case meets" in describe(checked)
-    assert not any(failsim.replay(run.replay).passed for run in checked.danger.failing)
+    assert all(failsim.replay(run.replay).passed is False for run in checked.danger.failing)
 
 
 def test_a_list_that_is_cut_short_says_so(monkeypatch):

@@ -95,7 +95,7 @@ asyncio.run(main())
 )
 def test_what_is_not_simulated_prevents_a_pass(run, text, message):
     result = run(f"try:\n    {text}\nexcept Exception:\n    pass").result()
-    assert not result.passed
+    assert result.passed is False
     assert message in str(result.reasons)
 
 
@@ -120,7 +120,7 @@ def test_only_an_allowed_server_is_reached(run, allow, passes):
     with socket.create_server(("127.0.0.1", 0)) as server:
         address = server.getsockname()
         text = f"try: socket.create_connection({address}).close()\nexcept Exception: pass"
-        assert bool(run(text, allow=[allow.format(address[1])]).result().passed) == passes
+        assert run(text, allow=[allow.format(address[1])]).result().passed is passes
 
 
 def test_an_export_repeats_a_lost_change(tmp_path):
@@ -131,7 +131,7 @@ def test_an_export_repeats_a_lost_change(tmp_path):
         subprocess.run("cluster res Orders /online", check=True)
         assert b"0x50" in check_output(QUERY)
     (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
-    assert not sim.result().passed
+    assert sim.result().passed is False
     assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
 
 
@@ -172,7 +172,7 @@ def test_a_child_writes_as_its_application(read, write, passes, tmp_path):
     sim.advance("5s")
     sim.do(rf"Set-ItemProperty HKLM:\{KEY} Port 8080")
     sim.advance("20s")
-    assert bool(sim.result().passed) == passes, sim.result().reasons
+    assert sim.result().passed is passes, sim.result().reasons
     assert passes or "Lost update" in str(sim.result().reasons)
     (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
     assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
@@ -185,7 +185,7 @@ def test_an_operators_unfinished_child_prevents_a_pass():
     sim = failsim.Simulation(CLUSTER, applications={"Orders": service})
     with sim.on("NODE1"):
         Popen("powershell Start-Sleep 9000")
-    assert not sim.result().passed
+    assert sim.result().passed is False
 
 
 def test_a_script_file_inherits_the_variables_that_it_names(tmp_path, monkeypatch):

@@ -90,7 +90,7 @@ def test_an_assertion_in_a_forgotten_task_prevents_a_pass(start):
         "async def work(): assert False\n"
         "async def main():\n task = asyncio.create_task(work())\n await asyncio.sleep(999)\nasyncio.run(main())"
     )
-    assert not sim.result().passed
+    assert sim.result().passed is False
 
 
 @pytest.mark.parametrize(

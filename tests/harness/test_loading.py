@@ -156,7 +156,7 @@ def test_an_obstacle_is_named_and_prevents_a_pass(target, stand_ins, message, pr
     sim = failsim.Simulation(CLUSTER)
     with suppress(failsim.SimulationError):
         sim.run(failsim.Program(target, stand_ins=stand_ins), on="NODE1")
-    assert not sim.result().passed
+    assert sim.result().passed is False
     assert message in "".join(sim.result().reasons)
 
 

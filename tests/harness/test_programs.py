@@ -147,7 +147,7 @@ def test_an_error_prevents_a_pass(serve, text, problem):
     sim = serve(text + "\npause()")
     sim.advance("14s")
     sim.do("Move-ClusterGroup Orders")
-    assert not sim.result().passed
+    assert sim.result().passed is False
     assert problem in " ".join(sim.result().reasons)
 
 

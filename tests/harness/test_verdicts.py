@@ -26,7 +26,7 @@ def test_an_exception_prevents_a_pass_until_the_application_runs_again():
     stored = Verdict(jsonl.from_lines(jsonl.to_lines(own.history)))
     for result in (own, stored, failsim.run(export), failsim.replay(own.replay), sim.result({"quorum": "kept"})):
         assert (result.passed, result.failures) == (False, own.failures)
-    assert not failsim.check(export).passed
+    assert failsim.check(export).passed is None
     assert "disk-full" in json.dumps(own.to_json())
     sim.advance("1min")
     assert sim.result().passed

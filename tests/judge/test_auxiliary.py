@@ -56,7 +56,7 @@ def test_a_failed_agent_is_not_downtime():
 
 def test_an_unmarked_agent_is_needed():
     result = run(instance(f"{STAYS}, auxiliary: false"))
-    assert not result.passed
+    assert result.passed is False
     assert result.availability.roles[ROLE].downtime == 290_000_000
     assert "partly_online" not in result.availability.roles[ROLE].to_json()
 

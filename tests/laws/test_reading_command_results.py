@@ -44,7 +44,7 @@ def test_a_deletion_passes_only_on_the_owner_however_stale_the_passive_node_is(c
     registry = {"all": {KEY: {"Port": 80}}, "A": {SUBKEY: {"Old": 1}}, "B": on_passive}
     files = {"old.reg": reg_file(*lines)}
     result = Script(command, None, "", cluster=cluster(registry=registry), files=files, on=node).run()
-    assert bool(result.passed) is (node == "A"), result.reasons
+    assert result.passed is (node == "A"), result.reasons
 
 
 def test_two_deletions_of_the_same_values_may_overlap():

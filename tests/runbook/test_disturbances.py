@@ -58,7 +58,7 @@ def test_each_usual_disturbance_is_tried_alone_and_can_be_replayed() -> None:
     assert moved.passed is False
     again = failsim.replay(moved.counterexample)
     assert again.diverged is None
-    assert not again.passed
+    assert again.passed is False
 
 
 @pytest.mark.slow

@@ -54,11 +54,13 @@ ROWS = {
         "",
     ),
 }
+CONDITIONAL_LOSSES = {"an ignored start", "a retried start", "a silenced move", "silenced checkpoint commands"}
 
 
-@pytest.mark.parametrize(("script", "losing", "safe"), ROWS.values(), ids=ROWS)
-def test_only_the_safe_form_passes(script, losing, safe):
-    assert not check(script % losing).passed
+@pytest.mark.parametrize("name", ROWS)
+def test_only_the_safe_form_passes(name):
+    script, losing, safe = ROWS[name]
+    assert check(script % losing).passed is (None if name in CONDITIONAL_LOSSES else False)
     assert check(script % safe).passed
 
 

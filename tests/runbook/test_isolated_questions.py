@@ -183,7 +183,7 @@ MANY = "1..12 | ForEach-Object { Set-ItemProperty HKLM:\\SOFTWARE\\Other V$_ 1 }
     ],
 )
 def test_a_failure_that_the_script_can_notice_is_run(noticing):
-    assert not check(MANY, noticing.replace("LOSS", LOSS)).passed
+    assert check(MANY, noticing.replace("LOSS", LOSS)).passed is False
 
 
 @pytest.mark.slow
@@ -195,7 +195,7 @@ def test_a_value_that_two_particular_answers_leave_on_one_node_is_found():
         f"if (Get-Process Y) {{ Set-ItemProperty {UNLISTED} Level 4 }} else {{ Set-ItemProperty {KEY} Y 1 }}",
         f"Invoke-Command B {{ Set-ItemProperty {UNLISTED} Level 4 }}",
     ]
-    assert not check(*blocks).passed
+    assert check(*blocks).passed is False
 
 
 def make_repairs(chance):

@@ -38,7 +38,7 @@ def test_change_that_a_needless_start_skips_does_not_pass(test: str, passed: boo
 def test_node_may_have_its_own_copy_of_a_file() -> None:
     write = r"Invoke-Command B { Set-Content C:\Temp\a.txt 1 }"
     copy = r"Copy-Item C:\Temp\a.txt C:\Temp\b.txt"
-    assert not check(write, copy, f"if ($?) {{ {STOP} }}", EDIT, "Start-ClusterResource App").passed
+    assert check(write, copy, f"if ($?) {{ {STOP} }}", EDIT, "Start-ClusterResource App").passed is None
 
 
 @pytest.mark.parametrize(

@@ -27,7 +27,7 @@ def test_starting_a_running_service_is_no_failure(file):
 
 
 def test_a_script_that_gives_up_after_a_needless_start_does_not_pass():
-    assert not check("a.cmd", "net start App || exit /b 1", f"reg add {KEY} /v Port /d 1 /f").passed
+    assert check("a.cmd", "net start App || exit /b 1", f"reg add {KEY} /v Port /d 1 /f").passed is False
 
 
 @pytest.mark.parametrize(("then", "passed"), [(f"reg add {KEY} /v Depth /d 1 /f", None), ("echo started", True)])
@@ -46,7 +46,7 @@ def test_a_name_with_special_characters_gets_a_verdict_or_a_message(field, name)
         return
     assert failsim.check_procedure("a.ps1", cluster, text=edit).passed
     stop = "Get-ClusterGroup | Get-ClusterResource | Stop-ClusterResource"
-    assert not failsim.check_procedure("a.ps1", cluster, text=f"{stop}\n{edit}").passed
+    assert failsim.check_procedure("a.ps1", cluster, text=f"{stop}\n{edit}").passed is False
 
 
 @pytest.mark.parametrize("name", [r"File Server (\\NAME)", "a/b [c] {d} %e $f*", "a(b[c"])
@@ -82,20 +82,20 @@ LEVEL, SET_LEVEL = f"(Get-ItemProperty {LSA}).Level", f"Set-ItemProperty {LSA} L
         (f"$old = {LEVEL}; if ([int]$old -ne 5) {{ {SET_LEVEL} }}", True),
         (f"if ((Get-Item {LSA}).GetValue('Level') -ne 5) {{ {SET_LEVEL} }}", True),
         (f"switch ({LEVEL}) {{ 5 {{ }} default {{ {SET_LEVEL} }} }}", True),
-        (f"if ([int]{LEVEL} -ne 0) {{ Set-ItemProperty {LSA} Level 0 }}", False),
-        (f"if ((Get-Item {LSA}).GetValue('Level', 5) -ne 5) {{ {SET_LEVEL} }}", False),
-        (f"switch ({LEVEL}) {{ 5 {{ }} 4 {{ }} default {{ {SET_LEVEL} }} }}", False),
-        (f"if ({LEVEL} -ne 4) {{ {SET_LEVEL} }}", False),
-        (f"if ({LEVEL} -eq 5) {{ {SET_LEVEL}1 }}", False),
-        (rf"if ((Get-ItemProperty {LSA}, {LSA}\MSV1_0).Level -eq 5) {{ }} else {{ {SET_LEVEL} }}", False),
-        (f"if ({LEVEL}2 -ne 5) {{ {SET_LEVEL} }}", False),
-        (f"if ({LEVEL} -ne 5 -and (Get-Process Backup)) {{ {SET_LEVEL} }}", False),
-        (f"if ({LEVEL} -ne 5) {{ {SET_LEVEL} }} else {{ Remove-ItemProperty {LSA} Level }}", False),
+        (f"if ([int]{LEVEL} -ne 0) {{ Set-ItemProperty {LSA} Level 0 }}", None),
+        (f"if ((Get-Item {LSA}).GetValue('Level', 5) -ne 5) {{ {SET_LEVEL} }}", None),
+        (f"switch ({LEVEL}) {{ 5 {{ }} 4 {{ }} default {{ {SET_LEVEL} }} }}", None),
+        (f"if ({LEVEL} -ne 4) {{ {SET_LEVEL} }}", None),
+        (f"if ({LEVEL} -eq 5) {{ {SET_LEVEL}1 }}", None),
+        (rf"if ((Get-ItemProperty {LSA}, {LSA}\MSV1_0).Level -eq 5) {{ }} else {{ {SET_LEVEL} }}", None),
+        (f"if ({LEVEL}2 -ne 5) {{ {SET_LEVEL} }}", None),
+        (f"if ({LEVEL} -ne 5 -and (Get-Process Backup)) {{ {SET_LEVEL} }}", None),
+        (f"if ({LEVEL} -ne 5) {{ {SET_LEVEL} }} else {{ Remove-ItemProperty {LSA} Level }}", None),
     ],
 )
 def test_a_node_that_already_has_the_data_needs_no_write(body, passes):
     result = check("a.ps1", f"foreach ($node in 'A', 'B') {{ Invoke-Command -ComputerName $node {{ {body} }} }}")
-    assert bool(result.passed) is passes
+    assert result.passed is passes
 
 
 @pytest.mark.parametrize("restart", ["Restart-Computer -ComputerName A -Force", r"shutdown /r /m \\A /t 0"])

@@ -94,7 +94,7 @@ def test_trials_need_no_search_once_a_pass_is_ruled_out(monkeypatch):
     decision, race_free = find_race_free(*lines)
     assert any(case.failure_by_subject for case in race_free)
     assert compare(lines, monkeypatch) == (decision.passed, True)
-    assert not decision.passed
+    assert decision.passed is None
 
 
 @pytest.mark.slow
@@ -106,7 +106,7 @@ def test_commands_that_race_in_a_parallel_block_are_no_rollback(monkeypatch):
         return explore(self, scenario)
 
     monkeypatch.setattr(procedure.Procedure, "explore", explore_normal)
-    assert not check(f"Invoke-Command A, B {{ {EDIT}\n{STOP}\n{START} }}", check=True).passed
+    assert check(f"Invoke-Command A, B {{ {EDIT}\n{STOP}\n{START} }}", check=True).passed is None
 
 
 @pytest.mark.slow

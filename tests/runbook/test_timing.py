@@ -190,7 +190,7 @@ def test_loop_that_only_logs_its_count_is_not_outlasted(loop: str, monkeypatch: 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("limit", "passed"), [("", True), ("if %n% gtr 8 goto edit", False)])
+@pytest.mark.parametrize(("limit", "passed"), [("", True), ("if %n% gtr 8 goto edit", None)])
 def test_batch_loop_passes_quickly_unless_its_count_ends_it(
     limit: str, passed: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -204,7 +204,7 @@ def test_batch_loop_passes_quickly_unless_its_count_ends_it(
         cluster group Role /status | find "Online" | find /v "Partial" || goto wait
         :edit
         reg add \\B\HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 8080 /f"""
-    assert bool(failsim.check_procedure("change.cmd", CLUSTER, text=text).passed) is passed
+    assert failsim.check_procedure("change.cmd", CLUSTER, text=text).passed is passed
     assert max(call.args[1].requests_while_slow for call in spy.call_args_list) < 200
 
 

@@ -39,7 +39,7 @@ def test_commands_after_an_exit_are_judged_in_a_text_with_variables(prompt, star
 
 def test_exit_discards_the_variables_of_pasted_commands():
     result = failsim.check_procedure("x.txt", cluster(), text=f"$mode = 1\nexit 0\n{EDIT.replace('live', '$mode')}")
-    assert not result.passed
+    assert result.passed is None
     assert "'$mode' is not set" in " ".join(finding.message for finding in result.findings())
 
 
@@ -102,7 +102,7 @@ def test_a_ticket_continues_after_a_block_that_exits(language, ending):
 def test_exit_discards_the_variables_of_a_ticket():
     use = EDIT.replace("live", "$mode")
     assert check_ticket("powershell", "$mode = 'live'", use).passed
-    assert not check_ticket("powershell", "$mode = 'live'\nexit", use).passed
+    assert check_ticket("powershell", "$mode = 'live'\nexit", use).passed is None
 
 
 @pytest.mark.parametrize(

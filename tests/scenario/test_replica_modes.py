@@ -75,9 +75,9 @@ def test_the_notes_explain_a_rejection_and_warn_in_a_search() -> None:
 
 def test_a_planned_failover_needs_no_primary_and_no_possible_owner() -> None:
     groups = {"Pay": {"resources": {"Pay": {"possible_owners": ["A", "B"]}}}}
-    assert not run(crash("B"), crash("A"), replicas={}, groups=groups).passed
+    assert run(crash("B"), crash("A"), replicas={}, groups=groups).passed is False
     assert run(crash("B"), crash("A"), sql("C", PLANNED), replicas={}, groups=groups).passed
-    assert not run(sql("C", PLANNED), crash("C"), replicas={}, groups=groups).passed
+    assert run(sql("C", PLANNED), crash("C"), replicas={}, groups=groups).passed is False
 
 
 @pytest.mark.parametrize("node", "AB")
@@ -85,7 +85,7 @@ def test_forced_quorum_requires_a_forced_failover(node: str) -> None:
     lost = [{**crash(other), "at": "1min"} for other in "ABCD" if other != node]
     steps = *lost, {"on": node, "do": "Start-ClusterNode -ForceQuorum"}
     assert "FORCE_FAILOVER_ALLOW_DATA_LOSS" in run(*steps).availability.roles["Pay"].outages[-1].reason
-    assert not run(*steps, sql(node, PLANNED)).passed
+    assert run(*steps, sql(node, PLANNED)).passed is False
     forced = run(*steps, sql(node, FORCED))
     assert (forced.passed, warns(forced)) == (True, node != "A")
 
@@ -110,8 +110,8 @@ def test_a_suspended_copy_cannot_take_over(command: str) -> None:
 
 def test_a_forced_failover_suspends_the_other_copies() -> None:
     steps = sql("A", FORCED), sql("B", "ALTER DATABASE Ledger SET HADR RESUME"), crash("A")
-    assert not run(*steps[::2], owner="D").passed
-    assert not run(*steps, owner="D", timing={"replica_synchronization": "10min"}).passed
+    assert run(*steps[::2], owner="D").passed is False
+    assert run(*steps, owner="D", timing={"replica_synchronization": "10min"}).passed is False
     resumed = run(*steps, owner="D")
     assert resumed.passed
     assert any("only the databases" in note.text for note in resumed.scenario_notes)
@@ -150,7 +150,7 @@ def test_a_change_of_modes_applies_to_the_next_statement() -> None:
     ],
 )
 def test_an_invalid_change_of_modes_does_not_pass(node: str, replica: str, mode: str) -> None:
-    assert not run(sql(node, MODIFY.format(replica, mode))).passed
+    assert run(sql(node, MODIFY.format(replica, mode))).passed is None
 
 
 def test_an_operator_forces_a_failover_only_as_a_last_resort() -> None:

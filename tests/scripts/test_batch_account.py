@@ -238,7 +238,7 @@ def test_loop_with_no_iterations_makes_the_run_inconclusive():
     step = Step(act=Script("cmd", text, "NODE1", "change.cmd"))
     verdict = failsim.run(replace(failsim.loads(json.dumps(CLUSTER)), steps=(step,)))
     assert [(entry.location.line, entry.text) for entry in verdict.unresolved] == [(2, EDIT)]
-    assert not verdict.passed
+    assert verdict.passed is None
 
 
 # --- what the user supplies -----------------------------------------------------------------------------------

@@ -146,7 +146,7 @@ def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> No
 def test_without_cases_an_undescribed_or_unmodeled_target_is_unresolved(text: str, file: str) -> None:
     verdict = checked(text, file, cases=False)
     assert not verdict.writes
-    assert not verdict.passed
+    assert verdict.passed is None
     assert [entry.location.line for entry in verdict.unresolved] == [1]
 
 
