@@ -889,7 +889,7 @@ def _build_result(
     if part.beyond or stop_reason:
         unfinished += describe_listings(needed_groups)
     unresolved = distinct_entries(accounts.unresolved)
-    left = (*unfinished, *map(describe_unresolved, unresolved))
+    left = (*unfinished, *dict.fromkeys(map(describe_unresolved, unresolved)))
 
     @cache
     def show_witness(outcome: Outcome) -> Shown:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from enum import StrEnum
 
-from msgspec.structs import force_setattr, replace
+from msgspec.structs import astuple, force_setattr, replace
 
 from failsim.json_types import Frozen, JsonObject
 from failsim.syntax import lazy_re as re
@@ -20,11 +20,29 @@ class Location(Frozen, order=True):
     """A line in a script or ticket, or in a file that it calls.
 
     `file` is empty for the main script. For a called file, `called_at` is the line of the main script that calls it.
+
+    Locations on the same line are equal, because reports and suppressions work by line. To decide anything about a
+    command, compare its `statement`, which adds `site` and `script`.
     """
 
     line: int
     file: str = ""
     called_at: int = 0
+    site: int = 0
+    script: int = 0
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Location) and astuple(self)[:3] == astuple(other)[:3]
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return self.line
+
+    @property
+    def statement(self) -> Statement:
+        return Statement(self.script, self, self.site)
 
     def __str__(self) -> str:
         return f"{self.file} line {self.line}" if self.file else f"line {self.line}"
@@ -43,9 +61,25 @@ class Location(Frozen, order=True):
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
 
-def are_in_order(*places: object) -> bool:
-    """Whether all of these are locations, and none is above the one before it."""
-    return list(places) == sorted(place for place in places if isinstance(place, Location))
+class Statement(Frozen, order=True):
+    """The identity of a statement, which is the same in every run and case of a scenario.
+
+    `script`: the first step that has its script; 0 outside a script. `site` grows with each statement on a line.
+
+    For a command that has run, two more fields tell the uses of one statement apart. `callers`: the calls that lead to
+    it, the outermost first. `position`: as in `Execute`.
+    """
+
+    script: int
+    location: Location
+    site: int
+    callers: tuple[Statement, ...] = ()
+    position: tuple[int, ...] = ()
+
+    @property
+    def calling_line(self) -> int:
+        """The line of the main script that runs it, directly or through calls."""
+        return (self.callers[0] if self.callers else self).location.main_line
 
 
 class Suppression(Frozen):
@@ -179,6 +213,7 @@ class Entry(Frozen, order=True):
 
     `text`: the command as written. `why`: the reason. `remedy`: the option that would resolve it, if there is one.
     `step`: the scenario's step, counted from 1. `code`: a stable name for the reason; by default, the code of `why`.
+    `site`: for a command that did not run, that of its statement. It keeps equal commands on one line apart.
     """
 
     status: Status
@@ -188,11 +223,21 @@ class Entry(Frozen, order=True):
     remedy: str = ""
     step: int = 0
     code: str = ""
+    site: int = 0
 
     def __post_init__(self) -> None:
         if not self.code:
             own = self.why.code if isinstance(self.why, Reason) else ""
             force_setattr(self, "code", own or _GENERAL_CODES[self.status])
+
+    @property
+    def statement(self) -> Statement:
+        return self.location.statement
+
+    @property
+    def command(self) -> tuple[Statement, str]:
+        """Identifies its command. A statement such as a pipeline has several."""
+        return self.statement, self.text
 
     @property
     def is_about_cluster(self) -> bool:
@@ -235,6 +280,11 @@ class Entry(Frozen, order=True):
             if not get_kind(self.why).startswith("stopped.failed"):
                 entry["skipped_by"] = str(as_variant(self.why, "cause"))
         return entry
+
+
+def merge_sites(entries: Iterable[Entry]) -> tuple[Entry, ...]:
+    """Return the entries as a report lists them: equal commands on one line appear once."""
+    return tuple(dict.fromkeys(replace(entry, site=0) for entry in entries))
 
 
 RATES_NOT_COVERED = Entry(

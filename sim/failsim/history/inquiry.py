@@ -12,7 +12,7 @@ import re
 from collections.abc import Mapping
 
 from failsim.history import trail
-from failsim.history.account import Entry, Location, Status
+from failsim.history.account import Entry, Location, Statement, Status
 from failsim.history.questions import Question, QuestionKind
 
 MAX_OCCURRENCES = 24
@@ -72,7 +72,7 @@ class Inquiry:
         self.handled = self.has_asked = self.may_have_failed = False
         self.checks_result = 0
         self.failed_query: tuple[str, str] | None = None
-        self.handlers: frozenset[tuple[int, str | None]] = frozenset()
+        self.handlers: frozenset[tuple[Statement, str | None]] = frozenset()
         self.messages: frozenset[str] = frozenset()
         self.files: dict[str, str] = {}
 

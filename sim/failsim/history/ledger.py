@@ -27,7 +27,7 @@ import msgspec
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.account import Entry, Location
+from failsim.history.account import Entry, Location, Statement
 from failsim.history.events import AnyEvent, Cell, cell
 from failsim.history.expect import Expect
 from failsim.history.key_copies import CurrentCopies, KeyCopy
@@ -297,7 +297,7 @@ class Ledger:
         self.annotate(Excused(command))
 
     def locate(
-        self, command: int, location: Location, callers: tuple[int, ...] = (), position: tuple[int, ...] = ()
+        self, command: int, location: Location, callers: tuple[Statement, ...] = (), position: tuple[int, ...] = ()
     ) -> None:
         self.annotate(Located(command, location, callers, position))
 

@@ -13,7 +13,7 @@ To add a fact, add a field with a default to `RunFacts`. It is then part of the 
 from collections.abc import Mapping
 from typing import Any
 
-from failsim.history.account import Entry, Location, Suppression
+from failsim.history.account import Entry, Location, Statement, Suppression
 from failsim.history.expect import Expect
 from failsim.history.instance_changes import ReplicaChange
 from failsim.history.key_copies import KeyCopy, KeySource, ShadowData
@@ -123,8 +123,8 @@ class RunFacts(Frozen, kw_only=True):
     handled: frozenset[int] = frozenset()
     """The commands whose errors, if any, a script catches, tests or silences."""
 
-    handlers: frozenset[tuple[int, str | None]] = frozenset()
-    """The lines at which a script has noticed a failure, each with any caught error."""
+    handlers: frozenset[tuple[Statement, str | None]] = frozenset()
+    """The statements at which a script has noticed a failure, each with any caught error."""
 
     messages: frozenset[str] = frozenset()
     """What the scripts have printed or logged."""
@@ -195,7 +195,7 @@ class Located(Frozen, tag="located"):
 
     command: int
     location: Location
-    callers: tuple[int, ...] = ()
+    callers: tuple[Statement, ...] = ()
     position: tuple[int, ...] = ()
 
 

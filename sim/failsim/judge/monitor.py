@@ -33,6 +33,7 @@ from failsim.history.account import (
     WRONG_KEY,
     Entry,
     Location,
+    Statement,
     Status,
     find_suppression,
 )
@@ -114,8 +115,7 @@ class Monitor(Ledger):
         self.account: dict[Entry, None] = {}
         self.questions: dict[Question, None] = {}
         self.locations: dict[int, Location] = {}
-        self.callers: dict[int, tuple[int, ...]] = {}
-        self.positions: dict[int, object] = {}
+        self.statements: dict[int, Statement] = {}
         self.warnings: dict[int, WriteWarning] = {}
         self.refused: dict[int, events.ErrorCode] = {}
         self.excused: frozenset[int] = frozenset()
@@ -190,13 +190,10 @@ class Monitor(Ledger):
         super().annotate(annotation)
         match annotation:
             case Located(command, location, callers, position):
-                self.locations[command] = location
-                if callers:
-                    self.callers[command] = callers
-                if position:
-                    self.positions[command] = position
+                location = self.locations[command] = self._in_script(location, self.commands[command].step)
+                self.statements[command] = structs.replace(location.statement, callers=callers, position=position)
             case Noted(entry):
-                self._keep_entry(entry)
+                self._keep_entry(structs.replace(entry, location=self._in_script(entry.location, entry.step)))
             case Doubted(command, why, remedy):
                 self._keep_unresolved(command, why, remedy, UNKNOWN_VALUE)
             case Asked(question):
@@ -216,6 +213,10 @@ class Monitor(Ledger):
                 self.struck |= {node}
                 if annotation.was_stopped:
                     self.struck_while_stopped |= {node}
+
+    def _in_script(self, location: Location, step: int) -> Location:
+        """Each script counts its own lines, and a shell does not know which step it runs."""
+        return structs.replace(location, script=self.run_setup.scripts.get(step, 0))
 
     def _keep_entry(self, entry: Entry) -> None:
         """Keep an entry of the account, once. A command keeps only its last entry about a wrong key."""
@@ -240,10 +241,12 @@ class Monitor(Ledger):
         )
 
     @property
-    def rejected_locations(self) -> set[Location]:
-        """The locations of a script's rejected commands, excused or not."""
+    def rejected_statements(self) -> set[Statement]:
+        """The statements of a script's rejected commands, excused or not."""
         rejected = self.excused | {rejection.command for rejection in self.facts.rejections}
-        return {location for command, location in self.locations.items() if command in rejected}
+        return {location.statement for command, location in self.locations.items() if command in rejected}
+
+    rejected_locations = property(lambda self: {each.location for each in self.rejected_statements})  # a released name
 
     def entries(self, status: Status) -> tuple[Entry, ...]:
         """The entries with this status, except for unresolved ones that are suppressed."""

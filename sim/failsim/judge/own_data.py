@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from failsim.history.account import Statement
 from failsim.history.events import Write
 from failsim.judge.startup_parameters import is_startup_parameter
 from failsim.registry import Value, upcase
@@ -15,7 +16,8 @@ if TYPE_CHECKING:
 
 def is_counterpart(monitor: Monitor, event: Write, other: Write) -> bool:
     """Whether one statement made both writes of a value, on two nodes, with data that belongs to each node."""
-    if event.data is None or event.node == other.node or _get_source(monitor, event) != _get_source(monitor, other):
+    sources = {get_statement(monitor, write) or write.command for write in (event, other)}
+    if event.data is None or event.node == other.node or len(sources) > 1:
         return False
     if contains_unknown(event.data) and not contains_unknown(other.data):
         return True  # its type is only a guess, which says nothing about the other node's
@@ -33,16 +35,10 @@ def is_counterpart(monitor: Monitor, event: Write, other: Write) -> bool:
     return _is_own_text(text, node, other_node) and _is_own_text(other_text, other_node, node)
 
 
-def _get_source(monitor: Monitor, write: Write) -> object:
-    """Identify the statement that made a write. Only a statement in code can run again with other data.
-
-    Each script counts its own lines, and the commands of a `do:` step all have the line of that step.
-    """
-    script = monitor.run_setup.scripts.get(monitor.commands[write.command].step)
-    location = monitor.locations.get(write.command)
-    if location is None or not (script or location.file):
-        return write.command
-    return script, location, monitor.callers.get(write.command), monitor.positions.get(write.command)
+def get_statement(monitor: Monitor, write: Write) -> Statement | None:
+    """Return the statement in code that made a write. A `do:` step has none: it cannot run again with other data."""
+    statement = monitor.statements.get(write.command)
+    return statement if statement and (statement.script or statement.location.file) else None
 
 
 def _is_own_text(text: str, node: str, other_node: str) -> bool:

@@ -34,7 +34,7 @@ EXCEPTIONS: dict[type, dict[str, str]] = {
         "last_down quorum_owner unwatched": "in `_write_context`",
         "account questions warnings": "in `_account`",
         "refused excused struck_commands attempts": "`_account` and `_procedure` have the findings that they cause",
-        "commands locations callers positions": "each write and finding has what it needs of its own command",
+        "commands locations statements": "each write and finding has what it needs of its own command",
         "_command_nodes": "read only while the command runs, and its operation is in the world's fingerprint",
         "held spared doubted replaces": "in `_fate_state` and `_procedure`",
         "secured _redundant _write_counts _exposed _open _followed": "indexes of the records",

@@ -51,6 +51,7 @@ from failsim.judge.anomalies import find_torn_steps, write_group_key
 from failsim.judge.fate import determine_cause, find_deciding_resource
 from failsim.judge.fate_database import is_local
 from failsim.judge.monitor import Checkpoint, Monitor
+from failsim.judge.own_data import get_statement
 from failsim.judge.state_fields import freeze_other_fields
 from failsim.judge.warnings import list_failed_steps
 from failsim.judge.write_record import WriteRecord
@@ -172,9 +173,8 @@ def _write_content(monitor: Monitor, record: WriteRecord) -> object:
     """Return what was written, where, and by which command."""
     event = record.event
     label = monitor.commands[event.command].label
-    if monitor.run_setup.suppressions:  # they apply to lines, and the lines of a called file share one label
-        label = f"{label} {monitor.locations.get(event.command)}"
-    return label, event.node, event.cell, event.change, event.data, event.rejected
+    # Several statements can share a label. Suppressions and `own_data` tell them apart.
+    return label, get_statement(monitor, event), event.node, event.cell, event.change, event.data, event.rejected
 
 
 def _fate_state(monitor: Monitor, record: WriteRecord, *, may_be_listed: bool) -> object:

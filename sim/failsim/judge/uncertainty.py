@@ -11,7 +11,7 @@ from itertools import chain
 
 from msgspec.structs import replace
 
-from failsim.history.account import DISPUTED, GUESSED, Entry, Location, Status
+from failsim.history.account import DISPUTED, GUESSED, Entry, Location, Statement, Status
 from failsim.history.questions import Question
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.failure import Failure, Subject
@@ -76,10 +76,6 @@ class Alternative(Frozen):
         return {"if": self.condition, "passed": self.passed, "outcome": self.outcome}
 
 
-Site = tuple[Location, tuple[int, ...]]
-"""A command, and the lines of the function calls that lead to it."""
-
-
 class Rollback(Frozen, kw_only=True):
     """The commands that undo a script's change in some cases, and the separate results of both parts.
 
@@ -89,7 +85,7 @@ class Rollback(Frozen, kw_only=True):
     `is_lost`: each failure of the rollback is a lost write. `is_only_failure`: nothing else is certain to fail.
     """
 
-    sites: tuple[Site, ...]
+    sites: tuple[Statement, ...]
     lines: tuple[int, ...]
     condition: str
     fails_sometimes: bool

@@ -16,7 +16,7 @@ from msgspec import structs
 
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
-from failsim.history.account import SECOND_CLUSTER_REMAINS, Entry, Location, Status, make_unnoticed_entry
+from failsim.history.account import SECOND_CLUSTER_REMAINS, Entry, Location, Status, make_unnoticed_entry, merge_sites
 from failsim.history.events import AnyEvent
 from failsim.history.expect import Invariant
 from failsim.history.fates import Cause, Fate
@@ -669,12 +669,12 @@ class Verdict:
     @cached_property
     def undecided(self) -> tuple[str, ...]:
         """One line of text for each entry of `unresolved`, with a hint on how to resolve it."""
-        ran = {write.location for write in self.writes} if self.unresolved else set()
+        ran = {write.location.statement for write in self.writes if write.location} if self.unresolved else set()
         return tuple(
             entry.describe_doubt()
             if entry.is_about_cluster
-            else "; ".join(filter(None, (entry.describe(ran=entry.location in ran), entry.remedy)))
-            for entry in self.unresolved
+            else "; ".join(filter(None, (entry.describe(ran=entry.statement in ran), entry.remedy)))
+            for entry in merge_sites(self.unresolved)
         )
 
     def to_json(self) -> JsonObject:
@@ -706,7 +706,7 @@ class Verdict:
             "registry": self._registry_to_json(),
             "history_sha256": digest(self.history),
             "replay": self.replay,
-            **{name: [entry.to_json() for entry in entries] for name, entries in account.items() if entries},
+            **{name: [entry.to_json() for entry in merge_sites(each)] for name, each in account.items() if each},
             **({"lost_settings": [lost.to_json() for lost in self.lost_settings]} if self.lost_settings else {}),
             **({"overwrites": [overwrite._asdict() for overwrite in self.overwrites]} if self.overwrites else {}),
             **self.uncertainty.to_json(),

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.commands.requests import Command
-from failsim.history.account import Entry, Location, Status
+from failsim.history.account import Entry, Location, Statement, Status
 from failsim.history.inquiry import Inquiry
 from failsim.history.instance_changes import ServerChange
 from failsim.json_types import Frozen
@@ -138,10 +138,10 @@ class Execute(Frozen):
 
     `label`: the name of its writes: `line 7`, `line 7 on NODE2`. `node` None: the script's node.
     `job`: the background job that runs it, or 0. `awaited`: the jobs known to have ended.
-    `location`: its source location; None: the current line. `callers`: the lines of the calls that lead to it.
+    `location`: its source location; None: the current line. `callers`: the calls that lead to it.
     `parallel`: the copy of a block that it belongs to, if other nodes run that block meanwhile.
     `session`: the node on which `Invoke-Command` runs its block.
-    `position`: tells the statements of one line apart, and the calls that lead to them.
+    `position`: tells the commands of one statement apart, as in a pipeline or a nested shell.
     """
 
     command: Command
@@ -150,7 +150,7 @@ class Execute(Frozen):
     job: int = 0
     awaited: tuple[int, ...] = ()
     location: Location | None = None
-    callers: tuple[int, ...] = ()
+    callers: tuple[Statement, ...] = ()
     parallel: ParallelCopy | None = None
     session: str | None = None
     position: tuple[int, ...] = ()
@@ -226,7 +226,7 @@ class Skipped(Frozen):
     node: str | None = None
     job: int = 0
     awaited: tuple[int, ...] = ()
-    callers: tuple[int, ...] = ()
+    callers: tuple[Statement, ...] = ()
 
     def to_entry(self) -> Entry:
         location = self.location or Location(self.line)
@@ -272,7 +272,9 @@ def relocate_request(asked: ShellRequest, caller: Location) -> ShellRequest:
     if isinstance(asked, Note):
         return replace(asked, entry=replace(asked.entry, location=asked.entry.location.within(caller)))
     if isinstance(asked, Execute | Skipped):
-        return replace(asked, location=caller if asked.location is None else asked.location.within(caller))
+        callers = caller.statement, *(each.location.within(caller).statement for each in asked.callers)
+        location = caller if asked.location is None else asked.location.within(caller)
+        return replace(asked, location=location, callers=callers)
     return asked
 
 

@@ -35,7 +35,7 @@ class Finding(Frozen):
 
     def make_entry(self, location: Location, text: str) -> Entry:
         why = self.why
-        return Entry(self.status, location, text, why, get_remedy(why))
+        return Entry(self.status, location, text, why, get_remedy(why), site=location.site)
 
 
 class Reasons(Frozen):

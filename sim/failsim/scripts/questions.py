@@ -40,7 +40,8 @@ class _Running(NamedTuple):
 
     def locate(self, location: Location) -> Location:
         """Keep a location in a called file. Replace any other with the main script's current line."""
-        return location.within(Location(self.line()))
+        line = self.line()
+        return location.within(Location(line, site=location.site if location.line == line else 0))
 
 
 _CURRENT: ContextVar[_Running | None] = ContextVar("running script", default=None)
@@ -202,13 +203,13 @@ def report_result_check(*, may_fail: bool = False) -> None:
         current.inquiry.checks_result = current.inquiry.checks_result or current.line()
 
 
-def report_handler(error: str | None = None) -> None:
+def report_handler(error: str | None = None, at: Location | None = None) -> None:
     """Report that the script enters an error handler, tests a status that may be a failure, or prints a warning.
 
-    `error`: the caught error. It tells apart the failures that share one handler.
+    `error`: the caught error. It tells apart the failures that share one handler. `at` None: the current line.
     """
     if (current := _CURRENT.get()) is not None:
-        current.inquiry.handlers |= {(current.line(), error)}
+        current.inquiry.handlers |= {(current.locate(at or Location(0)).statement, error)}
 
 
 def report_logged(text: str) -> None:

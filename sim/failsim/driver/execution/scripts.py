@@ -226,8 +226,10 @@ def _next_request(
     shadow_scripts.follow_request(world, script, asked)
     record_request(world, script.node, asked)
     track_polling(world, script, asked)
+    number = ledger.run_setup.scripts.get(index + 1, 0)
     for question in inquiry.asked:
-        is_other_answer = world.ask(question) not in (None, question.answers[0])
+        located = replace(question, location=replace(question.location, script=number))
+        is_other_answer = world.ask(located) not in (None, question.answers[0])
         if is_other_answer:
             ledger.learn(has_other_answer=True)
         if question.is_trial and is_other_answer:
@@ -236,7 +238,8 @@ def _next_request(
         track_open_changes(script, asked)
     for entry in inquiry.assumed:
         _note(world, index, entry)
-    ledger.learn_more(found_data=set(inquiry.found), handlers=inquiry.handlers, messages=inquiry.messages)
+    handlers = {(replace(statement, script=number), error) for statement, error in inquiry.handlers}
+    ledger.learn_more(found_data=set(inquiry.found), handlers=handlers, messages=inquiry.messages)
     inquiry.found = []
     if isinstance(asked, protocol.Print):
         ledger.learn_more(messages={shorten(asked.text)})

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from failsim.history.account import NOT_UNDONE, Entry, Location, Status
+from failsim.history.account import NO_ELEMENTS, NOT_UNDONE, STOPPED, Entry, Location, Status, merge_sites
 from failsim.history.notes import ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
@@ -79,17 +79,18 @@ class MergedAccounts(Struct):
         if self.not_reached is None:
             self.not_reached = other.not_reached
         elif other.not_reached is not None:
-            also_unreached = {(entry.step, entry.location, entry.text) for entry in other.not_reached}
+            also_unreached = {(entry.step, entry.command) for entry in other.not_reached}
             self.not_reached = tuple(
-                entry for entry in self.not_reached if (entry.step, entry.location, entry.text) in also_unreached
+                entry for entry in self.not_reached if (entry.step, entry.command) in also_unreached
             )
 
 
 def distinct_entries(entries: Iterable[Entry]) -> tuple[Entry, ...]:
     """Return the entries without those that have the same description as an earlier one."""
-    by_description: dict[str, Entry] = {}
+    by_description: dict[object, Entry] = {}
     for entry in entries:
-        by_description.setdefault(describe_unresolved(entry), entry)
+        skipped = entry.statement if entry.code in (STOPPED, NO_ELEMENTS) else None  # other cases may run only one
+        by_description.setdefault((describe_unresolved(entry), skipped), entry)
     return tuple(by_description.values())
 
 
@@ -104,5 +105,5 @@ def describe_unresolved(entry: Entry) -> str:
 
 def entries_to_json(**lists: Iterable[Entry]) -> JsonObject:
     """The lists that are not empty, for a JSON document."""
-    converted = {name: [entry.to_json() for entry in entries] for name, entries in lists.items()}
+    converted = {name: [entry.to_json() for entry in merge_sites(entries)] for name, entries in lists.items()}
     return {name: entries for name, entries in converted.items() if entries}

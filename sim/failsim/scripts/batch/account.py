@@ -127,7 +127,8 @@ class BatchCoverage(CommandLedger):
         for number in site_numbers(listed & ~self.reported):
             if finding := self._explain(number):
                 site = self.index.sites[number]
-                location = Location(self.source.line or site.line, self.source.file, finding.called_at)
+                order = self.index.on_line[site.line].index(number)
+                location = Location(self.source.line or site.line, self.source.file, finding.called_at, order)
                 yield finding.make_entry(location, site.text)
 
     def _explain(self, number: int) -> Finding | None:

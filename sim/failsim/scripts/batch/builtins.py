@@ -25,7 +25,7 @@ from failsim.scripts.batch.comparison import EQUALITIES, compare, depends_on_lan
 from failsim.scripts.batch.declared import BUILTIN_NAME
 from failsim.scripts.batch.filters import read_or_assume
 from failsim.scripts.batch.logging_only import skip_if_only_logging
-from failsim.scripts.batch.parser import BLANK, DRIVE, If, IfCondition, SimpleCommand, parse_label
+from failsim.scripts.batch.parser import BLANK, DRIVE, If, IfCondition, SimpleCommand, list_commands, parse_label
 from failsim.scripts.batch.programs import accepts_unknowns, run_program, transfer_files
 from failsim.scripts.batch.state import (
     CONSOLE,
@@ -225,7 +225,7 @@ def _goto(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     label, script = parse_label(rest), shell.script
     if script is None:
         return None
-    why = Reason.of("jump", how=f"line {line} jumps to ':{label}'", where=Location(line))
+    why = Reason.of("jump", how=f"line {line} jumps to ':{label}'", where=shell.location(line))
     if label == "eof" and ":" in rest:  # without the colon, it is the script's own label
         shell.unwind(why)
         shell.leave(script)
@@ -295,7 +295,7 @@ def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
         else:
             explicit_code, code = None, "of its last command"
 
-    why, here = f"line {line} ends the script with exit code {code}", Location(line)
+    why, here = f"line {line} ends the script with exit code {code}", shell.location(line)
     unreached_change = None
     if shell.status not in SUCCESS_CODES:
         unreached_change = skipped.report_next_change(shell, exit_reason(why, here), in_section=True)
@@ -359,7 +359,10 @@ def run_if(shell: BatchState, node: If, letters: LoopVariables) -> ShellRequest 
     is_status_test = "errorlevel" in shell.source_line(node.line).lower()
     if is_status_test and isinstance(shell.status, AlreadyRunningStatus):
         shell.ledger.prevented |= conditions.find_bypassed(shell, node, met=met)
-    shell.skip(Reason.of("branch-not-taken", where=Location(node.line), outcome="true" if met else "false"), other)
+    # A condition has no site of its own, so it takes that of the first command after it.
+    site = next((command.order for command in list_commands(node) if command.line == node.line), 0)
+    where = Location(node.line, site=site)
+    shell.skip(Reason.of("branch-not-taken", where=where, outcome="true" if met else "false"), other)
     if chosen is not None:
         shell.stack.append(CommandTask(chosen, letters))
     return None

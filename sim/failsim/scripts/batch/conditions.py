@@ -84,7 +84,7 @@ def _quote_condition(shell: BatchState, node: If) -> str:
 def report_stale_test(shell: BatchState, node: If) -> None:
     """In a block, `%errorlevel%` is expanded before the commands run. A test of it is then like an empty handler."""
     if shell.failed_changes and shell.status and "%errorlevel%" in _quote_condition(shell, node).lower():
-        questions.report_handler()
+        questions.report_handler(at=shell.command[1])
 
 
 def is_timed(shell: BatchState, node: If, *, met: bool) -> bool:

@@ -420,6 +420,8 @@ class BatchInterpreter(BatchState):
         machine.disks = self.disks
         request = self._add_file_name(machine.resume(self.answer), machine)
         request = relocate_request(request, self.location(self.inner_line))
+        if isinstance(request, Execute):
+            request = replace(request, callers=self.callers + request.callers)
         self.disks = machine.disks
         if self.answer is not None and self.answer.view is not None:
             self.answer = Answer()  # a view is no part of the state
@@ -500,7 +502,8 @@ class BatchInterpreter(BatchState):
             case SimpleCommand():
                 self.current = node
                 text = self.expand(node.text, letters)
-                self.command = self.show(text).strip(f"{batch.BLANK}@"), self.location(node.line)
+                location = replace(self.location(node.line), site=node.order)
+                self.command = self.show(text).strip(f"{batch.BLANK}@"), location
                 request = builtins.run(self, text, node)
                 self.current = None
                 return request

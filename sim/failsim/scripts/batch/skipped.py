@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from failsim.commands.reasons import condition_reason
+from failsim.history.account import Location
 from failsim.scenario.script_protocol import Skipped
 from failsim.scripts.batch import side_effects, unknowns
 from failsim.scripts.batch.declared import BUILTIN_NAME
@@ -106,8 +107,10 @@ def report_next_change(
                 node, _ = parse_command(script.lines, at, _unexpanded, script.line)
             except (BatchSyntaxError, RecursionError):
                 continue
-            if any(_is_change(shell, command) for _, command in _list_simple_commands(node)):
-                return Skipped(script.line or at + 1, line, reason, script.location(script.line or at + 1))
+            for site, (_, command) in enumerate(_list_simple_commands(node)):
+                if _is_change(shell, command):
+                    location = Location(script.line or at + 1, script.file, script.called_at, site)
+                    return Skipped(location.line, line, reason, location)
     return None
 
 

@@ -24,7 +24,7 @@ from failsim.commands.reasons import DESCRIBE_INPUT, NEEDS_EDIT, get_reason_code
 from failsim.commands.requests import Command, CompareKeys, QueryKey, Request
 from failsim.commands.side_effects import is_read_only
 from failsim.files.text import TextError
-from failsim.history.account import NO_ELEMENTS, Entry, Location, Status
+from failsim.history.account import NO_ELEMENTS, Entry, Location, Statement, Status
 from failsim.json_types import Frozen
 from failsim.scenario.script_protocol import (
     Answer,
@@ -74,6 +74,7 @@ class ScriptFrame(Frozen):
     `line`: the line it is embedded in; None for a file. `prefix`: the label of the calling line in another file.
     `locals`: the `setlocal` depth on entry. `shell`: a plain `exit` unwinds to this frame.
     `file` and `called_at`: as in a `Location`. `given`: `%*`. `routine`: it is a `call :label`.
+    `callers`: as in a `Statement`.
     """
 
     lines: tuple[str, ...]
@@ -88,6 +89,7 @@ class ScriptFrame(Frozen):
     called_at: int = 0
     given: str = ""
     routine: bool = False
+    callers: tuple[Statement, ...] = ()
 
     @property
     def source(self) -> BatchSource:
@@ -321,7 +323,7 @@ class BatchState:
 
     def end(self, status: int, why: str = "") -> ShellRequest:
         """End the script, possibly early. The first change that it does not reach is reported first."""
-        reason = stopped_reason(why, Location(self.line))
+        reason = stopped_reason(why, self.location(self.line))
         unreached_change = self.report_next_change(reason) if status else None
         self.current, self.failed = None, bool(status)
         self.fail(reason)
@@ -353,7 +355,7 @@ class BatchState:
             return
         questions.report_result_check()
         if self.status or isinstance(self.status, UnknownStatus):
-            questions.report_handler()
+            questions.report_handler(at=self.command[1])
             if isinstance(self.status, FailedStatus | FailedStartStatus):
                 questions.report_handled()
 
@@ -426,8 +428,10 @@ class BatchState:
         return script.at if script.line is None else script.line
 
     def location(self, line: int) -> Location:
-        script = self.script
-        return Location(line) if script is None else script.location(line)
+        """The location of a line. If the latest command is on it, this has that command's site."""
+        script, (_, latest) = self.script, self.command
+        location = Location(line) if script is None else script.location(line)
+        return latest if latest == location else location
 
     def source_line(self, line: int) -> str:
         """Return a line of the current script as it is written."""
@@ -670,7 +674,7 @@ class BatchState:
         if len(self.frames) > MAX_CALL_DEPTH:
             raise RecursionError
         self.executed()
-        self.stack.append(script)
+        self.stack.append(replace(script, callers=(*self.callers, self.location(self.reached).statement)))
         if not script.routine:
             self.account.open(script.source, script.called_at)
 
@@ -812,13 +816,13 @@ class BatchState:
             self.label(line),
             self.node,
             location=self.location(line),
-            callers=self._callers(),
+            callers=self.callers,
             position=position,
         )
 
-    def _callers(self) -> tuple[int, ...]:
-        """Return the lines of the main file that have called the current frame."""
-        return tuple(frame.at for frame in self.frames if not frame.file)[:-1]
+    @property
+    def callers(self) -> tuple[Statement, ...]:
+        return self.script.callers if self.script else ()
 
     def pass_over(self, line: int, text: str, why: str, status: int = 0) -> ShellRequest:
         """Skip a line and report it. Its exit code and output are unknown, unless it is sure to fail."""
@@ -828,7 +832,7 @@ class BatchState:
             self.write(self.unknown(f"depends on the output of line {line}, which is unknown"), self.out)
         self.executed()
         node = None if status else self.node
-        return Skipped(line, text.strip(), why, self.location(line), node=node, callers=self._callers())
+        return Skipped(line, text.strip(), why, self.location(line), node=node, callers=self.callers)
 
 
 # A line that only prints. Showing `%errorlevel%` does not handle the error.

@@ -67,7 +67,7 @@ def describe_changes(verdict: Verdict, *, endings: bool = True) -> list[ChangeDe
 
 def is_rollback(verdict: Verdict, write: WriteVerdict) -> bool:
     rollback, command = verdict.uncertainty.rollback, verdict.monitor.courses[write.id].event.command
-    return rollback is not None and (write.location, verdict.monitor.callers.get(command, ())) in rollback.sites
+    return rollback is not None and verdict.monitor.statements.get(command) in rollback.sites
 
 
 def select_writes(runs: Sequence[Verdict]) -> list[tuple[Verdict, WriteVerdict]]:

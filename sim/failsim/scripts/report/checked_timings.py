@@ -26,6 +26,7 @@ class CheckedTimings:
     """Most fields are those of `failsim.explore.check.Check`. The defaults describe a single run.
 
     `writing`: the labels that write in any schedule. `skipping`: those of them that do not write in every schedule.
+    `lines`: the number of each line that writes, by the label that names just that line.
     `uniform`: the writes have the same fates in every schedule. `windows`: those of the losses, under a disturbance.
     `others`: runs of a procedure's other cases. `run`: the only run, unless the timing was varied.
     """
@@ -37,6 +38,7 @@ class CheckedTimings:
     failing: tuple[CheckFailure, ...] = ()
     writing: tuple[str, ...] = ()
     skipping: tuple[str, ...] = ()
+    lines: dict[str, int] = field(default_factory=dict)
     uniform: bool = True
     bounds: JsonObject = field(default_factory=lambda: {"windows": {}, "may": []})
     unfinished: tuple[str, ...] = ()

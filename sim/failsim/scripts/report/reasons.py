@@ -113,8 +113,8 @@ def explain_rejection(verdict: Verdict, command: int) -> Explanation:
 
 def _name_line(verdict: Verdict, command: int) -> str:
     """The line of a command. In a function, the calling line tells when it runs."""
-    location, caller = verdict.monitor.locations[command], next(iter(verdict.monitor.callers.get(command, ())), None)
-    is_called = caller and not location.file and caller != location.line
+    location, caller = verdict.monitor.locations[command], verdict.monitor.statements[command].calling_line
+    is_called = not location.file and caller != location.line
     return f"{location} ({_CALLED} {caller})" if is_called else str(location)
 
 

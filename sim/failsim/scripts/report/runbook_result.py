@@ -7,7 +7,6 @@ check under each disturbance, and `checks` are all of them, `result` first. With
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -347,7 +346,7 @@ def _show_disturbance(what: str, result: CheckedTimings, same: Sequence[str], ou
     for line in describe_windows(result.windows):
         print_item(out, line)
     if result.skipping:
-        print_item(out, f"In some timings, {_describe_unchanged(result.skipping)}.")
+        print_item(out, f"In some timings, {_describe_unchanged(result)}.")
 
 
 def describe_windows(windows: Iterable[LossWindow]) -> Iterator[str]:
@@ -388,9 +387,10 @@ def _show_window_advice(windows: Iterable[LossWindow], out: Console) -> None:
         print_paragraph(out, hint, hang=2)
 
 
-def _describe_unchanged(labels: Sequence[str]) -> str:
-    """`lines 7-9 make no change`, for the labels of those lines."""
-    numbers = [int(label.removeprefix("line ")) for label in labels if re.fullmatch(r"line \d+", label)]
+def _describe_unchanged(result: CheckedTimings) -> str:
+    """`lines 7-9 make no change`, for the labels that do not write in every timing."""
+    labels = result.skipping
+    numbers = [result.lines[label] for label in labels if label in result.lines]
     names = format_line_ranges(numbers) if len(numbers) == len(labels) else summarize_names(labels)
     return f"{names} {inflect(len(labels), 'makes', 'make')} no change"
 

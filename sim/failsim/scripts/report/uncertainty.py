@@ -44,7 +44,8 @@ def show_run_conditions(found: Uncertainty, out: Console, has_room: Callable[[],
     rollback = found.rollback
     # The last line has the condition of a rollback that fails, and a change that fails matters more than its rollback.
     is_listed = rollback and rollback.result is not False and (verbose or rollback.change is not False)
-    in_last_line = dict(rollback.sites) if rollback and rollback.result is False and not verbose else {}
+    sites = rollback.sites if rollback and rollback.result is False and not verbose else ()
+    in_last_line = {site.location for site in sites}
     if rollback is not None and is_listed:
         print_paragraph(out, f"The {name_rollback(rollback)} runs {describe_trigger(rollback)}.", hang=2)
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from failsim.explore.runs.nothing_checked import find_nothing_checked
 from failsim.history import account
-from failsim.history.account import Entry, Location, Status
+from failsim.history.account import Entry, Location, Statement, Status
 from failsim.history.questions import QuestionKind
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
@@ -52,7 +52,7 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
         for entry in case.outcome.assumptions
         if not (entry.is_about_cluster or (get_kind(entry.why) == account.INITIAL_STATE.kind and case.forced_failures))
     )
-    return *unresolved, *not_reached, *dict.fromkeys(assumed)
+    return account.merge_sites((*unresolved, *_first_for_each_command(not_reached), *assumed))
 
 
 def list_unknown(case: CheckedCase) -> list[Entry]:
@@ -69,17 +69,17 @@ def _is_cut_off(entry: Entry, case: CheckedCase, cases: Sequence[CheckedCase]) -
     is_stored = entry.code == "block-not-run" and not get_argument(entry.why, "passed")
     is_ended = case.stopped and bool(case.forced_failures)
     return is_stored and any(
-        (is_ended or other.forced_failures > case.forced_failures) and _runs_block(other, entry.location)
+        (is_ended or other.forced_failures > case.forced_failures) and _runs_block(other, entry.statement)
         for other in cases
     )
 
 
-def _runs_block(case: CheckedCase, location: Location) -> bool:
+def _runs_block(case: CheckedCase, statement: Statement) -> bool:
     """Whether a case runs the script block that contains a command, even if the command changes nothing."""
-    if case.stopped or location.file:  # its account may not list the command
-        return location in case.change_locations
+    if case.stopped or statement.location.file:  # its account may not list the command
+        return statement in case.change_statements
     entries = *case.unresolved, *case.outcome.not_reached
-    return all(get_argument(entry.why, "entered") for entry in entries if entry.location == location)
+    return all(get_argument(entry.why, "entered") for entry in entries if entry.statement == statement)
 
 
 def make_owner_note(owners: str) -> Entry:
@@ -108,52 +108,50 @@ def _first_for_each_command(entries: Sequence[Entry]) -> list[Entry]:
     """Cases may skip a command for different reasons, and one is enough."""
     by_command: dict[object, Entry] = {}
     for entry in entries:
-        by_command.setdefault((entry.location, entry.text) if entry.code in SKIPPED else entry, entry)
+        is_idle = entry.code in SKIPPED or entry.status is Status.NOT_REACHED
+        by_command.setdefault((entry.location, entry.text) if is_idle else entry, entry)
     return list(by_command.values())
 
 
 def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
     """The commands that an error or an empty list skips in some run, and that no case's default run accounts for."""
-    skipped = [{entry.location for entry in case.verdict.unresolved if entry.code in SKIPPED} for case in cases]
-    unreached = [{entry.location for entry in case.outcome.not_reached} for case in cases]
+    skipped = [{entry.statement for entry in case.verdict.unresolved if entry.code in SKIPPED} for case in cases]
+    unreached = [{entry.statement for entry in case.outcome.not_reached} for case in cases]
     any_case_changes = any(case.changes for case in cases)
 
-    def is_accounted(location: Location, code: str) -> bool:
+    def is_accounted(statement: Statement, code: str) -> bool:
         """Whether some case does not skip the command: it runs it, or ends normally on a path without it.
 
         An empty list is not excused by a case that never reaches the loop, which says nothing about its body.
         """
-        for case, skipped_lines, unreached_lines in zip(cases, skipped, unreached, strict=True):
+        for case, skipped_here, unreached_here in zip(cases, skipped, unreached, strict=True):
             is_normal = not case.stopped and (case.changes or not any_case_changes)
-            may_be_idle = code != account.NO_ELEMENTS or location not in unreached_lines
-            has_run = location in case.executed or location in case.change_locations
-            if location not in skipped_lines and (has_run or (is_normal and may_be_idle)):
+            may_be_idle = code != account.NO_ELEMENTS or statement not in unreached_here
+            has_run = statement in case.executed or statement in case.change_statements
+            if statement not in skipped_here and (has_run or (is_normal and may_be_idle)):
                 return True
         return False
 
     entries = dict.fromkeys(entry for case in cases for entry in case.unresolved if entry.code in SKIPPED)
-    accounted = {key: is_accounted(*key) for key in {(entry.location, entry.code) for entry in entries}}
-    return [entry for entry in entries if not accounted[entry.location, entry.code]]
+    accounted = {key: is_accounted(*key) for key in {(entry.statement, entry.code) for entry in entries}}
+    return [entry for entry in entries if not accounted[entry.statement, entry.code]]
 
 
 def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> list[Entry]:
     """The commands that no case runs. `unresolved`: the lines that are already reported as unresolved."""
-    listed = [
-        {(entry.location, entry.text) for entry in (*case.outcome.not_reached, *case.unresolved)} for case in cases
-    ]
+    listed = [{entry.command for entry in (*case.outcome.not_reached, *case.unresolved)} for case in cases]
     # A case that stops early names only the next command, if that is inside a function or a called file.
     counted = [commands for commands, case in zip(listed, cases, strict=True) if not case.stopped] or listed
     is_repeated = _is_repeated(cases[0].scenario)
-    # A line that is listed as not reached may still have run: on another node, or in a case that is not counted.
+    # A command that is listed as not reached may still have run: on another node, or in a case that is not counted.
     executed = {
-        at for case in cases if is_repeated or (case.stopped and len(cases) > 1) for at in case.change_locations
+        at for case in cases if is_repeated or (case.stopped and len(cases) > 1) for at in case.change_statements
     }
     by_command: dict[object, Entry] = {}
     for entry in (entry for case in cases for entry in case.outcome.not_reached):
-        command = entry.location, entry.text
-        is_idle = all(command in commands for commands in counted) and entry.location not in executed
+        is_idle = all(entry.command in commands for commands in counted) and entry.statement not in executed
         if is_idle and (len(cases) == 1 or entry.location not in unresolved):
-            by_command.setdefault(command, entry)
+            by_command.setdefault(entry.command, entry)
     return list(by_command.values())
 
 
@@ -169,9 +167,9 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
     doubt, test = None, get_argument(write.why, "where")
     # The handler's first run decides. With more forced failures, one of them may be what stops it.
     for case in sorted(cases, key=lambda case: len(case.forced_failures)):
-        failed = {asked.location for asked in case.questions if asked.name in case.forced_failures}
+        failed = {asked.location.statement for asked in case.questions if asked.name in case.forced_failures}
         for entry in (*case.unresolved, *case.outcome.not_reached):
-            if (entry.location, entry.text) != (write.location, write.text):
+            if entry.command != write.command:
                 continue
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
             is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
@@ -181,19 +179,29 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
                     Reason.of("unchecked-handler.has-stop" if has_stop else account.UNCHECKED_HANDLER)
                 )
             elif is_entered or _gets_past_test(failed, test, stop, write.location):
-                if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_locations - failed):
+                if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_statements - failed):
                     return write.to_unresolved(Reason.of("unchecked-handler.stops", cause=entry.why, where=stop))
                 return None  # the handler decides against the write
     return doubt
 
 
-def _gets_past_test(failed: set[Location], test: object, stop: object, write: Location) -> bool:
+def _gets_past_test(failed: set[Statement], test: object, stop: object, write: Location) -> bool:
     """Whether a failure takes the script past the test that usually skips a write, so that its branch is a handler.
 
-    In `if ($apply) { Set-X; exit }`, a failure of `Set-X` that stops the script has not passed the `exit` on its line.
+    In `if ($apply) { Set-X; exit }`, a failure of `Set-X` that stops the script has not passed the `exit`.
     """
-    stops_itself = stop in failed and stop != write
-    return bool(failed) and not stops_itself and account.are_in_order(max(failed), test, stop, write)
+    if not (failed and isinstance(test, Location) and isinstance(stop, Location)):
+        return False
+
+    def place(at: Location) -> tuple[int, int]:
+        """The line and site in the write's file. What is in a called file counts at its call."""
+        return (at.line, at.site) if at.file == write.file else (at.main_line, 0)
+
+    # A failure in another script, or in the caller of the write's file, comes before all of that file.
+    own = (each.location for each in failed if each.script in (0, write.script))
+    failures = [place(at) for at in own if write.file in ("", at.file)]
+    stops_itself = place(stop) in failures and place(stop) != place(write)
+    return not stops_itself and max(failures, default=(0, 0)) <= place(test) <= place(stop) <= place(write)
 
 
 def _is_repeated(scenario: Scenario) -> bool:

@@ -5,11 +5,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from failsim.explore.check import Check
 from failsim.explore.runs.nothing_checked import Progress, measure_progress
 from failsim.explore.runs.rerun import RunResult, replay_recipe
 from failsim.explore.runs.token import decode_token
-from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entry, Location
+from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entry, Location, Statement
 from failsim.history.events import ResourceState, Write
 from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question, QuestionKind
@@ -41,18 +43,19 @@ class Action(NamedTuple):
     """Something that a procedure does and that can fail, such that two cases can be compared.
 
     `subject`: that of its failure, such as `writes: line 7`. `change`: for a write, its key, value name and data.
-    `callers`: the calls of a function that writes are different changes. `label`: that of a write.
+    `statement`: for a write, with its callers, because each call is a change of its own. `label`: that of a write.
     """
 
     subject: str
     location: Location | None = None
     change: tuple[str, str | None, object] | None = None
-    callers: tuple[int, ...] = ()
+    statement: Statement | None = None
     label: str = ""
 
     @staticmethod
     def of(failure: Failure) -> "Action":
-        return Action(failure.key, failure.location, label=failure.name if failure.subject is Subject.WRITES else "")
+        location, label = failure.location, failure.name if failure.subject is Subject.WRITES else ""
+        return Action(failure.key, location, None, location.statement if location else None, label)
 
 
 class ActionResult(NamedTuple):
@@ -161,21 +164,20 @@ class CheckedCase:
         return self.progress.changes
 
     @cached_property
-    def executed(self) -> frozenset[Location]:
-        """The locations of the commands that were simulated."""
-        return frozenset(location for verdict in self.verdicts for location in verdict.monitor.locations.values())
+    def executed(self) -> frozenset[Statement]:
+        """The statements of the commands that were simulated."""
+        return frozenset(at.statement for verdict in self.verdicts for at in verdict.monitor.locations.values())
 
-    @property
-    def change_locations(self) -> set[Location]:
-        """The locations of the simulated commands that change something, and of the calls that led to them."""
-        locations = set()
-        for verdict in self.verdicts:
-            monitor = verdict.monitor
-            for number, command in monitor.commands.items():
-                if command.is_change:
-                    locations.add(monitor.locations.get(number, Location(0)))
-                    locations.update(map(Location, monitor.callers.get(number, ())))
-        return locations
+    @cached_property
+    def change_statements(self) -> set[Statement]:
+        """The statements of the simulated commands that change something, and of the calls that led to them."""
+        statements = set()
+        for monitor in (verdict.monitor for verdict in self.verdicts):
+            for number, statement in monitor.statements.items():
+                if monitor.commands[number].is_change:
+                    statements.add(statement.location.statement)
+                    statements.update(replace(caller, script=statement.script) for caller in statement.callers)
+        return statements
 
     @cached_property
     def failure_by_subject(self) -> dict[str, str]:
@@ -229,14 +231,14 @@ class CheckedCase:
         """Whether this case does the action. A failure that belongs to no command could happen in any case."""
         if action.change is not None or action in self.actions:
             return action in self.actions
-        return action.location is None or action.location in self.executed
+        return action.statement is None or action.statement in self.executed
 
     def fails(self, action: Action) -> bool:
         """Whether the action fails in some timing of this case."""
         return action in self.actions and self.actions[action].fails
 
     # The released names of these properties.
-    changing = change_locations
+    changing = change_locations = property(lambda self: {each.location for each in self.change_statements})
     failing = property(lambda self: self.failure_by_subject)
 
 
@@ -283,7 +285,7 @@ def to_action(verdict: Verdict, write: WriteVerdict) -> Action:
     name = None if write.value is None else _by_expression(write.value)
     change = _by_expression(write.key), name, event.data if unknown is None else unknown.expression
     return Action(
-        f"{Subject.WRITES}: {label}", write.location, change, verdict.monitor.callers.get(event.command, ()), label
+        f"{Subject.WRITES}: {label}", write.location, change, verdict.monitor.statements.get(event.command), label
     )
 
 

@@ -61,11 +61,11 @@ class Tally:
             self.counted.append(case)
         else:
             case = self._try(answers, trial)
-        idle: set[object] = {(entry.location, entry.text) for entry in (*case.outcome.not_reached, *case.unresolved)}
+        idle: set[object] = {entry.command for entry in (*case.outcome.not_reached, *case.unresolved)}
         if not self.tried:
             # A change that runs, but whose effect is uncertain, is no rollback. It rules out a pass anyway.
-            ran = (each for each in case.unresolved if each.location in case.change_locations)
-            self._unreached = idle - {(each.location, each.text) for each in ran if each.code not in SKIPPED}
+            ran = (each for each in case.unresolved if each.statement in case.change_statements)
+            self._unreached = idle - {each.command for each in ran if each.code not in SKIPPED}
         elif not case.stopped:  # a case that stops does not list all that it skips
             self._unreached &= idle
         self.tried.append(case)
@@ -165,7 +165,9 @@ class Tally:
                 bases.insert(0, case)
             # A command of the write's own branch may stop the script first, because the resource has failed.
             idle = self.tried[0].outcome.not_reached if trial in tests else ()
-            entered = {entry.why for entry in idle if entry.location in case.change_locations - base.change_locations}
+            entered = {
+                entry.why for entry in idle if entry.statement in case.change_statements - base.change_statements
+            }
             reached = {write for write in writes if _reaches(case, write) or write.why in entered}
             if reached or _asks_more(case, known):
                 writes -= reached
@@ -208,11 +210,11 @@ def _list_steps(case: CheckedCase) -> set[object]:
     for monitor in (verdict.monitor for verdict in case.verdicts):
         for number, command in monitor.commands.items():
             if command.is_change and number in monitor.locations:
-                steps.add((monitor.locations[number], monitor.callers.get(number), command.text))
+                steps.add((monitor.statements[number], command.text))
                 # It is no new step if a failure leaves it unresolved, like an import after a failed export.
-                steps.add((monitor.locations[number], command.text))
+                steps.add((monitor.locations[number].statement, command.text))
     unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED, UNCLEAR_SENTENCE))
-    return steps | {(entry.location, entry.text) for entry in unknown}
+    return steps | {entry.command for entry in unknown}
 
 
 def _list_overwrites(case: CheckedCase) -> dict[Action, list[Action]]:
@@ -232,7 +234,7 @@ def _enters_handler(trial: CheckedCase, control: CheckedCase) -> bool:
 def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object]) -> bool:
     """Whether the failure causes a step that is not `usual`, or a write over an earlier change."""
     caused = _list_steps(trial) - _list_steps(control)
-    caused -= {(entry.location, entry.text) for entry in trial.unresolved if _is_consequence(entry, control)}
+    caused -= {entry.command for entry in trial.unresolved if _is_consequence(entry, control)}
     # `actions` leaves out the superseded writes of a case that stops, but the failure has not caused them.
     caused -= {to_action(run, write) for run in control.verdicts for write in run.writes}
     written = set()
@@ -249,16 +251,17 @@ def _is_consequence(entry: Entry, control: CheckedCase) -> bool:
     if (target := get_argument(entry.why, "missing_target")) is None:
         return False
     monitor = control.run.monitor
-    commands = (each for number, each in monitor.commands.items() if monitor.locations.get(number) == entry.location)
+    commands = (monitor.commands[number] for number, at in monitor.locations.items() if at.statement == entry.statement)
     return any(target.lower() in command.text.lower() for command in commands)
 
 
 def _reaches(case: CheckedCase, write: Entry) -> bool:
-    """Whether a case runs a command, or tries to. Its line may have other commands."""
+    """Whether a case runs a command, or tries to. Its statement may have other commands."""
     for entry in (*case.unresolved, *case.outcome.not_reached):
-        if (entry.location, entry.text) == (write.location, write.text):
+        if entry.command == write.command:
             return entry in case.unresolved and entry.code not in SKIPPED
-    return not case.stopped or write.location in case.change_locations  # one that stops does not list all that it skips
+    # A case that stops does not list all that it skips.
+    return not case.stopped or write.statement in case.change_statements
 
 
 def _list_lost(case: CheckedCase) -> set[object]:

@@ -404,8 +404,8 @@ class _Search:
         losing = _list_losing_cases(result)
         self.cases = [case.answers for case in losing]
         # A failure that leads to no further change is left to `_harm_on_failure`, which can follow a rewritten edit.
-        usual = {location for case in result.cases if not case.is_trial for location in case.change_locations}
-        compared = (case for case in result.cases if not case.is_trial or case.change_locations - usual)
+        usual = {each for case in result.cases if not case.is_trial for each in case.change_statements}
+        compared = (case for case in result.cases if not case.is_trial or case.change_statements - usual)
         self.other_cases = [case.answers for case in compared if case not in losing]
         self.other_owners: list[Answers] = []
         edited_nodes = {write.node for write in losing[0].verdict.writes}

@@ -9,7 +9,7 @@ from functools import cached_property
 from rich.console import Console
 
 from failsim.explore.check import Check
-from failsim.history.account import NOTHING_CHECKED, Entry, Status
+from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
 from failsim.history.notes import list_accepted, notes_to_json
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.loss_window import LossWindow, Windows, count_tolerated
@@ -398,6 +398,7 @@ def to_checked_timings(check: Check | Verdict, runs: Mapping[str, Verdict] | Non
     if isinstance(check, Verdict):
         return replace(shared, run=check)
     runs = runs or {}
+    lines = (write.location.main_line for run in runs.values() for write in run.writes if write.location)
     return replace(
         shared,
         schedules=check.schedules,
@@ -409,6 +410,7 @@ def to_checked_timings(check: Check | Verdict, runs: Mapping[str, Verdict] | Non
         ),
         writing=tuple(check.writes),
         skipping=tuple(label for label, writes in check.writes.items() if writes.without),
+        lines={str(Location(line)): line for line in lines},
         uniform=all(writes.always for writes in check.writes.values()),
         bounds=check.bounds,
         unfinished=check.unfinished,

@@ -25,7 +25,17 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.account import IDLE_BACKOUT, IN_BACKOUT, STOPPED, UNCHECKED_BACKOUT, Entry, Location, Status
+from failsim.history.account import (
+    IDLE_BACKOUT,
+    IN_BACKOUT,
+    STOPPED,
+    UNCHECKED_BACKOUT,
+    Entry,
+    Location,
+    Statement,
+    Status,
+    merge_sites,
+)
 from failsim.history.fates import Fate
 from failsim.history.questions import TRUE
 from failsim.judge.expectations import name_finished_answer
@@ -33,7 +43,7 @@ from failsim.judge.failure import Subject
 from failsim.judge.original_data import get_original, writes_original
 from failsim.judge.result import Result
 from failsim.judge.stored_failures import get_failure
-from failsim.judge.uncertainty import Rollback, Site, UnfinishedWork
+from failsim.judge.uncertainty import Rollback, UnfinishedWork
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import summarize_names
 from failsim.registry import Value, physical
@@ -50,13 +60,13 @@ class _Edit(NamedTuple):
     """`target`: the key and value name. `restores`: it writes the data that the value had at the start."""
 
     action: Action
-    site: Site
+    site: Statement
     target: tuple[str, str | None]
     restores: bool
     event: events.Write
 
 
-def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Site, list[CheckedCase]]:
+def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Statement, list[CheckedCase]]:
     """Each command of the rollback, with the cases that run it."""
     if len(cases) == 1:
         return {}
@@ -68,7 +78,7 @@ def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Site, list[Checked
         since_change = list(dropwhile(lambda edit: edit.restores, case_edits))
         candidates += [edit for edit in since_change if edit.restores and edit.site != since_change[0].site]
 
-    sites: dict[Site, list[CheckedCase]] = {}
+    sites: dict[Statement, list[CheckedCase]] = {}
     for case, case_edits in edits.items():
         for site in dict.fromkeys(edit.site for edit in case_edits if IN_BACKOUT in edit.action.subject):
             sites.setdefault(site, []).append(case)
@@ -83,13 +93,13 @@ def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Site, list[Checked
     return sites
 
 
-def find_failing_rollbacks(sites: Container[Site], cases: Sequence[CheckedCase]) -> dict[Action, bool]:
+def find_failing_rollbacks(sites: Container[Statement], cases: Sequence[CheckedCase]) -> dict[Action, bool]:
     """The rollback's actions that are certain to fail, in the form of `find_failing`."""
-    actions = (action for case in cases for action in case.actions if _get_site(action) in sites and case.fails(action))
+    actions = (action for case in cases for action in case.actions if action.statement in sites and case.fails(action))
     return {action: True for action in dict.fromkeys(actions) if _is_decided_by_failures(action, cases)}
 
 
-def is_only_rolled_back(action: Action, sites: Collection[Site], cases: Sequence[CheckedCase]) -> bool:
+def is_only_rolled_back(action: Action, sites: Collection[Statement], cases: Sequence[CheckedCase]) -> bool:
     """Whether a change is kept in some case, and fails only where the rollback then sets the same value back.
 
     That is no loss: the script no longer wants the change, and the rollback's own writes are judged separately.
@@ -111,16 +121,16 @@ def is_only_rolled_back(action: Action, sites: Collection[Site], cases: Sequence
 
 
 def _list_cases_with_working_rollback(
-    case: CheckedCase, sites: Iterable[Site], cases: Sequence[CheckedCase]
+    case: CheckedCase, sites: Iterable[Statement], cases: Sequence[CheckedCase]
 ) -> list[CheckedCase]:
     """The other cases that differ only in that a failed command of the rollback works."""
-    locations = {location for location, _ in sites}
-    failed = {asked.name for asked in case.questions if asked.location in locations} & case.forced_errors
+    written = {site.location.statement for site in sites}
+    failed = {asked.name for asked in case.questions if asked.location.statement in written} & case.forced_errors
     controls = [{name: answer for name, answer in case.answers.items() if name != left_out} for left_out in failed]
     return [other for other in cases if other.answers in controls]
 
 
-def _is_undone(verdict: Verdict, write: WriteVerdict, sites: Container[Site]) -> bool:
+def _is_undone(verdict: Verdict, write: WriteVerdict, sites: Container[Statement]) -> bool:
     """Whether the rollback replaces a write, or sets its value on a node whose checkpoint then replaces it."""
     monitor = verdict.monitor
     record = monitor.records[write.id]
@@ -129,7 +139,7 @@ def _is_undone(verdict: Verdict, write: WriteVerdict, sites: Container[Site]) ->
         place = write.key, write.value
         kept = (other for other in verdict.writes if other.fate is Fate.KEPT and (other.key, other.value) == place)
         later += [monitor.records[other.id].event for other in kept if other.id > write.id]
-    return any((monitor.locations.get(each.command), monitor.callers.get(each.command, ())) in sites for each in later)
+    return any(monitor.statements.get(each.command) in sites for each in later)
 
 
 def _is_decided_by_failures(action: Action, cases: Sequence[CheckedCase]) -> bool:
@@ -147,18 +157,18 @@ def _list_edits(case: CheckedCase, verdict: Verdict) -> Iterator[_Edit]:
     first_written: dict[object, Value | None] = {}
     for write in verdict.writes:
         action, event = to_action(verdict, write), verdict.monitor.courses[write.id].event
-        if action.location is None or action.change is None:
+        if action.statement is None or action.change is None:
             continue
         target, original = action.change[:2], get_original(verdict.monitor, event, write.node)
         # If the original is not known, an error handler that overwrites the change is taken to restore it.
         is_unknown = original is None or (isinstance(original, Value) and contains_unknown(original))
         overwrites = first_written.setdefault(target, event.data) != event.data
         restores = writes_original(verdict.monitor, event) or (is_unknown and has_failed and overwrites)
-        yield _Edit(action, (action.location, action.callers), target, restores, event)
+        yield _Edit(action, action.statement, target, restores, event)
 
 
 def judge_rollback(
-    sites: Mapping[Site, Sequence[CheckedCase]],
+    sites: Mapping[Statement, Sequence[CheckedCase]],
     cases: Sequence[CheckedCase],
     failing: Mapping[Action, bool],
     *,
@@ -168,7 +178,7 @@ def judge_rollback(
     if not sites:
         return None
 
-    of_rollback = {action: always for action, always in failing.items() if _get_site(action) in sites}
+    of_rollback = {action: always for action, always in failing.items() if action.statement in sites}
     others = {action: always for action, always in failing.items() if action not in of_rollback}
     change = _decide({action: always for action, always in others.items() if action.change is not None})
     is_suppressed = any(write.suppressed for case in cases for run in case.verdicts for write in run.writes)
@@ -176,7 +186,7 @@ def judge_rollback(
         change = None
 
     # The report names the commands of the rollback that fail, or all of them if none does.
-    named = [site for site in sites if site in map(_get_site, of_rollback)] or list(sites)
+    named = [site for site in sites if any(action.statement == site for action in of_rollback)] or list(sites)
     # Where the change itself has failed, there is nothing to roll back.
     changing = [case for case in cases if not all(edit.restores for edit in _list_edits(case, case.verdict))]
     running = [case for case in changing if any(case in sites[site] for site in named)]
@@ -184,7 +194,7 @@ def judge_rollback(
     fates = (case.actions[action].fate for action in of_rollback for case in cases if case.fails(action))
     return Rollback(
         sites=tuple(sites),
-        lines=tuple(callers[0] if callers else location.main_line for location, callers in named),
+        lines=tuple(site.calling_line for site in named),
         condition=describe_when(losing or running, changing, most=1),
         fails_sometimes=0 < len(losing) < len(running),
         change=change,
@@ -192,10 +202,6 @@ def judge_rollback(
         is_lost=all(fate is Fate.LOST for fate in fates),
         is_only_failure=not any(others.values()),
     )
-
-
-def _get_site(action: Action) -> Site:
-    return action.location or Location(0), action.callers
 
 
 def _decide(failing: Mapping[Action, bool]) -> Result:
@@ -252,10 +258,10 @@ def _runs_backout(case: CheckedCase) -> bool:
     return any(mark == IN_BACKOUT for verdict in case.verdicts for _, mark in verdict.monitor.facts.handlers)
 
 
-def _list_obstacles(case: CheckedCase, searched: Searched) -> list[Entry]:
+def _list_obstacles(case: CheckedCase, searched: Searched) -> tuple[Entry, ...]:
     """The unresolved commands of a case with a backout, apart from those that the change has anyway."""
     usual = {entry for other in searched.cases if not _runs_backout(other) for entry in other.unresolved}
-    return [entry for entry in list_unknown(case) if entry not in usual]
+    return merge_sites(entry for entry in list_unknown(case) if entry not in usual)
 
 
 def _list_reverted(verdict: Verdict) -> Iterator[str]:

@@ -19,7 +19,7 @@ from failsim.explore.deciding import find_deciding
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
 from failsim.explore.runs.rerun import RunResult, make_token
-from failsim.history.account import Entry
+from failsim.history.account import Entry, Statement
 from failsim.history.events import Fault, NodeState, Power
 from failsim.history.notes import (
     ScenarioNote,
@@ -27,7 +27,7 @@ from failsim.history.notes import (
 )
 from failsim.judge.result import Result, decide
 from failsim.judge.stored_failures import get_failure
-from failsim.judge.uncertainty import AllCases, Site, Uncertainty, get_failure_subject
+from failsim.judge.uncertainty import AllCases, Uncertainty, get_failure_subject
 from failsim.judge.verdict import Verdict
 from failsim.results import Run
 from failsim.scenario.cases import ALL, FAILOVER, OTHERS, get_failing_node, with_case
@@ -103,7 +103,7 @@ class Decision:
         return [action for action in self._failing if action.subject not in subjects]
 
     @cached_property
-    def _rollback_sites(self) -> dict[Site, list[CheckedCase]]:
+    def _rollback_sites(self) -> dict[Statement, list[CheckedCase]]:
         return find_rollback_sites(self.cases)
 
     @cached_property

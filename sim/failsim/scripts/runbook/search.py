@@ -406,7 +406,7 @@ def _make_case(scenario: Scenario, answers: Answers) -> Scenario:
 def _is_middle_poll(case: CheckedCase, question: Question) -> bool:
     """Whether a trial is a repeated query, other than its first two rounds and its last."""
     rounds = [each for each in case.questions if (each.location, each.text) == (question.location, question.text)]
-    is_query = question.kind is QuestionKind.OUTCOME and question.location not in case.change_locations
+    is_query = question.kind is QuestionKind.OUTCOME and question.location.statement not in case.change_statements
     return (
         question.is_trial and is_query and len(rounds) > len(case.scenario.cluster.nodes) and question in rounds[2:-1]
     )

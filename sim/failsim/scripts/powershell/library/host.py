@@ -76,7 +76,8 @@ def _begin_host(shell: PSState, stage: PipelineStage) -> None:
 def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge_stream(shell, stage)
     report_logged(stage.text)
-    report_handler()  # a message that only a failure leads to shows that the script has noticed it
+    # A message that only a failure leads to shows that the script has noticed it.
+    report_handler(at=shell.location())
     if shell.result is not None:
         words = stage.get_list("InputObject") if item is NOTHING else [item]
         shell.said.append(" ".join(map(to_ps_string, words)))
@@ -99,7 +100,7 @@ def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     name = get_message(stage.get("ErrorId", text))
     is_shown = shell.preference(stage.error_action) not in _SILENT
     shell.complained |= is_shown
-    report_handler(REPORTED if shell.preference(stage.error_action) == "continue" else None)
+    report_handler(REPORTED if shell.preference(stage.error_action) == "continue" else None, shell.location())
     record = stage.get("ErrorRecord", stage.get("Message"))
     if values.is_object(record, "System.Management.Automation.ErrorRecord") and _keeps_record(shell, stage):
         shell.add_to_error_variables(record, shell.frames)
@@ -137,7 +138,7 @@ def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     report_logged(stage.text)
     given = find_argument(shell, stage, "warningaction") or [shell.variable("warningpreference")]
     action = to_ps_string(given[0]).lower()
-    report_handler(None if action in _SILENT else REPORTED)
+    report_handler(None if action in _SILENT else REPORTED, shell.location())
     error = shell.variable("_")
     is_in_handler = isinstance(error, values.PSObject) and error.kind.endswith("ErrorRecord")
     shell.complained |= shell.has_caught and is_in_handler and action not in _SILENT

@@ -97,6 +97,7 @@ class SkippedBranch:
     first: int = 0
     test: Node | None = None
     loop: Nodes = ()
+    has_elseif: bool = False
     _points: int | None = None
 
     @property
@@ -180,10 +181,12 @@ class Compiler:
         return bisect(self._breaks, offset - 1) + 1 if self._inside is None else self._inside
 
     def location(self, offset: int) -> Location:
-        """The file and line of an offset."""
+        """The file, line and site of an offset. A site ends at each `;` or brace, where a line could end too."""
+        before = self.text[self.text.rfind("\n", 0, offset) + 1 : offset]
+        site = sum(map(before.count, ";{}"))
         if not self.file:
-            return Location(self.line(offset))
-        return Location(bisect(self._breaks, offset - 1) + 1, self.file, self.line(offset))
+            return Location(self.line(offset), site=site)
+        return Location(bisect(self._breaks, offset - 1) + 1, self.file, self.line(offset), site)
 
     def script(self, node: ast.Script) -> Code:
         self.inventory = command_sites.SiteInventory(node)
@@ -629,6 +632,7 @@ class Emitter:
             self._condition(condition)
             # If the condition is unknown, any of the remaining branches may run.
             branch = SkippedBranch(self.compiler, remaining[1:], len(body), condition)
+            branch.has_elseif = condition is not clauses[-1][0]
             remaining = remaining[1 + len(body) :]
             self.emit(condition.at, ops.IfOp(next_clause, end, branch))
             self.statements(body)

@@ -582,7 +582,7 @@ class PSState:
         self.fault()
         if shown and action in ("silentlycontinue", "ignore"):
             report_handled()
-            report_handler()
+            report_handler(at=self.location())
         if not shown and (stage := self.acting()) is not None:
             stage.failure_reason = error.text
         if effective in ("stop", "1"):
@@ -801,7 +801,7 @@ class PSState:
                 continue
             if block.kind == "finally" or (block.kind == "try" and is_catchable(signal)):
                 if isinstance(signal, ErrorSignal):
-                    report_handler()
+                    report_handler(at=self.location())
                 else:
                     self.write(_list_passed_on(frame.outs[block.output_depth :]), frame.outs[block.output_depth - 1])
                 self._record_skip(frame, block.target, cause)

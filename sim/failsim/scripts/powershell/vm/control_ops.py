@@ -133,7 +133,7 @@ def _has_succeeded(shell: PSState, frame: CallFrame, right: SkippedBranch, after
     report_result_check()
     if shell.succeeded is False:
         report_handled()
-        report_handler()
+        report_handler(at=shell.location())
     if type(shell.succeeded) is not Unknown:
         return bool(shell.succeeded)
     holds = branches.decide(shell, frame, shell.succeeded, right, after)

@@ -166,12 +166,13 @@ class PowerShellVM(PSState):
         """Add the location to an executed or skipped command. Either accounts for the current cmdlet."""
         self.prove()
         location = request.location or self.location()
+        # A statement whose error starts a trap is not a caller of that trap.
+        frames = [frame for frame in self._call_frames() if type(frame.code.steps[frame.at - 1]) is not TrapOp]
         if isinstance(request, Execute):
             callers = (frame for frame in self._call_frames() if not frame.source.called)
             if location.file and (caller := next(callers, None)) is not None:
                 location = location.within(Location(self._line_of(caller)))  # not the line that loaded the file
-            position = tuple(frame.code.offsets[frame.at - 1] for frame in self._call_frames())
-            request = replace(request, position=position)
+            request = replace(request, position=(*request.position, *(frame.offset for frame in frames)))
             self.failure_asked = False
             if not is_read_only(request.command):
                 self.complained = self.has_caught = False
@@ -180,10 +181,8 @@ class PowerShellVM(PSState):
             location = location if location.main_line == request.line else Location(request.line)
             self.passed_over |= {location}
 
-        # A statement whose error starts a trap is not a caller of that trap.
-        frames = [frame for frame in self.frames if type(frame) is CallFrame][:-1]
-        lines = [self._line_of(frame) for frame in frames if type(frame.code.steps[frame.at - 1]) is not TrapOp]
-        request = remoting.tag_parallel(self, replace(request, location=location, callers=tuple(lines)))
+        calls = (frame.source.location(frame.offset).statement for frame in reversed(frames[1:]))
+        request = remoting.tag_parallel(self, replace(request, location=location, callers=(*calls, *request.callers)))
         return jobs.tag_with_job(self, request) if self.jobs else request
 
     def _close(self) -> ShellRequest:

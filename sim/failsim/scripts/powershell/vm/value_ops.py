@@ -90,7 +90,7 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
         report_result_check()
     if (low == "?" and value is False) or (low.endswith("lastexitcode") and type(value) is int and value):
         report_handled()  # the script looks at the failure of its last command
-        report_handler()
+        report_handler(at=shell.location())
     if low == "_" and has_member(value, values.UNKNOWN_DETAILS):
         report_logged(value.text or "")  # a handler keeps the error, as for a table of results
 

@@ -461,7 +461,7 @@ class TicketRunner:
             if self.backout is None:
                 return ask
             # A table row can have both a change and its backout. The caller tells them apart.
-            return replace(ask, label=ask.label + IN_BACKOUT, callers=ask.callers or (self.reached,))
+            return replace(ask, label=ask.label + IN_BACKOUT, callers=(*ask.callers, Location(self.reached).statement))
         if isinstance(ask, Query):
             return replace(ask, node=ask.node or self.node)
         return ask

@@ -1,0 +1,117 @@
+"""A verdict depends on a script's statements, and not on their line numbers.
+
+Joining statements on one line changes no verdict. Neither does dividing a script into steps or called files, whose
+line numbers then collide. In the scripts below, `~` separates statements.
+"""
+
+import re
+
+import pytest
+
+import failsim
+from failsim.judge.state_key import _write_content
+from tests.support.builder import nodes
+
+pytestmark = pytest.mark.slow
+
+SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "App", r"SOFTWARE\App", Port=80).key(r"SOFTWARE\Logs", Dir="x")
+COMMANDS = {
+    "ps1": {
+        "EDIT": r"Set-ItemProperty HKLM:\SOFTWARE\App Port 81",
+        "UNDO": r"Set-ItemProperty HKLM:\SOFTWARE\App Port 80",
+        "SAVED": r"Set-ItemProperty HKLM:\SOFTWARE\App Size 2; Start-Sleep 30",
+        "STOP": "Stop-ClusterResource App",
+        "START": "Start-ClusterResource App",
+        "WAIT": "Start-Sleep 30",
+        "MAYBE": r"if (Test-Path C:\flag)",
+        "STRICT": "$ErrorActionPreference = 'Stop'",
+        "PROBE": "Invoke-WebRequest http://app",
+    },
+    "cmd": {
+        "EDIT": r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 81 /f",
+        "STOP": "cluster res App /off /wait",
+        "START": "cluster res App /on /wait",
+        "WAIT": "timeout 30",
+        "MAYBE": r"if exist C:\flag",
+        "LOGS": r"HKLM\SOFTWARE\Logs /v Dir /f /d",
+    },
+}
+PASS, LOST, UNEVEN = (True, set()), (False, {"offline-edit"}), (False, {"unprotected"})
+HANDLER, EMPTY = (None, {"unchecked-handler"}), (None, {"no-elements"})
+SET_LOGS = "\nexit /b 0\n:set\n" + r"reg add \\%1\LOGS %2"
+
+SCRIPTS = {
+    "remote test": ("ps1", "STRICT~SAVED~Invoke-Command B {~if ($false) {~EDIT~}~}", PASS),
+    "status test": ("ps1", "STRICT~SAVED~if (-not $?) {~EDIT~}", PASS),
+    "two guards": ("ps1", "MAYBE {~exit 1~}~EDIT~WAIT~if (Test-Path D:) {~exit 1~}~EDIT~WAIT", PASS),
+    "idle handler": ("ps1", "SAVED~MAYBE {~exit 1~}~try {~EDIT -ea Continue~} catch {~UNDO~}", HANDLER),
+    "handler stops": ("ps1", "STRICT~EDIT~WAIT~try {~PROBE~} catch {~Write-Error x~UNDO~}", HANDLER),
+    "empty loop": ("ps1", "SAVED~MAYBE {~foreach ($i in @()) {~EDIT~}~}", EMPTY),
+    "equal edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~STOP~EDIT~START~}", LOST),
+    "equal safe edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~EDIT~WAIT~STOP~START~}", PASS),
+    "two calls": ("ps1", "function F {~EDIT~}~MAYBE {~F~WAIT~} else {~STOP~F~START~}", LOST),
+    "batch equal edits": ("cmd", "MAYBE (~EDIT~WAIT~) else (~STOP~EDIT~START~)", LOST),
+    "batch two calls": ("cmd", "MAYBE (~call :e~WAIT~) else (~STOP~call :e~START~)\nexit /b 0\n:e\nEDIT", LOST),
+    "data of two calls": ("cmd", "call :set A one~call :set B two" + SET_LOGS, UNEVEN),
+    "data of one call": ("cmd", "for %%n in (A B) do (~call :set %%n log-%%n~)" + SET_LOGS, PASS),
+    "data of two branches": (
+        "cmd",
+        r"for %%n in (A B) do if %%n==A (~reg add \\A\LOGS one~) else (~reg add \\B\LOGS two~)",
+        UNEVEN,
+    ),
+}
+DIVIDED = {
+    "empty loop": ("SAVED", "MAYBE { foreach ($i in @()) { EDIT } }", EMPTY),
+    "idle handler": ("SAVED; MAYBE { exit 1 }", "try { EDIT -ea Continue } catch { UNDO }", HANDLER),
+    "equal edits": ("~EDIT~WAIT", "MAYBE { UNDO; WAIT; STOP~EDIT~START }", LOST),
+    "equal safe edits": ("~EDIT~WAIT", "MAYBE { UNDO; WAIT~EDIT~WAIT }", PASS),
+}
+
+
+def expand(text, shell="ps1"):
+    return re.sub("[A-Z]+", lambda word: COMMANDS[shell].get(word[0], word[0]), text).replace("~", "\n")
+
+
+def summarize(run):
+    causes = {write.cause or write.fate for write in run.writes if write.fails}
+    return run.passed, causes | {entry.code for entry in run.unresolved}
+
+
+def check(folder, shell, **files):
+    for name, text in files.items():
+        (folder / f"{name}.{shell}").write_text(expand(text, shell))
+    return summarize(failsim.check_procedure(folder / f"main.{shell}", SHOP.load()).verdict)
+
+
+def as_steps(*scripts):
+    steps = ({"script": expand(script), "on": "A"} for script in scripts)
+    return SHOP.steps(*steps, "Move-ClusterGroup Shop").expect(changes="survive")
+
+
+@pytest.mark.parametrize(("shell", "text", "expected"), SCRIPTS.values(), ids=SCRIPTS)
+def test_joining_lines_or_calling_the_script_changes_no_verdict(tmp_path, shell, text, expected):
+    joined = text.replace("(~", "(").replace("~)", ")").replace("~", "; " if shell == "ps1" else " & ")
+    call = r"& $PSScriptRoot\part.ps1~exit $LASTEXITCODE" if shell == "ps1" else "call part.cmd"
+    assert check(tmp_path, shell, main=text) == expected
+    assert check(tmp_path, shell, main=joined) == expected
+    assert check(tmp_path, shell, main=call, part=text) == expected
+
+
+@pytest.mark.parametrize(("first", "second", "expected"), DIVIDED.values(), ids=DIVIDED)
+def test_dividing_a_script_changes_no_verdict(tmp_path, first, second, expected):
+    calls = r"& $PSScriptRoot\first.ps1; & $PSScriptRoot\second.ps1"
+    assert summarize(as_steps(f"{first}~{second}").having(cases="all").run()) == expected
+    assert summarize(as_steps(first, second).having(cases="all").run()) == expected
+    assert check(tmp_path, "ps1", main=calls, first=first, second=second) == expected
+
+
+def test_a_report_lists_equal_commands_on_one_line_once():
+    draft = as_steps("SAVED; if ($false) { EDIT; EDIT }")
+    for each in draft, draft.having(cases="all"):
+        assert len(each.run().to_json()["not_reached"]) == 1
+
+
+@pytest.mark.parametrize(("text", "count"), [("EDIT; UNDO; EDIT", 3), ("foreach ($i in 1, 2) { EDIT; UNDO }", 2)])
+def test_the_state_key_tells_the_statements_of_equal_writes_apart(text, count):
+    monitor = as_steps(text).run().monitor
+    assert len({_write_content(monitor, record) for record in monitor.records.values()}) == count
