@@ -367,7 +367,7 @@ def list_unfinished_work(cases: Sequence[CheckedCase]) -> tuple[UnfinishedWork, 
     excused = (case for case in cases if case.stopped and not case.failure_by_subject)
     for case in sorted(excused, key=lambda case: bool(case.run.monitor.facts.exit_code)):
         for work in _list_work(case):
-            if not work.excused or (location := work.excused[0].site[0]) in found:
+            if not work.excused or (location := work.excused[0].site.location) in found:
                 continue
             condition, nodes = describe_when([case], normal, most=1), summarize_names(list(work.states[-1]))
             start = f"If {condition}, the script ends" if condition else "The script can end"
