@@ -102,7 +102,7 @@ def test_a_finding_in_the_text_of_call_is_reported_in_the_script():
 
 @pytest.mark.slow
 def test_pytest_names_a_command_that_was_not_reached(pytester):
-    pytester.makefile(".yaml", cluster=CLUSTER)
+    pytester.makefile(".yaml", cluster=CLUSTER.to_yaml())
     runbook(
         "a.ps1", f"if ($false) {{ {SET.format(1)} }}\n{SET.format(2)}", "--scenario", str(pytester.path / "out.yaml")
     )

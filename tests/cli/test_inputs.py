@@ -87,10 +87,11 @@ def test_a_pasted_line_that_is_not_analyzed_names_its_option(text, option):
 
 
 def test_invalid_scenario_input_reports_its_location():
-    with pytest.raises(failsim.ScenarioError, match=r":14:13: .*'Prt'"):
-        failsim.loads(f"{CLUSTER}steps:\n  - script: '[CmdletBinding()] param($Port)'\n    arguments: [-Prt, 1]\n")
-    with pytest.raises(failsim.ScenarioError, match=r":16:15: harmless 'reg'"):
-        failsim.loads(f"{CLUSTER}steps:\n  - shell: cmd\n    script: notify\n    harmless: [reg]\n")
+    start = "cluster: {nodes: [A, B]}\nsteps:\n"
+    with pytest.raises(failsim.ScenarioError, match=r":3:13: .*'Prt'"):
+        failsim.loads(f"{start}  - script: '[CmdletBinding()] param($Port)'\n    arguments: [-Prt, 1]\n")
+    with pytest.raises(failsim.ScenarioError, match=r":5:15: harmless 'reg'"):
+        failsim.loads(f"{start}  - shell: cmd\n    script: notify\n    harmless: [reg]\n")
 
 
 def test_declaring_one_command_harmless_hides_no_other_on_its_line():
@@ -114,11 +115,11 @@ def test_the_fix_is_tried_with_the_inputs():
 def test_python_api_accepts_the_same_inputs():
     text = f"param($P)\nSend-Note\nfunction Go {{ {SET.format('([int]$P + [int]$env:Q)')} }}"
     inputs = {"arguments": [8000], "call": "Go", "env": {"Q": 80}, "harmless": ["Send-Note"]}
-    run = failsim.run(failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, **inputs))
+    run = failsim.run(failsim.runbook("a.ps1", CLUSTER.load(), text=text, **inputs))
     assert (run.passed, port(run.to_json())) == (True, 8080)
     assert {"8000", "Go", "Q=80", "Send-Note"} <= {each.text for each in run.assumptions}
     with pytest.raises(ValueError, match="must be a list of strings"):
-        failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, arguments="-P 1")
+        failsim.runbook("a.ps1", CLUSTER.load(), text=text, arguments="-P 1")
 
 
 FORMS = {
@@ -144,7 +145,7 @@ FORMS = {
 
 @pytest.mark.parametrize(("file", "text", "form", "is_file"), FORMS.values(), ids=FORMS)
 def test_the_form_of_a_procedure_is_detected(file, text, form, is_file):
-    found = detect(text, file, ScriptEnvironment(collect_cluster_names(failsim.loads(CLUSTER).cluster), "NODE1"))
+    found = detect(text, file, ScriptEnvironment(collect_cluster_names(CLUSTER.load().cluster), "NODE1"))
     assert (found.form, found.is_file) == (form, is_file)
 
 

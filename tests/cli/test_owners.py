@@ -7,6 +7,7 @@ import pytest
 
 import failsim
 from failsim.scripts.runbook import owners
+from tests.support.builder import Draft, nodes
 from tests.support.runbook_command import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
 
 EDIT = SET.format(8080)
@@ -15,11 +16,11 @@ GUARD = "if ((Get-ClusterGroup 'Print Group').OwnerNode.Name -ne $env:COMPUTERNA
 
 
 def passed(file, text, cluster=CLUSTER):
-    return failsim.run(failsim.runbook(file, failsim.loads(cluster), text=text, any_owner=True)).passed
+    return failsim.run(failsim.runbook(file, cluster.load(), text=text, any_owner=True)).passed
 
 
 def conditions(text, cluster=CLUSTER, file="a.ps1"):
-    return failsim.owner_conditions(file, failsim.loads(cluster), text=text)
+    return failsim.owner_conditions(file, cluster.load(), text=text)
 
 
 @pytest.mark.parametrize("how", [(), ("--check",)], ids=["run", "check"])
@@ -49,9 +50,13 @@ def test_the_failing_owner_can_be_replayed_and_written():
 GUARDED = {
     "PowerShell": ("a.ps1", EDIT, CLUSTER),
     "PowerShell on a named node": ("a.ps1", f"Invoke-Command NODE1 {{ {EDIT} }}", CLUSTER),
-    "a role with a quote": ("a.ps1", EDIT, CLUSTER.replace("Print Group", "Bob's 100% role")),
+    "a role with a quote": (
+        "a.ps1",
+        EDIT,
+        nodes("NODE1", "NODE2", profile="wsfc").checkpoint("Bob's 100% role", "Spooler", KEY, Port=80),
+    ),
     "a batch file": ("a.cmd", ADD.format(8080), CLUSTER),
-    "a batch file without cmdlets": ("a.cmd", ADD.format(8080), CLUSTER.replace("wsfc", "nt4")),
+    "a batch file without cmdlets": ("a.cmd", ADD.format(8080), CLUSTER.cluster(profile="nt4")),
     "pasted lines": ("a.txt", ADD.format(8080), CLUSTER),
     "a ticket": ("a.txt", f"1. {ADD.format(8080)}\n2. Restart the role.", CLUSTER),
 }
@@ -63,7 +68,7 @@ def test_with_the_guard_it_passes_with_any_owner_and_still_makes_its_change(file
     (condition,) = conditions(text, cluster, file)
     guarded = f"{condition.guard}\n{text}"
     assert (passed(file, text, cluster), passed(file, guarded, cluster)) == (False, True)
-    assert failsim.run(failsim.runbook(file, failsim.loads(cluster), text=guarded)).writes
+    assert failsim.run(failsim.runbook(file, cluster.load(), text=guarded)).writes
 
 
 def test_a_loss_in_a_rare_timing_does_not_hide_a_failing_owner():
@@ -79,8 +84,8 @@ def test_a_loss_in_a_rare_timing_does_not_hide_a_failing_owner():
     restart = f"{resource} /offline /wait", f"{resource} /online /wait"
     text = "\n".join((ADD.format(8080), *restart, "if errorlevel 1 (", *rollback, ")"))
 
-    assert failsim.run(failsim.runbook("a.cmd", failsim.loads(CLUSTER), text=text)).passed
-    assert failsim.check_procedure("a.cmd", failsim.loads(CLUSTER), text=text).passed is False
+    assert failsim.run(failsim.runbook("a.cmd", CLUSTER.load(), text=text)).passed
+    assert failsim.check_procedure("a.cmd", CLUSTER.load(), text=text).passed is False
     assert passed("a.cmd", text) is False
 
 
@@ -120,18 +125,21 @@ def test_a_script_that_writes_only_with_another_owner_is_judged_with_that_owner(
 
 
 def test_only_possible_owners_are_tried():
-    three = CLUSTER.replace("NODE2]", "NODE2, NODE3]").replace("{check", "{possible_owners: [NODE1, NODE3], check")
+    three = CLUSTER.cluster(nodes=["NODE1", "NODE2", "NODE3"]).resource(
+        "Print Group", "Spooler", possible_owners=["NODE1", "NODE3"]
+    )
     assert [[other.node for other in each.others] for each in conditions(EDIT, three)] == [["NODE3"]]
 
 
 def test_the_other_owner_has_the_checkpointed_data_as_after_a_failover():
-    stale = CLUSTER.replace("  all:", "  NODE1:")
-    assert KEY in stale
+    stale = Draft(cluster=CLUSTER["cluster"]).key(KEY, on="NODE1", Port=80)
     assert conditions(ON_THE_OWNER, stale) == ()
 
 
 def test_the_usual_call_tries_a_few_owners_and_names_the_rest():
-    Path("cluster.yaml").write_text(CLUSTER.replace("NODE2]", "NODE2, N3, N4, N5, N6]"), "utf-8")
+    Path("cluster.yaml").write_text(
+        CLUSTER.cluster(nodes=["NODE1", "NODE2", "N3", "N4", "N5", "N6"]).to_yaml(), "utf-8"
+    )
     (condition,) = json.loads(runbook("a.ps1", ON_THE_OWNER, "--json").stdout)["owner_conditions"]
     assert (condition["others"], condition["untried"]) == ([], ["N6"])
     assert "owner_conditions" not in json.loads(runbook("a.ps1", ON_THE_OWNER, "--json", "--any-owner").stdout)

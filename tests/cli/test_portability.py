@@ -36,7 +36,7 @@ WORDS = [
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    create({"cluster.yaml": CLUSTER, "failsim.toml": "cluster = 'cluster.yaml'\n", "drills/a.yaml": ""})
+    create({"cluster.yaml": CLUSTER.to_yaml(), "failsim.toml": "cluster = 'cluster.yaml'\n", "drills/a.yaml": ""})
 
 
 def failsim(*words):

@@ -200,7 +200,6 @@ def test_an_expected_loss_is_called_a_loss():
     [("", "no 'expect:' to check"), ("expect: {resources: {Spooler: {state: Online}}}", "'expect:' does not cover")],
 )
 def test_a_loss_that_nothing_expects_is_not_called_expected(expect, remark):
-    steps = "".join(f"  - do: '{line}'\n" for line in LOSING.splitlines())
-    Path("a.yaml").write_text(f"{CLUSTER}steps:\n{steps}{expect}\n", "utf-8")
+    Path("a.yaml").write_text(CLUSTER.steps(*LOSING.splitlines()).to_yaml() + expect, "utf-8")
     last = call("run", "a.yaml").stdout.splitlines()[-1]
     assert ("is lost" in last, remark in last, "lost, as expected" in last) == (True, True, False)

@@ -7,13 +7,9 @@ import sys
 import pytest
 
 from failsim.__main__ import run
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-cluster:
-  nodes: [A, B]
-  groups: {Billing: {resources: {Ledger: {checkpoints: [SOFTWARE\Ledger]}}}}
-registry: {all: {HKLM\SOFTWARE\Ledger: {Port: 80}}}
-"""
+CLUSTER = nodes("A", "B").checkpoint("Billing", "Ledger", r"SOFTWARE\Ledger", Port=80)
 OFFLINE_EDIT = r"""Stop-ClusterResource Ledger
 Set-ItemProperty HKLM:\SOFTWARE\Ledger Port 8080
 Start-ClusterResource Ledger
@@ -43,7 +39,7 @@ NOT_NEEDED = (
 
 @pytest.fixture
 def arguments(tmp_path):
-    (tmp_path / "cluster.yaml").write_text(CLUSTER)
+    (tmp_path / "cluster.yaml").write_text(CLUSTER.to_yaml())
     (tmp_path / "change.ps1").write_text(OFFLINE_EDIT)
     return ["runbook", str(tmp_path / "change.ps1"), "--cluster", str(tmp_path / "cluster.yaml")]
 

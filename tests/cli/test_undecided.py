@@ -20,7 +20,7 @@ def call(line):
 def doubtful(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("scenarios").mkdir()
-    Path("cluster.yaml").write_text(CLUSTER, "utf-8")
+    Path("cluster.yaml").write_text(CLUSTER.to_yaml(), "utf-8")
     Path("ticket.txt").write_text(f"Subject: while you are patching LIC2\n{EDIT}\n", "utf-8")
     assert call("runbook ticket.txt --cluster cluster.yaml --scenario scenarios/a.yaml --page a.html").exit_code == 3
 

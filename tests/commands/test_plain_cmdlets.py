@@ -5,12 +5,13 @@ import pytest
 import failsim
 from failsim.history.events import Write
 from failsim.registry import Value, Win32
+from tests.support.builder import nodes
 from tests.support.two_role_checks import CLUSTER
 
 
 def run_step(line):
-    described = CLUSTER.replace("{Other: {", "{Disk: {type: Physical Disk}, Other: {")
-    return failsim.run(failsim.loads(f"scenario: one step\n{described}steps:\n  - do: {line}\n"))
+    with_disk = nodes("A", "B").role("G").resource("H", "Disk", type="Physical Disk").having(**CLUSTER)
+    return with_disk.steps(line).run()
 
 
 def list_errors(result):

@@ -12,12 +12,13 @@ from failsim.scripts.runbook.disturbed import DisturbedChecks, list_windows
 from failsim.scripts.runbook.options import ProcedureOptions
 from failsim.scripts.runbook.procedure import Procedure
 from failsim.scripts.runbook.workers import SearchWorkers
-from tests.support.cluster_template import CLUSTER, EDIT
+from tests.support.clusters import ONE_ROLE
+from tests.support.disturbed_checks import EDIT
 
 
 @pytest.fixture(scope="module")
 def procedure():
-    cluster = failsim.loads(CLUSTER.replace("NODES", "A, B"))
+    cluster = ONE_ROLE.role("G", preferred_owners=["A", "B"]).load()
     return Procedure("a.ps1", cluster, ProcedureOptions(every=True), text=EDIT)
 
 
@@ -55,4 +56,4 @@ def test_collect_windows_saves_the_second_search(undisturbed, monkeypatch):
 
 def test_the_ledger_says_whether_a_run_is_a_case(procedure):
     assert failsim.run(procedure.own_scenario).monitor.has_cases
-    assert not failsim.run(failsim.loads(CLUSTER.replace("NODES", "A, B"))).monitor.has_cases
+    assert not failsim.run(ONE_ROLE.role("G", preferred_owners=["A", "B"]).load()).monitor.has_cases

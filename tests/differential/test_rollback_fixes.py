@@ -243,7 +243,7 @@ def test_a_failed_checkpoint_command_sets_the_exit_code_after_the_restart(
     version, edits, failing, ending, code, steps, tmp_path
 ) -> None:
     require_pwsh()
-    described = failsim.loads(CLUSTER.replace("release: 2019", version))
+    described = failsim.loads(CLUSTER.to_yaml().replace("release: 2019", version))
     text = f"$ErrorActionPreference = 'Stop'\n{STOP}\nRead-Host 'Continue'\n{edits}\n{START}\n{ending}"
     fix = find_correction(text, lambda new: failsim.runbook("change.ps1", described, text=new))
     assert fix.verdict.passed, fix.refusal
@@ -269,6 +269,6 @@ def test_a_batch_rollback_is_corrected_although_its_copy_can_fail() -> None:
     edit, resource = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d", "cluster res App /wait"
     change = f"{resource} /offline\ncopy a b\n{edit} 1 || goto undo\n{resource} /online || goto undo\nexit /b 0"
     text = f"{change}\n:undo\n{resource} /online\n{edit} 80\nexit /b 1"
-    fix = find_correction(text, lambda new: failsim.runbook("change.cmd", failsim.loads(CLUSTER), text=new))
+    fix = find_correction(text, lambda new: failsim.runbook("change.cmd", CLUSTER.load(), text=new))
     assert fix.verdict.passed, fix.refusal
     assert r"reg add \\B\HKLM" in fix.text.partition("\n:undo")[2]

@@ -18,39 +18,29 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.dependencies import with_dependencies
 from failsim.scripts.runbook.options import ProcedureOptions
 from tests.library import ROOT
+from tests.support.builder import Data, do, fault, nodes
 from tests.support.clean_python import python
 
 KEY = r"HKLM\SOFTWARE\Contoso"
-CLUSTER = r"""scenario: One checkpointed key
-cluster:
-  release: 2022
-  engine: {ENGINE}
-  nodes: [A, B]
-  groups:
-    Role:
-      preferred_owners: [A, B]
-      resources:
-        App: {checkpoints: ['SOFTWARE\Contoso']}
-registry:
-  all:
-    HKLM\SOFTWARE\Contoso: {Value: old}
-"""
+CLUSTER = (
+    nodes("A", "B", release=2022).role("Role", preferred_owners=["A", "B"]).checkpoint("Role", "App", KEY, Value="old")
+)
 EDIT = f"reg add {KEY} /v Value /d new /f"
 STOP, START = "cluster res App /offline", "cluster res App /online"
 REMOVE, ADD = (rf"cluster res App /{verb}checkpoints:SOFTWARE\Contoso" for verb in ("remove", "add"))
 RECREATE = (f"reg delete {KEY} /f", f"reg add {KEY} /f", STOP, START)
 
 
-def build(setting: str, *steps: str | tuple[str, str]) -> Scenario:
-    """Return a scenario in which `setting` is false. A step is a command for A, or a time and the rest of the step."""
-    text = CLUSTER.replace("ENGINE", f"{setting}: false" if setting else "") + "steps:\n"
+def build(setting: str, *steps: str | Data) -> Scenario:
+    """Return a scenario in which `setting` is false. A string is a command for A, at 30 s times its number."""
+    draft = CLUSTER.cluster(engine={setting: False} if setting else {})
     for number, step in enumerate(steps, 1):
-        at, rest = (f"{30 * number}s", f"on: A, do: '{step}'") if isinstance(step, str) else step
-        text += f"  - {{at: {at}, {rest}{', as: edit' * (EDIT in rest)}}}\n"
-    return failsim.loads(text)
+        step = do(step, at=f"{30 * number}s", on="A") if isinstance(step, str) else step
+        draft = draft.steps(step | {"as": "edit"} if step.get("do") == EDIT else step)
+    return draft.load()
 
 
-def outcome(setting: str, *steps: str | tuple[str, str]) -> str:
+def outcome(setting: str, *steps: str | Data) -> str:
     (write,) = failsim.run(build(setting, *steps)).writes["edit"]
     return str(write.cause or write.fate)
 
@@ -63,26 +53,26 @@ def test_history_lists_a_newer_setting_only_if_it_is_false() -> None:
 
 @pytest.mark.parametrize("command", [STOP, "cluster group Role /moveto:B"])
 def test_offline_abandons_a_save(command: str) -> None:
-    at_once = (EDIT, ("30.1s", f"on: A, do: '{command}'"), START)
+    at_once = (EDIT, do(command, at="30.1s", on="A"), START)
     assert outcome("", *at_once) == "kept"
     assert outcome("offline_waits_for_saves", *at_once) == "unsaved"
     assert outcome("offline_waits_for_saves", EDIT, command, START) == "kept"
 
 
 def test_first_checkpoint_comes_from_the_commands_node() -> None:
-    add_from_b = ("120s", f"on: B, do: '{ADD}'")
-    edit_on_b = (STOP, REMOVE, ("90s", f"on: B, do: '{EDIT}'"), add_from_b, START)
+    add_from_b = do(ADD, at="120s", on="B")
+    edit_on_b = (STOP, REMOVE, do(EDIT, at="90s", on="B"), add_from_b, START)
     edit_on_a = (STOP, REMOVE, EDIT, add_from_b, START)
     assert outcome("", *edit_on_a) == outcome("first_checkpoint_from_owner", *edit_on_b) == "kept"
     assert outcome("", *edit_on_b) == outcome("first_checkpoint_from_owner", *edit_on_a) == "checkpoint-rolled-back"
 
 
 def test_checkpoint_of_an_online_resource_always_comes_from_the_owner() -> None:
-    assert outcome("first_checkpoint_from_owner", REMOVE, EDIT, ("90s", f"on: B, do: '{ADD}'"), STOP, START) == "kept"
+    assert outcome("first_checkpoint_from_owner", REMOVE, EDIT, do(ADD, at="90s", on="B"), STOP, START) == "kept"
 
 
 def test_checkpoint_can_be_added_after_the_adding_node_crashed() -> None:
-    interrupted = (("120s", f"on: B, do: '{ADD}'"), ("120.1s", "fault: crash, node: B"))
+    interrupted = (do(ADD, at="120s", on="B"), fault("crash", "B", at="120.1s"))
     assert outcome("first_checkpoint_from_owner", STOP, REMOVE, EDIT, *interrupted, ADD, START) == "kept"
 
 
@@ -93,16 +83,16 @@ def test_monitoring_does_not_resume() -> None:
 
 def test_monitoring_resumes_after_an_add_or_a_service_restart_and_on_other_nodes() -> None:
     there, back = (f"cluster group Role /moveto:{node}" for node in "BA")
-    restart = (("160s", "fault: stop-service, node: A"), ("190s", "fault: start-service, node: A"))
+    restart = (fault("stop-service", "A", at="160s"), fault("start-service", "A", at="190s"))
     assert outcome("resumes_monitoring", *RECREATE, REMOVE, ADD, STOP, START, EDIT, STOP, START) == "kept"
     assert outcome("resumes_monitoring", *RECREATE, there, *restart, back, EDIT, STOP, START) == "kept"
-    assert outcome("resumes_monitoring", *RECREATE, there, ("180s", f"on: B, do: '{EDIT}'"), back) == "kept"
+    assert outcome("resumes_monitoring", *RECREATE, there, do(EDIT, at="180s", on="B"), back) == "kept"
     assert outcome("resumes_monitoring", *RECREATE, there, back, EDIT, STOP, START) == "watch-ended"
 
 
 def test_explanations_name_the_setting() -> None:
     lossy = {
-        "offline_waits_for_saves": (EDIT, ("30.1s", f"on: A, do: '{STOP}'"), START),
+        "offline_waits_for_saves": (EDIT, do(STOP, at="30.1s", on="A"), START),
         "resumes_monitoring": (*RECREATE, EDIT, STOP, START),
     }
     for setting, steps in lossy.items():

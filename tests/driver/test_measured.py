@@ -11,39 +11,31 @@ import failsim
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from tests.library import ROOT
+from tests.support.builder import Data, do, fault, nodes
 
 KEY = r"HKLM\SOFTWARE\Contoso\Probe"
-CLUSTER = r"""scenario: A clustered application with one checkpointed key
-cluster:
-  profile: wsfc
-  nodes: [A, B, C]
-  groups:
-    Probe:
-      preferred_owners: [A, B, C]
-      resources:
-        App: {type: Generic Application, checkpoints: ['SOFTWARE\Contoso\Probe']}
-registry:
-  A:
-    HKLM\SOFTWARE\Contoso\Probe: {Intent: v5}
-until: 10min
-steps:
-"""
+CLUSTER = (
+    nodes("A", "B", "C", profile="wsfc")
+    .role("Probe", preferred_owners=["A", "B", "C"])
+    .resource("Probe", "App", type="Generic Application", checkpoints=[r"SOFTWARE\Contoso\Probe"])
+    .key(KEY, on="A", Intent="v5")
+    .having(until="10min")
+)
 
-MOVE = "at: 60s, do: 'cluster group Probe /moveto:B'"
+MOVE = do("cluster group Probe /moveto:B", at="60s")
 ANEW = {
-    "New-Item -Force": (f"at: 10s, on: A, do: 'New-Item -Path HKLM:{KEY[4:]} -Force'",),
-    "reg delete and reg add": (f"at: 10s, on: A, do: 'reg delete {KEY} /f'", f"at: 11s, on: A, do: 'reg add {KEY} /f'"),
-    "the key above": (r"at: 10s, on: A, do: 'reg delete HKLM\SOFTWARE\Contoso /f'",),
+    "New-Item -Force": (do(f"New-Item -Path HKLM:{KEY[4:]} -Force", at="10s", on="A"),),
+    "reg delete and reg add": (do(f"reg delete {KEY} /f", at="10s", on="A"), do(f"reg add {KEY} /f", at="11s", on="A")),
+    "the key above": (do(r"reg delete HKLM\SOFTWARE\Contoso /f", at="10s", on="A"),),
 }
 
 
-def run(*steps: str, profile: str | None = None) -> Verdict:
-    """Each step is a line of YAML's flow form, without its braces."""
-    return failsim.run(failsim.loads(CLUSTER + "".join(f"  - {{{step}}}\n" for step in steps)), profile=profile)
+def run(*steps: Data, profile: str | None = None) -> Verdict:
+    return CLUSTER.steps(*steps).run(profile=profile)
 
 
-def typed(value: str, at: str = "20s", on: str = "A") -> str:
-    return f"at: {at}, on: {on}, do: 'reg add {KEY} /v Intent /d {value} /f', as: {value}"
+def typed(value: str, at: str = "20s", on: str = "A") -> Data:
+    return do(f"reg add {KEY} /v Intent /d {value} /f", at=at, on=on, as_=value)
 
 
 def fate(verdict: Verdict, label: str) -> str:
@@ -56,7 +48,7 @@ def intent(verdict: Verdict, node: str) -> object:
 
 
 def test_images_are_not_put_on_other_nodes_beforehand() -> None:
-    assert intent(run("at: 10s, do: cluster res"), "B") is None
+    assert intent(run(do("cluster res", at="10s")), "B") is None
 
 
 def test_a_value_set_on_the_owner_goes_with_the_role() -> None:
@@ -69,7 +61,7 @@ def test_a_value_set_on_another_node_is_overwritten_when_the_role_moves_there() 
     assert (fate(verdict, "v6"), intent(verdict, "B")) == ("lost", "v5")
 
 
-RESTART = ("at: 30s, do: cluster resource App /offline", "at: 40s, do: cluster resource App /online")
+RESTART = (do("cluster resource App /offline", at="30s"), do("cluster resource App /online", at="40s"))
 
 
 def test_a_value_set_while_the_resource_is_offline_is_lost_at_the_next_online() -> None:
@@ -78,7 +70,7 @@ def test_a_value_set_while_the_resource_is_offline_is_lost_at_the_next_online() 
 
 
 def test_value_survives_process_kill_restart_and_failover() -> None:
-    verdict = run(typed("v6"), "at: 30s, fault: fail, resource: App", "at: 60s, fault: fail, resource: App")
+    verdict = run(typed("v6"), fault("fail", resource="App", at="30s"), fault("fail", resource="App", at="60s"))
     states = [(event.at, event.state) for event in verdict.history if isinstance(event, events.ResourceState)]
     failed = next(at for at, state in states if state == "Failed")
     again = next(at for at, state in states if state == "OnlinePending")
@@ -100,24 +92,24 @@ def test_recreated_key_is_not_saved_and_next_node_gets_the_old_value(way: str) -
 def test_key_recreated_by_import_is_not_saved(tmp_path) -> None:
     content = f'Windows Registry Editor Version 5.00\n\n[-{KEY}]\n\n[{KEY}]\n"Intent"="v6"\n'
     (tmp_path / "anew.reg").write_text(content.replace("HKLM", "HKEY_LOCAL_MACHINE"), encoding="utf-16")
-    step = "  - {at: 20s, on: A, do: 'reg import anew.reg', as: v6}\n"
-    (tmp_path / "anew.yaml").write_text(CLUSTER + step + f"  - {{{MOVE}}}\n", encoding="utf-8")
+    scenario = CLUSTER.steps(do("reg import anew.reg", at="20s", on="A", as_="v6"), MOVE)
+    (tmp_path / "anew.yaml").write_text(scenario.to_yaml(), encoding="utf-8")
     verdict = failsim.run(failsim.load(tmp_path / "anew.yaml"))
     assert str(tuple(verdict.writes["v6"])[-1].fate) in ("lost", "stranded")
     assert intent(verdict, "B") == "v5"
 
 
-@pytest.mark.parametrize("do", [f"reg delete {KEY} /f", f"New-Item HKLM:{KEY[4:]} -Force -Value v6"])
-def test_the_command_that_ends_the_watch_is_not_captured_itself(do: str) -> None:
-    verdict = run(f"at: 10s, on: A, do: '{do}', as: gone", MOVE)
+@pytest.mark.parametrize("command", [f"reg delete {KEY} /f", f"New-Item HKLM:{KEY[4:]} -Force -Value v6"])
+def test_the_command_that_ends_the_watch_is_not_captured_itself(command: str) -> None:
+    verdict = run(do(command, at="10s", on="A", as_="gone"), MOVE)
     assert {write.cause for write in verdict.writes["gone"]} == {failsim.Cause.WATCH_ENDED}
 
 
 @pytest.mark.slow
 def test_key_can_be_deleted_on_every_node_after_checkpoint_removal() -> None:
     """Not by a service that is taken offline and stays so, which would keep the old key away as well."""
-    back = "at: 90s, do: 'cluster group Probe /moveto:A'"
-    asked = f"at: 10s, on: A, do: 'reg delete {KEY} /f', as: gone", MOVE, back
+    back = do("cluster group Probe /moveto:A", at="90s")
+    asked = do(f"reg delete {KEY} /f", at="10s", on="A", as_="gone"), MOVE, back
     for after in ((), (typed("v6", at="120s"),)):
         advised = [tuple(write.advice) for write in run(*asked, *after).writes["gone"]]
         first = f'reg delete "\\\\A\\{KEY}" /f'
@@ -136,8 +128,8 @@ def test_readded_checkpoint_saves_current_values() -> None:
     verdict = run(
         *ANEW["New-Item -Force"],
         typed("v6"),
-        r"at: 30s, do: 'cluster resource App /removecheckpoints:SOFTWARE\Contoso\Probe'",
-        r"at: 40s, do: 'cluster resource App /addcheckpoints:SOFTWARE\Contoso\Probe'",
+        do(r"cluster resource App /removecheckpoints:SOFTWARE\Contoso\Probe", at="30s"),
+        do(r"cluster resource App /addcheckpoints:SOFTWARE\Contoso\Probe", at="40s"),
         MOVE,
     )
     assert (fate(verdict, "v6"), intent(verdict, "B")) == ("kept", "v6")
@@ -147,7 +139,7 @@ def test_before_2008_recreated_key_is_saved_at_offline_but_not_on_crash() -> Non
     """Assumed: its watch ends as well. That all is saved at offline is documented there (fact 1)."""
     steps = (*ANEW["New-Item -Force"], typed("v6"))
     assert fate(run(*steps, MOVE, profile="nt4"), "v6") == "kept"
-    assert fate(run(*steps, "at: 60s, fault: crash, node: A", profile="nt4"), "v6") in ("lost", "stranded")
+    assert fate(run(*steps, fault("crash", "A", at="60s"), profile="nt4"), "v6") in ("lost", "stranded")
 
 
 def test_wsfc_does_not_save_at_offline() -> None:

@@ -5,40 +5,34 @@ from __future__ import annotations
 import pytest
 
 import failsim
+from tests.support.builder import Data, do, fault, nodes
 
-CLUSTER = r"""scenario: A group that goes somewhere
-cluster:
-  nodes: [A, B, C, D]
-  groups:
-    App Group: {PREFERRED resources: {App: {type: Generic Application}}}
-until: 5min
-steps:
-"""
-FAILS = "  - {at: 10s, fault: crash, node: A}\n"
-MOVES = "  - {at: 10s, do: 'cluster group \"App Group\" /move'}\n"
-RESOURCE_FAILS = "".join(f"  - {{at: {at}s, fault: fail, resource: App}}\n" for at in (10, 20, 30, 40))
+CLUSTER = nodes("A", "B", "C", "D").resource("App Group", "App", type="Generic Application").having(until="5min")
+FAILS = [fault("crash", "A", at="10s")]
+MOVE = 'cluster group "App Group" /move'
+MOVES = [do(MOVE, at="10s")]
+RESOURCE_FAILS = [fault("fail", resource="App", at=f"{at}s") for at in (10, 20, 30, 40)]
 
 
-def owners(steps: str, preferred: str = "", seeds: int = 40) -> set[str]:
-    scenario = failsim.loads(CLUSTER.replace("PREFERRED", preferred) + steps)
+def owners(steps: list[Data], preferred: list[str] | None = None, seeds: int = 40) -> set[str]:
+    scenario = CLUSTER.role("App Group", preferred_owners=preferred).steps(*steps).load()
     return {failsim.run(scenario, seed=seed).resources["App"]["node"] for seed in range(seeds)}
 
 
 @pytest.mark.parametrize("steps", [FAILS, MOVES], ids=["its node fails", "it is moved"])
-def test_group_without_preferred_owners_moves_to_any_up_node(steps: str) -> None:
+def test_group_without_preferred_owners_moves_to_any_up_node(steps: list[Data]) -> None:
     assert owners(steps) == {"B", "C", "D"}
-    quiet = failsim.run(failsim.loads(CLUSTER.replace("PREFERRED", "") + steps))
+    quiet = CLUSTER.steps(*steps).run()
     assert quiet.resources["App"]["node"] == "B", "an unseeded run takes the first"
 
 
 @pytest.mark.parametrize("steps", [FAILS, MOVES], ids=["its node fails", "it is moved"])
-def test_group_moves_to_the_next_preferred_owner(steps: str) -> None:
-    assert owners(steps, "preferred_owners: [A, C],", 8) == {"C"}
+def test_group_moves_to_the_next_preferred_owner(steps: list[Data]) -> None:
+    assert owners(steps, ["A", "C"], 8) == {"C"}
 
 
 def test_a_move_whose_preferred_owners_are_all_down_goes_to_any_other() -> None:
-    down = "  - {at: 1s, fault: crash, node: B}\n"
-    assert owners(down + MOVES.replace("10s", "60s"), "preferred_owners: [A, B],") == {"C", "D"}
+    assert owners([fault("crash", "B", at="1s"), do(MOVE, at="60s")], ["A", "B"]) == {"C", "D"}
 
 
 def test_a_resource_that_fails_takes_its_group_to_the_next_node() -> None:

@@ -6,23 +6,18 @@ import pytest
 
 import failsim
 from failsim.history import events
+from tests.support.builder import Draft, fault, nodes
 
-CLUSTER = """scenario: Overlapping failures
-cluster:
-  release: '{release}'
-  nodes: [N1, N2, N3]
-  groups: {{Role: {{preferred_owners: [{owner}], resources: {{App: {{}}}}}}}}
-steps:
-  - {{at: 1s, fault: stop-service, node: N3}}
-  - {{at: 60s, fault: start-service, node: N3}}
-  - {{at: 64s, fault: crash, node: {owner}}}
-expect: {{roles: {{Role: {{online: true}}}}}}
-"""
+
+def rejoining(release: str, owner: str) -> Draft:
+    cluster = nodes("N1", "N2", "N3", release=release).role("Role", preferred_owners=[owner]).resource("Role", "App")
+    restart = fault("stop-service", "N3", at="1s"), fault("start-service", "N3", at="60s")
+    return cluster.steps(*restart).expect(roles={"Role": {"online": True}})
 
 
 @pytest.mark.parametrize(("release", "owner"), [("2003", "N1"), ("2003", "N2"), ("2022", "N1")])
 def test_role_fails_over_although_a_node_joins_before_the_crash_is_detected(release: str, owner: str) -> None:
-    run = failsim.run(failsim.loads(CLUSTER.format(release=release, owner=owner)))
+    run = rejoining(release, owner).steps(fault("crash", owner, at="64s")).run()
     assert run.availability.roles["Role"].online
     assert run.availability.roles["Role"].failovers == 1
 
@@ -65,9 +60,9 @@ until: 10min
 
 
 def test_join_does_not_wait_for_the_detection_of_a_crash_that_the_cluster_can_ignore() -> None:
-    scenario = CLUSTER.format(release="2022", owner="N1").replace("[N1, N2, N3]", "[N1, N2, N3, N4]")
-    run = failsim.run(failsim.loads(scenario.replace("64s, fault: crash, node: N1", "59s, fault: crash, node: N4")))
-    undisturbed = failsim.run(failsim.loads(scenario.replace("64s", "5min")))
+    scenario = rejoining("2022", "N1").cluster(nodes=["N1", "N2", "N3", "N4"])
+    run = scenario.steps(fault("crash", "N4", at="59s")).run()
+    undisturbed = scenario.steps(fault("crash", "N1", at="5min")).run()
     joined, usual = (
         next(each.at for each in history if isinstance(each, events.NodeState) and each.state == "Up")
         for history in (run.history, undisturbed.history)

@@ -15,22 +15,14 @@ from failsim.explore.runs.token import decode_token
 from failsim.scenario.cases import with_case
 from failsim.scripts.runbook import search
 from failsim.scripts.runbook.options import ProcedureOptions
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-scenario: Two nodes
-cluster:
-  nodes: [A, B]
-  groups:
-    G: {resources: {App: {checkpoints: ['SOFTWARE\App']}}}
-registry:
-  all:
-    HKLM\SOFTWARE\App: {Port: 80}
-"""
+CLUSTER = nodes("A", "B").checkpoint("G", "App", r"SOFTWARE\App", Port=80)
 LOSING = "Stop-ClusterResource App\nSet-ItemProperty HKLM:\\SOFTWARE\\App Port 81\nStart-ClusterResource App\n"
 
 
 def paced():
-    return failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=LOSING, pace="5s-10min")
+    return failsim.runbook("a.ps1", CLUSTER.load(), text=LOSING, pace="5s-10min")
 
 
 def test_default_run_is_shared():
@@ -71,7 +63,7 @@ def test_token_reuses_only_the_scenario_that_it_contains():
     scenario = with_case(paced(), {})
     token = failsim.run(scenario).replay
     assert decode_token(token, scenario).scenario is scenario
-    assert decode_token(token, failsim.loads(CLUSTER)).scenario.text == scenario.text
+    assert decode_token(token, CLUSTER.load()).scenario.text == scenario.text
 
 
 @pytest.mark.parametrize("every", [False, True])
@@ -84,7 +76,7 @@ def test_procedure_is_simulated_once_with_the_same_result(every, monkeypatch):
 
     def check():
         options = ProcedureOptions(every=every)
-        result = check_procedure("a.ps1", failsim.loads(CLUSTER), options, text=LOSING.encode(), recommend=True)
+        result = check_procedure("a.ps1", CLUSTER.load(), options, text=LOSING.encode(), recommend=True)
         case = with_case(result.scenario, {}).text
         return result.findings(), result.fix.text, sum(each.text == case for each in simulated), result
 

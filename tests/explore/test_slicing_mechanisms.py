@@ -20,7 +20,7 @@ from failsim.explore.checker.slicing import SliceState
 from failsim.scenario.model import Scenario
 from failsim.scripts.powershell.library import failover
 from failsim.scripts.runbook.disturbances.slicing import find_idle_groups
-from tests.support.merged_documents import Document, merged
+from tests.support.builder import Data, merged
 
 WRITE = r"reg add HKLM\SOFTWARE\Contoso\R /v V /t REG_DWORD /d 1 /f"
 CRASH_A = {"fault": "crash", "node": "A"}
@@ -30,7 +30,7 @@ UNVARIED = {"changes": "survive-unless-rejected"}
 """As under a disturbance, no command is late. Otherwise a script that runs during the takeover needs the bystanders."""
 
 
-def scenario(*steps: Document, cluster: Document | None = None, **more: Any) -> Document:
+def scenario(*steps: Data, cluster: Data | None = None, **more: Any) -> Data:
     """R is on node B, and the bystanders X0 and X1 are on A. On B, the key of X0 is out of date."""
     groups = {
         f"G{name}": {"preferred_owners": owners, "resources": {name: {"checkpoints": [rf"SOFTWARE\Contoso\{name}"]}}}
@@ -42,19 +42,19 @@ def scenario(*steps: Document, cluster: Document | None = None, **more: Any) -> 
     return {"scenario": "s", "cluster": plan, "registry": registry, "steps": steps, **more}
 
 
-def between(low: float, high: float) -> Document:
+def between(low: float, high: float) -> Data:
     return {"at": {"between": [f"{round(low * 1000)}ms", f"{round(high * 1000)}ms"]}}
 
 
-def write(when: Document, command: str = WRITE) -> Document:
+def write(when: Data, command: str = WRITE) -> Data:
     return {**when, "on": "B", "do": command, "as": "w"}
 
 
-def resources(group: str, **members: Document) -> Document:
+def resources(group: str, **members: Data) -> Data:
     return {"groups": {group: {"resources": members}}}
 
 
-def writes_if(condition: str, cluster: Document | None = None, before: str = "") -> Document:
+def writes_if(condition: str, cluster: Data | None = None, before: str = "") -> Data:
     """A script that runs before or after the takeover, and writes only if it sees its effect."""
     step = {**between(12, 15), "on": "B", "script": f"{before}\nif ({condition}) {{\n{WRITE}\n}}"}
     return scenario(TAKEOVER, step, cluster=cluster, until="16s", expect=UNVARIED)
@@ -63,7 +63,7 @@ def writes_if(condition: str, cluster: Document | None = None, before: str = "")
 class Mistake(NamedTuple):
     """A scenario, and the attribute that is replaced to disable the mechanism that it needs."""
 
-    document: Document
+    document: Data
     owner: object
     name: str
     wrong: object

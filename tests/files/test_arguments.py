@@ -32,7 +32,7 @@ def failsim(tmp_path, monkeypatch, capsys):
     shutil.copy(EDIT, tmp_path / "drills/b.yaml")
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(click.core, "os", _WindowsOs())
-    create({"cluster.yaml": CLUSTER, "failsim.toml": "cluster = 'cluster.yaml'\n"})
+    create({"cluster.yaml": CLUSTER.to_yaml(), "failsim.toml": "cluster = 'cluster.yaml'\n"})
 
     def call(*words):
         monkeypatch.setattr(sys, "argv", ["failsim", *words])

@@ -10,21 +10,20 @@ from rich.console import Console
 
 import failsim
 from failsim.judge.wording import RESULT_WORDS
-from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
 from failsim.scripts.markers import find_suppressions
 from failsim.scripts.runbook.accept import accept
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions
 from failsim.scripts.runbook.result import ProcedureResult
+from tests.support.builder import nodes
 
-CLUSTER = loads(r"""
-scenario: Two nodes
-cluster:
-  profile: wsfc
-  nodes: [N1, N2]
-  groups: {Role: {resources: {App: {type: Generic Service, checkpoints: ['SOFTWARE\Contoso\App']}}}}
-registry: {all: {HKLM\SOFTWARE\Contoso\App: {Port: 80}, HKLM\SOFTWARE\Contoso\Log: {Level: 1}}}
-""")
+CLUSTER = (
+    nodes("N1", "N2", profile="wsfc")
+    .resource("Role", "App", type="Generic Service")
+    .checkpoint("Role", "App", r"SOFTWARE\Contoso\App", Port=80)
+    .key(r"SOFTWARE\Contoso\Log", Level=1)
+    .load()
+)
 STOP, START = "Stop-ClusterResource App\n", "Start-ClusterResource App\n"
 SET = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\App Port 81"
 ADD = "reg add HKLM\\SOFTWARE\\Contoso\\App /v Port /t REG_DWORD /d 81 /f"

@@ -21,7 +21,7 @@ HELPER = f"function Set-Port {{ {GOOD} }}\n"
 @pytest.fixture(autouse=True)
 def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    create({"cluster.yaml": CLUSTER, "failsim.toml": "cluster = 'cluster.yaml'\n"})
+    create({"cluster.yaml": CLUSTER.to_yaml(), "failsim.toml": "cluster = 'cluster.yaml'\n"})
 
 
 def configure(text):

@@ -10,16 +10,9 @@ from subprocess import Popen, check_output
 import pytest
 
 import failsim
+from tests.support.clusters import ORDERS
 
 KEY = r"SOFTWARE\Contoso\Orders"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {"Orders": {"resources": {"Orders": {"checkpoints": [KEY]}}}},
-    },
-    "registry": {"all": {rf"HKLM\{KEY}": {"Port": 80}}},
-}
 QUERY = rf"reg query HKLM\{KEY} /v Port"
 IMPORTS = f"import asyncio, ctypes, os, socket, subprocess\nfrom subprocess import *\nQUERY = {QUERY!r}\n"
 
@@ -27,7 +20,7 @@ IMPORTS = f"import asyncio, ctypes, os, socket, subprocess\nfrom subprocess impo
 @pytest.fixture
 def run(program):
     def run(text, **options):
-        sim = failsim.Simulation(CLUSTER)
+        sim = failsim.Simulation(ORDERS)
         result = sim.run(program(IMPORTS + text, **options), on="NODE1")
         assert result.status == 0, result.output
         return sim
@@ -111,7 +104,7 @@ def test_asyncio_starts_a_real_child_outside_a_program():
     async def main():
         return await (await asyncio.create_subprocess_exec(sys.executable, "-Sc", "raise SystemExit(5)")).wait()
 
-    with failsim.Simulation(CLUSTER).on("NODE1"):
+    with failsim.Simulation(ORDERS).on("NODE1"):
         assert asyncio.run(main()) == 5
 
 
@@ -124,7 +117,7 @@ def test_only_an_allowed_server_is_reached(run, allow, passes):
 
 
 def test_an_export_repeats_a_lost_change(tmp_path):
-    sim = failsim.Simulation(CLUSTER)
+    sim = failsim.Simulation(ORDERS)
     with sim.on("NODE1"):
         assert Popen(["powershell", "-Command", "Stop-ClusterResource Orders"]).wait() == 0
         assert os.system(rf"reg add HKLM\{KEY} /v Port /t REG_DWORD /d 81 /f") == 0
@@ -142,7 +135,7 @@ def test_a_generator_runs_children_on_its_node():
         seen.append(check_output("cmd /c echo %COMPUTERNAME%", text=True))
         yield process.sleep("1h")
 
-    sim = failsim.Simulation(CLUSTER, applications={"Orders": service})
+    sim = failsim.Simulation(ORDERS, applications={"Orders": service})
     sim.do("Move-ClusterGroup Orders")
     assert seen == ["NODE1\n", "NODE2\n"]
 
@@ -168,7 +161,7 @@ def test_a_child_writes_as_its_application(read, write, passes, tmp_path):
         check_output(write)
         yield process.sleep("1h")
 
-    sim = failsim.Simulation(CLUSTER, applications={"Orders": service})
+    sim = failsim.Simulation(ORDERS, applications={"Orders": service})
     sim.advance("5s")
     sim.do(rf"Set-ItemProperty HKLM:\{KEY} Port 8080")
     sim.advance("20s")
@@ -182,7 +175,7 @@ def test_an_operators_unfinished_child_prevents_a_pass():
     def service(process):
         yield process.sleep("1h")
 
-    sim = failsim.Simulation(CLUSTER, applications={"Orders": service})
+    sim = failsim.Simulation(ORDERS, applications={"Orders": service})
     with sim.on("NODE1"):
         Popen("powershell Start-Sleep 9000")
     assert sim.result().passed is False
@@ -193,7 +186,7 @@ def test_a_script_file_inherits_the_variables_that_it_names(tmp_path, monkeypatc
     monkeypatch.setenv("CODE", "3")
     monkeypatch.setenv("UNUSED", "private")
     (tmp_path / "code.cmd").write_text("exit /b %CODE%", encoding="utf-8")
-    sim = failsim.Simulation(CLUSTER)
+    sim = failsim.Simulation(ORDERS)
     with sim.on("NODE1"):
         assert subprocess.call("code.cmd") == 3
     assert "private" not in sim.to_yaml()
@@ -204,13 +197,13 @@ def test_script_files_are_interpreted(command, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "exit.cmd").write_text("exit /b %1", encoding="utf-8")
     (tmp_path / "exit.ps1").write_text("exit $args[0]", encoding="utf-8")
-    with failsim.Simulation(CLUSTER).on("NODE1"):
+    with failsim.Simulation(ORDERS).on("NODE1"):
         assert subprocess.call(command.format(tmp_path)) == 3
 
 
 def test_a_crash_during_a_child_process_is_exported(program, tmp_path):
     service = program(IMPORTS + "while True: run('powershell Start-Sleep 20'); check_output(QUERY)")
-    sim = failsim.Simulation(CLUSTER, seed=1, applications={"Orders": service})
+    sim = failsim.Simulation(ORDERS, seed=1, applications={"Orders": service})
     sim.advance("30s")
     sim.fault("crash", node="NODE1")
     sim.advance("1min")

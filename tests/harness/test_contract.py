@@ -3,17 +3,11 @@
 import pytest
 
 import failsim
+from tests.support.builder import nodes
 
 SUBKEY = r"SOFTWARE\Contoso\Billing"
 KEY = rf"HKLM\{SUBKEY}"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2", "NODE3"],
-        "groups": {"Billing": {"resources": {"Billing": {"checkpoints": [SUBKEY]}}}},
-    },
-    "registry": {"all": {KEY: {"Limit": 5}}},
-}
+CLUSTER = nodes("NODE1", "NODE2", "NODE3", release=2022).checkpoint("Billing", "Billing", KEY, Limit=5)
 
 
 def get_limit():

@@ -4,7 +4,9 @@ import pytest
 
 import failsim
 from failsim.strategies import ClusterMachine
-from tests.support.orders_cluster import CLUSTER, EDIT, KEY
+from tests.support.clusters import ORDERS
+from tests.support.clusters import ORDERS_EDIT as EDIT
+from tests.support.clusters import ORDERS_KEY as KEY
 
 SERVICE = r"""
 import contextlib, sys, time
@@ -23,7 +25,7 @@ READ_LOG = r"with contextlib.suppress(OSError): winreg.OpenKey(winreg.HKEY_LOCAL
 
 def create(program, start="", stop="raise", **keys):
     applications = {"Orders": program(SERVICE.format(start=start, stop=stop))}
-    return type("Orders", (ClusterMachine,), {"cluster": CLUSTER | keys, "applications": applications})()
+    return type("Orders", (ClusterMachine,), {"cluster": ORDERS | keys, "applications": applications})()
 
 
 def assert_clean(machine):
@@ -71,7 +73,7 @@ def test_a_frozen_clock_only_warns(program, monkeypatch):
 
 
 def test_new_value_can_edit_a_list():
-    cluster = CLUSTER | {"registry": {"all": {rf"HKLM\{KEY}": {"Prices": ["a"]}}}}
+    cluster = ORDERS | {"registry": {"all": {rf"HKLM\{KEY}": {"Prices": ["a"]}}}}
     members = {"cluster": cluster, "editable": ["Prices"], "new_value": lambda *_: ["b"]}
     machine = type("Orders", (ClusterMachine,), members)()
     machine.edit("Prices")

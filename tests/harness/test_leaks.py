@@ -16,12 +16,9 @@ from hypothesis.stateful import run_state_machine_as_test
 import failsim
 from failsim.harness.programs.restoring import release_files, remove_created_files, restore_files
 from failsim.strategies import ClusterMachine
+from tests.support.builder import nodes
 
-GROUPS = {"Orders": {"resources": {"Orders": {"checkpoints": [r"SOFTWARE\Contoso\Orders"]}}}}
-CLUSTER = {
-    "cluster": {"release": 2022, "nodes": ["N1", "N2"], "groups": GROUPS},
-    "registry": {"all": {r"HKLM\SOFTWARE\Contoso\Orders": {}}},
-}
+CLUSTER = nodes("N1", "N2", release=2022).checkpoint("Orders", "Orders", r"SOFTWARE\Contoso\Orders")
 START = "import os, shutil, sys, time\nfrom pathlib import Path\nfile = Path('a')\n"
 APPEND = "with open('a', 'a') as log: log.write('22')\n"
 LOCK = "import msvcrt; msvcrt.locking(fd, 2, 1)" if os.name == "nt" else "import fcntl; fcntl.flock(fd, 6)"

@@ -12,7 +12,9 @@ from failsim.judge.verdict import Verdict
 from failsim.pytest_plugin.simulations import UsedSimulations
 from failsim.strategies import ClusterMachine
 from failsim.winreg.process import _refuse_real_write
-from tests.support.orders_cluster import CLUSTER, EDIT, KEY
+from tests.support.clusters import ORDERS
+from tests.support.clusters import ORDERS_EDIT as EDIT
+from tests.support.clusters import ORDERS_KEY as KEY
 
 
 def test_an_exception_prevents_a_pass_until_the_application_runs_again():
@@ -21,7 +23,7 @@ def test_an_exception_prevents_a_pass_until_the_application_runs_again():
             raise OSError("disk-full")
         yield process.sleep("1d")
 
-    sim = failsim.Simulation(CLUSTER, applications={"Orders": application})
+    sim = failsim.Simulation(ORDERS, applications={"Orders": application})
     own, export = sim.result(), failsim.loads(sim.to_yaml())
     stored = Verdict(jsonl.from_lines(jsonl.to_lines(own.history)))
     for result in (own, stored, failsim.run(export), failsim.replay(own.replay), sim.result({"quorum": "kept"})):
@@ -33,7 +35,7 @@ def test_an_exception_prevents_a_pass_until_the_application_runs_again():
 
 
 def test_a_refused_call_from_another_thread_is_reported():
-    sim, used = failsim.Simulation(CLUSTER), UsedSimulations()
+    sim, used = failsim.Simulation(ORDERS), UsedSimulations()
     with sim.on("NODE1"), ThreadPoolExecutor() as pool:
         pool.submit(lambda: winreg.CreateKey(winreg.HKEY_LOCAL_MACHINE, KEY))
     used.note(sim)
@@ -42,14 +44,14 @@ def test_a_refused_call_from_another_thread_is_reported():
 
 
 def test_a_refused_write_to_the_real_registry_prevents_a_pass():
-    sim = failsim.Simulation(CLUSTER)
+    sim = failsim.Simulation(ORDERS)
     with sim.on("NODE1"), pytest.raises(RuntimeError, match="real registry"):
         _refuse_real_write("winreg.SetValue", ())
     assert sim.result().passed is False
 
 
 def test_commands_inside_on_run_on_its_node():
-    sim = failsim.Simulation(CLUSTER)
+    sim = failsim.Simulation(ORDERS)
     with sim.on("NODE2"):
         sim.do(EDIT)
         with sim.on("NODE1"):
@@ -62,7 +64,7 @@ def test_commands_inside_on_run_on_its_node():
 
 def test_a_small_bare_time_warns():
     with pytest.warns(UserWarning, match="60 microseconds") as caught:
-        failsim.Simulation(CLUSTER).advance(60)
+        failsim.Simulation(ORDERS).advance(60)
     assert caught[0].filename == __file__
 
 
@@ -70,7 +72,7 @@ def test_a_small_bare_time_warns():
 @pytest.mark.parametrize("before", ["", "read('Port')"])
 def test_only_an_unread_change_is_overwritten(program, before, change):
     text = f"from settings import *\nimport time\ntime.sleep(5)\n{before}\n{change}\ntime.sleep(99)"
-    sim = failsim.Simulation(CLUSTER, applications={"Orders": program(text)})
+    sim = failsim.Simulation(ORDERS, applications={"Orders": program(text)})
     sim.do(EDIT)
     sim.advance("9s")
     assert len(sim.result().overwrites) == (not before)
@@ -103,7 +105,7 @@ def test_an_exception_in_a_future_prevents_a_pass_until_it_is_retrieved(program,
             await asyncio.sleep(99)
         asyncio.run(main())
     """
-    sim = failsim.Simulation(CLUSTER, applications={"Orders": program(text)})
+    sim = failsim.Simulation(ORDERS, applications={"Orders": program(text)})
     sim.advance("2s")
     assert "ValueError" in str(sim.result().reasons)
     sim.advance("2s")
@@ -119,6 +121,6 @@ def test_an_exception_in_a_future_prevents_a_pass_until_it_is_retrieved(program,
 )
 def test_the_machine_finds_the_problems_of_a_program(program, line, message):
     applications = {"Orders": program(f"import threading, time, winreg\n{line}\ntime.sleep(99)")}
-    machine = type("Orders", (ClusterMachine,), {"cluster": CLUSTER, "applications": applications})()
+    machine = type("Orders", (ClusterMachine,), {"cluster": ORDERS, "applications": applications})()
     with pytest.raises(AssertionError, match=message):
         machine.check_updates()

@@ -5,16 +5,15 @@ from __future__ import annotations
 import pytest
 
 import failsim
+from tests.support.builder import do, fault, nodes
 
-CLUSTER = r"""cluster:
-  profile: wsfc
-  nodes: [ALDER, BIRCH]
-  groups: {Role: {resources: {App: {checkpoints: ['SOFTWARE\Lark\App']}}}}
-registry:
-  all: {HKLM\SOFTWARE\Lark\App: {Workers: 4}, HKLM\SOFTWARE\Lark\Trace: {Level: 1}}
-  ALDER: {HKLM\SOFTWARE\Lark\Trace: {Path: 'C:\one'}}
-  BIRCH: {HKLM\SOFTWARE\Lark\Trace: {Path: 'D:\two'}}
-"""
+CLUSTER = (
+    nodes("ALDER", "BIRCH", profile="wsfc")
+    .checkpoint("Role", "App", r"SOFTWARE\Lark\App", Workers=4)
+    .key(r"SOFTWARE\Lark\Trace", Level=1)
+    .key(r"SOFTWARE\Lark\Trace", on="ALDER", Path=r"C:\one")
+    .key(r"SOFTWARE\Lark\Trace", on="BIRCH", Path=r"D:\two")
+)
 TRACE = r"HKLM:\SOFTWARE\Lark\Trace"
 BOTH = "ALDER, BIRCH"
 OWN_NAME = 'File "$env:COMPUTERNAME.log"'
@@ -42,24 +41,18 @@ def edit(nodes: str, what: str) -> str:
     ],
 )
 def test_value_without_a_checkpoint(text: str, passed: bool) -> None:
-    assert failsim.run(failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text)).passed is passed
+    assert failsim.run(failsim.runbook("a.ps1", CLUSTER.load(), text=text)).passed is passed
 
 
 @pytest.mark.parametrize(("on_owner", "fate"), [(8, "kept"), (9, "lost")])
 def test_crash_of_a_passive_node_loses_nothing_that_the_owner_saved(on_owner: int, fate: str) -> None:
     add = r"reg add HKLM\SOFTWARE\Lark\App /v Workers /t REG_DWORD /f /d"
-    steps = f"[{{on: ALDER, do: '{add} {on_owner}'}}, {{on: BIRCH, do: '{add} 8'}}, {{fault: crash, node: BIRCH}}]"
-    run = failsim.run(failsim.loads(f"scenario: Crash\n{CLUSTER}steps: {steps}\nexpect: {{changes: survive}}\n"))
+    steps = do(f"{add} {on_owner}", on="ALDER"), do(f"{add} 8", on="BIRCH"), fault("crash", "BIRCH")
+    run = CLUSTER.steps(*steps).expect(changes="survive").run()
     assert [write.fate for write in run.writes] == ["kept", fate]
 
 
-REPLICAS = r"""cluster:
-  nodes: [A, B]
-  sql_server: {version: 2019, availability_group: Sales, listener: SALESLSN}
-registry:
-  A: {KEY: {SQLArg3: '-T4199'}}
-  B: {KEY: {SQLArg3: '-T4199', SQLArg4: '-T1222'}}
-"""
+REPLICAS = nodes("A", "B", sql_server={"version": 2019, "availability_group": "Sales", "listener": "SALESLSN"})
 PARAMETERS = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER\MSSQLServer\Parameters"
 
 
@@ -84,7 +77,9 @@ def test_startup_parameters_are_compared_whatever_their_numbers(on_a: str, on_b:
         for number, data in (each.split("=") for each in edits.split()):
             target = rf'"\\{node}\HKLM\{PARAMETERS}" /v SQLArg{number} /f'
             lines.append(f"reg add {target} /d {data}" if data else f"reg delete {target}")
-    cluster = failsim.loads(REPLICAS.replace("KEY", f"HKLM\\{PARAMETERS}"))
+    cluster = REPLICAS.key(PARAMETERS, on="A", SQLArg3="-T4199").key(
+        PARAMETERS, on="B", SQLArg3="-T4199", SQLArg4="-T1222"
+    )
     assert failsim.run(failsim.runbook("a.cmd", cluster, text="\n".join(lines))).passed is passed
 
 
@@ -92,5 +87,4 @@ def test_startup_parameters_are_compared_whatever_their_numbers(on_a: str, on_b:
 def test_trace_flags_may_be_added_to_unknown_lists_in_any_order(flags: tuple[int, ...], passed: bool) -> None:
     add = "Set-DbaStartupParameter -Confirm:$false -SqlInstance"
     text = "\n".join([f"{add} A -TraceFlag 3226, 1222", *(f"{add} B -TraceFlag {flag}" for flag in flags)])
-    cluster = REPLICAS.partition("registry:")[0]
-    assert failsim.run(failsim.runbook("a.ps1", failsim.loads(cluster), text=text)).passed is passed
+    assert failsim.run(failsim.runbook("a.ps1", REPLICAS, text=text)).passed is passed

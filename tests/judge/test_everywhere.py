@@ -4,29 +4,24 @@ from __future__ import annotations
 
 import pytest
 
-import failsim
 from failsim.history.fates import AnomalyKind, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
+from tests.support.builder import do, nodes
 
 AGENT = r"HKLM\SYSTEM\CurrentControlSet\Services\Agent"
-CLUSTER = r"""scenario: What no checkpoint covers
-cluster:
-  profile: {profile}
-  nodes: [A, B, C]
-  groups:
-    G:
-      preferred_owners: [A]
-      resources:
-        Agent Service: {{properties: {{ServiceName: agent}}, possible_owners: [A, B]}}
-registry: {{all: {{{agent}: {{Start: 2}}, HKLM\SOFTWARE\Free: {{Port: 1}}}}}}
-steps:
-"""
+CLUSTER = (
+    nodes("A", "B", "C")
+    .role("G", preferred_owners=["A"])
+    .resource("G", "Agent Service", properties={"ServiceName": "agent"}, possible_owners=["A", "B"])
+    .key(AGENT, Start=2)
+    .key(r"SOFTWARE\Free", Port=1)
+)
 
 
 def made(*typed: tuple[str, str], profile: str = "wsfc") -> Verdict:
     """A run of `reg add` commands, each with its node."""
-    steps = "".join(f"  - {{on: {node}, do: 'reg add {line} /t REG_DWORD /f'}}\n" for node, line in typed)
-    return failsim.run(failsim.loads(CLUSTER.format(agent=AGENT, profile=profile) + steps))
+    steps = (do(f"reg add {line} /t REG_DWORD /f", on=node) for node, line in typed)
+    return CLUSTER.cluster(profile=profile).steps(*steps).run()
 
 
 def first(*typed: tuple[str, str], profile: str = "wsfc") -> WriteVerdict:

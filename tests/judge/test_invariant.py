@@ -13,14 +13,9 @@ from failsim.judge.expectations import Subject
 from failsim.judge.result import decide, exit_code
 from failsim.judge.verdict import Verdict
 from tests import sizes
+from tests.support.builder import Draft, do
+from tests.support.clusters import ONE_ROLE
 
-CLUSTER = r"""scenario: One role
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
-registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
-"""
 STOP, START = "Stop-ClusterResource R", "Start-ClusterResource R"
 REMOVE = r"Remove-ClusterCheckpoint -ResourceName R -CheckpointName 'SOFTWARE\R' -Force"
 ADD = r"Add-ClusterCheckpoint -ResourceName R -RegistryCheckpoint 'SOFTWARE\R'"
@@ -30,8 +25,8 @@ def port(data: int, node: str = "A") -> str:
     return rf"reg add \\{node}\HKLM\SOFTWARE\R /v Port /t REG_DWORD /d {data} /f"
 
 
-def run(*lines: str, file: str = "change.ps1", cluster: str = CLUSTER) -> Verdict:
-    return failsim.run(failsim.runbook(file, failsim.loads(cluster), text="\n".join(lines)))
+def run(*lines: str, file: str = "change.ps1", cluster: Draft = ONE_ROLE) -> Verdict:
+    return failsim.run(failsim.runbook(file, cluster.load(), text="\n".join(lines)))
 
 
 @pytest.mark.parametrize("file", ["change.ps1", "change.txt"])
@@ -89,24 +84,24 @@ def test_would_have_been_kept_agrees_with_a_run_without_the_later_writes(seed: i
 
 
 def test_superseded_fate_is_unchanged_outside_procedures() -> None:
-    steps = f"steps:\n  - {{do: '{port(1, 'B')}', as: first}}\n  - {{do: '{port(80, 'B')}'}}\n"
-    verdict = failsim.run(failsim.loads(CLUSTER + steps + "expect: {writes: {first: superseded}}\n"))
+    twice = ONE_ROLE.steps(do(port(1, "B"), as_="first"), port(80, "B"))
+    verdict = twice.expect(writes={"first": "superseded"}).run()
     assert verdict.passed
     assert b"change" not in to_lines(verdict.history[:1]).replace(b"saves_on_change", b"")
     assert b"is_change" not in to_lines(verdict.history)
-    strict = failsim.run(failsim.loads(CLUSTER + steps + "expect: {changes: survive}\n"))
+    strict = twice.expect(changes="survive").run()
     assert [each.name for each in strict.failed] == ["first"]
 
 
-def shared(nodes: str, owner: str) -> str:
-    other = f"H: {{preferred_owners: [{owner}], resources: {{S: {{checkpoints: ['SOFTWARE\\R']}}}}}}"
-    return CLUSTER.replace("[A, B]", nodes).replace("groups: {", f"groups: {{{other}, ")
+def shared(nodes: str, owner: str) -> Draft:
+    other = Draft().role("H", preferred_owners=[owner]).checkpoint("H", "S", r"SOFTWARE\R")
+    return other.having(**ONE_ROLE).cluster(nodes=list(nodes))
 
 
-@pytest.mark.parametrize("nodes", ["[A, B]", "[A, B, C]"])
+@pytest.mark.parametrize("nodes", ["AB", "ABC"])
 def test_kept_requires_every_checkpoint_that_covers_the_key(nodes: str) -> None:
     assert [write.cause for write in run(port(1), cluster=shared(nodes, "B")).writes] == ["shared-key"]
-    (write,) = failsim.run(failsim.loads(shared(nodes, "B") + f"steps: [{{do: '{port(1)}'}}]")).writes
+    (write,) = shared(nodes, "B").steps(port(1)).run().writes
     assert (write.fate, write.cause) == ("stranded", "shared-key")
     assert "not in the checkpoint of S" in " ".join(write.why)
     assert run(port(1), port(1, "B"), cluster=shared(nodes, "B")).passed
@@ -136,7 +131,7 @@ def test_a_rejected_edit_is_one_failure() -> None:
 
 
 def test_a_wait_that_times_out_is_no_rejection() -> None:
-    slow = CLUSTER.replace("  groups:", "  timing: {resource_offline: 20s}\n  groups:")
+    slow = ONE_ROLE.cluster(timing={"resource_offline": "20s"})
     verdict = run(
         "cluster res R /offline /wait:1", "timeout /t 30", "cluster res R /online", file="a.cmd", cluster=slow
     )

@@ -5,16 +5,9 @@ import pytest
 import failsim
 from failsim.history import jsonl
 from failsim.judge.verdict import Verdict
+from tests.support.clusters import ORDERS
 
 KEY = r"SOFTWARE\Contoso\Orders"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {"Orders": {"resources": {"Orders": {"checkpoints": [KEY]}}}},
-    },
-    "registry": {"all": {rf"HKLM\{KEY}": {"Port": 80}}},
-}
 MOVE = {"do": "Move-ClusterGroup Orders -Node NODE2"}
 
 
@@ -45,7 +38,7 @@ def app(port, **more):
     ],
 )
 def test_warning(steps, expected):
-    result = failsim.run({**CLUSTER, "steps": steps})
+    result = ORDERS.steps(*steps).run()
     assert [(each.write, each.lost) for each in result.overwrites] == expected
     assert len(result.warnings) == len(expected)
     assert result.passed
@@ -54,7 +47,7 @@ def test_warning(steps, expected):
 
 def test_a_recording_passes_only_in_its_own_timing():
     steps = [app(81, **{"as": "saved"}), {**MOVE, "at": {"between": ["5s", "9s"]}}]
-    scenario = {**CLUSTER, "applications": ["Orders"], "steps": steps, "expect": {"writes": {"saved": "kept"}}}
+    scenario = {**ORDERS, "applications": ["Orders"], "steps": steps, "expect": {"writes": {"saved": "kept"}}}
     assert failsim.run(scenario).passed
     other = failsim.run(scenario, seed=1)
     assert other.passed is None
@@ -67,6 +60,6 @@ def test_a_recording_passes_only_in_its_own_timing():
 
 def test_no_fix_is_confirmed_on_a_recording():
     steps = [edit(8080, on="NODE2"), MOVE]
-    advised = failsim.run({**CLUSTER, "applications": ["Orders"], "steps": steps}).writes[1].advised
+    advised = failsim.run({**ORDERS, "applications": ["Orders"], "steps": steps}).writes[1].advised
     assert advised.fate is None
     assert "only a recording" in advised.fix

@@ -3,18 +3,13 @@
 from __future__ import annotations
 
 import failsim
+from tests.support.builder import nodes
 
-CLUSTER = r"""scenario: A key is to be registered
-cluster:
-  nodes: [A, B]
-  groups: {G: {preferred_owners: [A], resources: {App: {}}}}
-registry: {all: {HKLM\SOFTWARE\App: {Port: 80}}}
-steps: []
-"""
+CLUSTER = nodes("A", "B").role("G", preferred_owners=["A"]).resource("G", "App").key(r"SOFTWARE\App", Port=80)
 
 
 def failures(text: str) -> tuple[str, ...]:
-    return failsim.run(failsim.runbook("change.txt", failsim.loads(CLUSTER), text=text)).failures
+    return failsim.run(failsim.runbook("change.txt", CLUSTER.load(), text=text)).failures
 
 
 def test_rejected_checkpoint_fails_the_procedure_and_names_the_line() -> None:

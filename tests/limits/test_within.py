@@ -16,14 +16,8 @@ from failsim.explore.checker.tally import Tally
 from failsim.judge import warnings
 from failsim.limits import memory_limit, time_limit
 from failsim.registry import typos
+from tests.support.clusters import ONE_ROLE
 
-CLUSTER = r"""scenario: Limits
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
-registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
-"""
 STEP = r"""steps:
   - {at: {between: [10s, 40s]}, on: A, do: 'reg add HKLM\SOFTWARE\R /v Port /t REG_DWORD /d 81 /f', as: port}
   - {at: 20s, fault: crash, node: A}
@@ -38,7 +32,7 @@ Call = Callable[..., tuple[object, str]]
 @pytest.fixture
 def call(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Call:
     monkeypatch.chdir(tmp_path)
-    Path("c.yaml").write_text(CLUSTER + STEP, encoding="utf-8")
+    Path("c.yaml").write_text(ONE_ROLE.to_yaml() + STEP, encoding="utf-8")
 
     def called(script: str, *words: str) -> tuple[object, str]:
         Path("a.ps1").write_text(script, encoding="utf-8")
@@ -97,8 +91,8 @@ def test_time_limit_ends_an_implied_check_of_timings(call: Call, monkeypatch: py
 
 
 def test_time_limit_without_check_in_the_api_and_the_configuration(call: Call) -> None:
-    assert failsim.check_procedure("a.ps1", failsim.loads(CLUSTER), text=EDIT, within="0s").passed is None
-    assert failsim.check_procedure("a.ps1", failsim.loads(CLUSTER), text=EDIT, within="1h").passed is True
+    assert failsim.check_procedure("a.ps1", ONE_ROLE.load(), text=EDIT, within="0s").passed is None
+    assert failsim.check_procedure("a.ps1", ONE_ROLE.load(), text=EDIT, within="1h").passed is True
     Path("failsim.toml").write_text("within = '0s'\n", encoding="utf-8")
     assert call(EDIT, *RUNBOOK[:4])[0] == 3
 
@@ -153,7 +147,7 @@ def test_a_write_does_not_visit_the_other_values_of_its_key(monkeypatch: pytest.
     monkeypatch.setattr(typos, "_is_typo", lambda _, name: visited.append(name))
     names = [f"{letter * 4}Timeout" for letter in "abcdefghijklmnopqrst"]
     text = ", ".join(map(repr, names)) + " | % { Set-ItemProperty HKLM:\\SOFTWARE\\R $_ 1 }\n"
-    verdict = failsim.run(failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text))
+    verdict = failsim.run(failsim.runbook("a.ps1", ONE_ROLE.load(), text=text))
     assert len(verdict.writes) == len(names)
     assert warnings.find_write_warnings(verdict.history) == {}
     assert visited == []

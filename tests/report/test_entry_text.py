@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.clusters import SPOOLER
+from tests.support.clusters import SPOOLER_KEY as KEY
 from tests.support.command_line import called
-from tests.support.print_cluster import CLUSTER, KEY
 
 
 @pytest.mark.parametrize(
@@ -39,7 +40,7 @@ def test_a_message_says_what_to_do(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, file: str, script: str, expected: str
 ) -> None:
     (tmp_path / file).write_bytes(script.encode())
-    (tmp_path / "c.yaml").write_bytes(CLUSTER.encode())
+    (tmp_path / "c.yaml").write_bytes(SPOOLER.to_yaml().encode())
     _, out, err = called(capsys, "runbook", str(tmp_path / file), "--cluster", str(tmp_path / "c.yaml"))
     assert expected in " ".join(out.split()), err
 
@@ -56,7 +57,7 @@ CHANGES = (
 @pytest.mark.parametrize("line", CHANGES)
 def test_no_suppression_is_offered_for_a_visible_change(capsys, tmp_path, line):
     (tmp_path / "a.cmd").write_bytes(line.encode())
-    (tmp_path / "c.yaml").write_bytes(CLUSTER.encode())
+    (tmp_path / "c.yaml").write_bytes(SPOOLER.to_yaml().encode())
     _, out, _ = called(capsys, "runbook", str(tmp_path / "a.cmd"), "--cluster", str(tmp_path / "c.yaml"))
     assert "Hint: " in out
     assert "ignore[" not in out

@@ -14,8 +14,9 @@ from failsim.commands.side_effects import suggest_harmless_remedy
 from failsim.history.account import Entry, Location, Status
 from failsim.syntax.reason import Reason, depends_on_unsupported, get_argument
 from failsim.syntax.reason_wording import WORDINGS
+from tests.support.clusters import SPOOLER
+from tests.support.clusters import SPOOLER_KEY as KEY
 from tests.support.command_line import called
-from tests.support.print_cluster import CLUSTER, KEY
 
 ROOT = Path(failsim.__file__).parent
 TEXT = r"(?:\w+\.)*(?:why|remedy|stopped_by|error\.reason)\b"
@@ -82,7 +83,7 @@ def test_a_remedy_is_not_an_offer_because_of_its_words():
 )
 def test_json_has_the_code_and_the_wording_of_the_terminal(capsys, tmp_path, file, script, code):
     (tmp_path / file).write_bytes(script.encode())
-    (tmp_path / "c.yaml").write_bytes(CLUSTER.encode())
+    (tmp_path / "c.yaml").write_bytes(SPOOLER.to_yaml().encode())
     command = ("runbook", str(tmp_path / file), "--cluster", str(tmp_path / "c.yaml"))
     (entry,) = json.loads(called(capsys, *command, "--json")[1])["passed_over"]
     assert entry["code"] == code
@@ -98,6 +99,6 @@ def test_json_has_the_code_and_the_wording_of_the_terminal(capsys, tmp_path, fil
 )
 def test_the_hint_after_an_error_depends_on_its_id(capsys, tmp_path, line, hint):
     (tmp_path / "a.ps1").write_bytes(f"$ErrorActionPreference = 'Stop'\n{line}\nStop-ClusterResource Spooler".encode())
-    (tmp_path / "c.yaml").write_bytes(CLUSTER.encode())
+    (tmp_path / "c.yaml").write_bytes(SPOOLER.to_yaml().encode())
     _, out, _ = called(capsys, "runbook", str(tmp_path / "a.ps1"), "--cluster", str(tmp_path / "c.yaml"))
     assert hint in " ".join(out.split())

@@ -12,21 +12,15 @@ import failsim
 from failsim.cli import explore, main, runbook
 from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import Check, check
+from tests.support.clusters import ONE_ROLE
 
-CLUSTER = r"""scenario: A colleague is about
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
-registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
-"""
 EDIT = r"""steps:
   - {at: 30s, on: A, do: 'reg add HKLM\SOFTWARE\R /v Port /t REG_DWORD /d 81 /f', as: port}
 """
 
 
 def test_group_move_can_occur_at_any_time() -> None:
-    found = check(failsim.loads(CLUSTER + EDIT + "may:\n  - do: Move-ClusterGroup G -Node B\n"))
+    found = check(failsim.loads(ONE_ROLE.to_yaml() + EDIT + "may:\n  - do: Move-ClusterGroup G -Node B\n"))
     assert found.complete
     assert {"kept", "stranded"} <= found.writes["port"].fates.keys()
     assert found.writes["port"].fates["stranded"].departures[0].startswith("'Move-ClusterGroup G -Node B' happens at ")
@@ -44,11 +38,11 @@ def test_group_move_can_occur_at_any_time() -> None:
 )
 def test_invalid_may_entries_are_rejected(entry: str, problem: str) -> None:
     with pytest.raises(failsim.ScenarioError, match=problem):
-        failsim.loads(CLUSTER + EDIT + f"may: [{entry}]\n")
+        failsim.loads(ONE_ROLE.to_yaml() + EDIT + f"may: [{entry}]\n")
 
 
 def test_each_usual_disturbance_is_tried_alone_and_can_be_replayed() -> None:
-    change = failsim.loads(CLUSTER + EDIT + "expect: {writes: {port: kept}}\n")
+    change = failsim.loads(ONE_ROLE.to_yaml() + EDIT + "expect: {writes: {port: kept}}\n")
     tried = dict(disturbed_scenarios(change))
     assert list(tried) == ["A fails", "A restarts", "R fails", "somebody moves G"]
     for each in tried.values():
@@ -64,7 +58,7 @@ def test_each_usual_disturbance_is_tried_alone_and_can_be_replayed() -> None:
 @pytest.mark.slow
 def test_runbook_disturbed_option(tmp_path: Path, capsys) -> None:
     cluster, change = tmp_path / "cluster.yaml", tmp_path / "change.txt"
-    cluster.write_text(CLUSTER, encoding="utf-8")
+    cluster.write_text(ONE_ROLE.to_yaml(), encoding="utf-8")
     change.write_text("reg add HKLM\\SOFTWARE\\R /v Port /t REG_DWORD /d 81 /f\n", encoding="utf-8")
 
     def called(*more: str) -> str:
@@ -91,7 +85,7 @@ def test_within_limits_the_whole_call(tmp_path: Path, monkeypatch) -> None:
 
     monkeypatch.setattr(runbook, "search_all", search_all)
     cluster, change = tmp_path / "cluster.yaml", tmp_path / "change.txt"
-    cluster.write_text(CLUSTER, encoding="utf-8")
+    cluster.write_text(ONE_ROLE.to_yaml(), encoding="utf-8")
     change.write_text("reg add HKLM\\SOFTWARE\\R /v Port /t REG_DWORD /d 81 /f\n", encoding="utf-8")
     call = ["runbook", str(change), "--cluster", str(cluster), "--check", "--disturbed", "--pace", "30s"]
     with pytest.raises(SystemExit):
@@ -117,7 +111,7 @@ def test_script_timeout_is_explored(late: str) -> None:
         Start-Sleep 30
         Set-ItemProperty HKLM:\SOFTWARE\R Port 8080
     """
-    plan = failsim.runbook("wait.ps1", failsim.loads(CLUSTER + EDIT), text=script)
+    plan = failsim.runbook("wait.ps1", failsim.loads(ONE_ROLE.to_yaml() + EDIT), text=script)
     moved = next(each for what, each in disturbed_scenarios(plan) if what.startswith("somebody moves"))
     checked = check(moved)
     assert {"kept", "stranded"} <= set(checked.writes["line 10"].fates)

@@ -7,16 +7,13 @@ import pytest
 
 import failsim
 from failsim.report.console.terminal import console
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-cluster:
-  release: 2022
-  nodes: [A, B]
-  groups:
-    LEDGER:
-      resources: {Ledger: {type: Generic Service, properties: {ServiceName: Svc}, checkpoints: ['SOFTWARE\Ledger']}}
-registry: {all: {'HKLM\SOFTWARE\Ledger': {Port: 80}}}
-"""
+CLUSTER = (
+    nodes("A", "B", release=2022)
+    .resource("LEDGER", "Ledger", type="Generic Service", properties={"ServiceName": "Svc"})
+    .checkpoint("LEDGER", "Ledger", r"SOFTWARE\Ledger", Port=80)
+)
 CHANGE = r"reg add HKLM\SOFTWARE\Ledger /v Port /t REG_DWORD /d 8080 /f"
 OFFLINE_EDIT = "\n".join(
     ("cluster res Ledger /offline /wait", CHANGE.replace("8080", "81"), "cluster res Ledger /online /wait")
@@ -28,7 +25,7 @@ def loses(tmp_path):
     """Return whether a script's offline edit, which is written as LOSE, is reported as lost."""
 
     def loses(suffix, script):
-        (tmp_path / "cluster.yaml").write_text(CLUSTER)
+        (tmp_path / "cluster.yaml").write_text(CLUSTER.to_yaml())
         (tmp_path / "mode.txt").write_text("warm\n")
         path = tmp_path / f"change.{suffix}"
         path.write_text(f"{CHANGE}\ntimeout /t 30\n{script.replace('LOSE', OFFLINE_EDIT)}\n")

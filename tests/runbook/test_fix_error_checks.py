@@ -95,7 +95,7 @@ def test_a_fix_for_a_loop_over_the_nodes_covers_every_owner():
     lines = OFF, "pause", "for %%N in (ALDER BIRCH) do (", edit, edit.replace("Port", "Size"), ")", ON, ":done"
     found = fix("a.cmd", "\n".join(lines))
     for owner in ("ALDER", "BIRCH"):
-        cluster = failsim.loads(CLUSTER.replace("Quotes Role:", f"Quotes Role:\n      owner: {owner}"))
+        cluster = CLUSTER.role("Quotes Role", owner=owner).load()
         verdict = failsim.run(failsim.runbook("a.cmd", cluster, text=found.text))
         # If the removal fails in the owner's round, the script ends with an error and has edited only the other node.
         assert verdict.passed or (owner == "BIRCH" and all("fails the 2nd time" in why for why in verdict.reasons))
@@ -133,7 +133,7 @@ def test_a_checkpoint_that_only_the_stated_owner_can_add_is_no_obstacle():
     ],
 )
 def test_a_failing_command_is_excused_only_as_a_symptom_of_an_existing_loss(owner, added, other, is_excused):
-    cluster = failsim.loads(CLUSTER.replace("Quotes Role:", f"Quotes Role:\n      owner: {owner}"))
+    cluster = CLUSTER.role("Quotes Role", owner=owner).load()
 
     def run(*lines):
         text = "\n".join(lines)
@@ -173,7 +173,7 @@ def test_a_moved_step_for_the_active_node_is_not_tied_to_the_first_owner():
 @pytest.mark.slow
 def test_the_fix_of_a_script_that_checks_its_stop_is_verified(tmp_path):
     (tmp_path / "a.cmd").write_text(f"{OFF} || exit /b 1\n{REG}\n{ON}\n", encoding="utf-8")
-    (tmp_path / "c.yaml").write_text(CLUSTER, encoding="utf-8")
+    (tmp_path / "c.yaml").write_text(CLUSTER.to_yaml(), encoding="utf-8")
     result = CliRunner().invoke(
         main, ["runbook", str(tmp_path / "a.cmd"), "--cluster", str(tmp_path / "c.yaml"), "--fix"]
     )

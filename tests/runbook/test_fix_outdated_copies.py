@@ -64,7 +64,7 @@ def test_a_corrected_script_adds_a_forgotten_checkpoint_back():
 
 @pytest.mark.slow
 def test_a_rollback_keeps_a_failing_role_on_its_node():
-    described = failsim.loads(CLUSTER + r"    HKLM\SOFTWARE\App\Pool: {Port: 80}")
+    described = CLUSTER.key(r"SOFTWARE\App\Pool", Port=80).load()
     edit, undo = (line.replace("App", r"App\Pool") for line in (EDIT, UNDO))
     fix = correct(STRICT, edit, STOP, f"try {{ {START} }} catch {{", undo, "throw }", described=described)
     assert fix.keeps_everything, fix.refusal
@@ -78,8 +78,7 @@ def test_a_rollback_keeps_a_failing_role_on_its_node():
 def test_a_single_write_gets_no_advice_that_saves_an_outdated_copy():
     edit = {"on": "B", "do": r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 1 /f"}
     for before in ([DOWN, MOVE], [REMOVE, MOVE]):
-        steps = "".join(f"\n  - {step!r}".replace("\\\\", "\\") for step in (*({"do": each} for each in before), edit))
-        (write,) = failsim.run(failsim.loads(f"{CLUSTER}steps:{steps}\n  - do: {UP}")).writes
+        (write,) = CLUSTER.steps(*before, edit, UP).run().writes
         assert not write.survives
         assert write.advice or write.advised.fix
         assert not any("Add-ClusterCheckpoint" in command for command in write.advice)

@@ -4,20 +4,15 @@ import pytest
 
 import failsim
 from failsim.scripts.runbook.fix import SAFE_ORDER, STOP_ON_ERROR
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-cluster:
-  release: 2019
-  nodes: [A, B]
-  groups:
-    G:
-      owner: A
-      resources:
-        App: {type: Generic Service, checkpoints: ['SOFTWARE\App'], parameters: {ServiceName: AppSvc}}
-registry:
-  all: {HKLM\SOFTWARE\App: {Port: 80}}
-  B: {HKLM\SOFTWARE\App: {Port: 79}}
-"""
+CLUSTER = (
+    nodes("A", "B", release=2019)
+    .role("G", owner="A")
+    .resource("G", "App", type="Generic Service", parameters={"ServiceName": "AppSvc"})
+    .checkpoint("G", "App", r"SOFTWARE\App", Port=80)
+    .key(r"SOFTWARE\App", on="B", Port=79)
+)
 STRICT = "$ErrorActionPreference = 'Stop'"
 STOP, DELETE = "Stop-ClusterResource App", "Remove-ClusterResource App -Force"
 
@@ -33,7 +28,7 @@ def create(name, *, checkpoint):
 
 
 def check(*lines):
-    return failsim.check_procedure("a.ps1", failsim.loads(CLUSTER), text="\n".join(lines), fix=True)
+    return failsim.check_procedure("a.ps1", CLUSTER.load(), text="\n".join(lines), fix=True)
 
 
 @pytest.mark.slow

@@ -184,7 +184,7 @@ def test_a_simulated_property_is_always_found(query):
 
 @pytest.mark.parametrize("query", ["res App /priv", "res App /prop", "node /prop"])
 def test_the_properties_of_another_cluster_are_unknown(query):
-    named = failsim.loads(CLUSTER.replace("cluster:\n", "cluster:\n  name: Own\n"))
+    named = CLUSTER.cluster(name="Own").load()
     find = f'cluster /cluster:Other {query} | find "Level"'
     scripts = {
         "a.cmd": f"{SET} 8080\n{find}\nif errorlevel 1 exit /b 0\n{UNSAFE_BATCH}",
@@ -205,7 +205,7 @@ def test_a_simulated_property_stays_known(search):
 def test_a_listed_private_property_stays_known(search):
     read = f'for /f "tokens=3,4" %%a in (\'cluster res App /priv{search}\') do if "%%a"=="Level" set LEVEL=%%b'
     text = f'{SET} 8080\n{read}\nif "%LEVEL%"=="high" exit /b 0\n{UNSAFE_BATCH}'
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"Level": "high"}).load()
     result = failsim.check_procedure("a.cmd", listed, text=text)
     assert result.passed is True, shown(result)
 
@@ -230,7 +230,7 @@ READS_PROPERTY = [
 
 def check_property(read, name, branch, **options):
     """Check a script that takes a branch if it finds a private property, on a cluster that lists only Level."""
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"Level": "high"}).load()
     read = read.replace("PRIV", "cluster res App /priv").replace("NAME", name)
     if "$" in read:
         file, text = "a.ps1", f"{EDIT}\n{read}\nif ($found) {{{UNSAFE if branch == 'unsafe' else SAFE}}}"

@@ -10,7 +10,7 @@ import failsim
 from failsim.cli import main
 from failsim.scripts.report import case_progress
 from failsim.scripts.runbook import failures, search
-from tests.support.two_role_checks import CLUSTER, START, STOP, check
+from tests.support.two_role_checks import CLUSTER, START, STOP, WITHOUT_OLD_DATA, check
 
 KEY = r"HKLM:\SOFTWARE\App"
 
@@ -135,12 +135,11 @@ def spell(template, key, name):
 
 
 HELPER = spell("function Confirm-Value($k, $n) { if ((GET).NAME -eq 1) { return $false }; SET; $true }", "$k", "$n")
-OPEN_CLUSTER = CLUSTER.replace("{Port: 80}", "{}")
 
 
 def check_open(*lines, **options):
     """Check a script on a cluster whose file does not list the values of the checkpointed key."""
-    return failsim.check_procedure("a.ps1", failsim.loads(OPEN_CLUSTER), text="\n".join(lines), **options)
+    return failsim.check_procedure("a.ps1", WITHOUT_OLD_DATA.load(), text="\n".join(lines), **options)
 
 
 def on_each_node(*lines, drains=False):
@@ -268,7 +267,7 @@ def test_the_reduced_search_agrees_with_the_full_one(seed, monkeypatch):
 def test_a_long_search_shows_progress(tmp_path, monkeypatch):
     monkeypatch.setattr(case_progress, "LOG_INTERVAL", 0)
     (tmp_path / "a.ps1").write_text(optional(0), encoding="utf-8")
-    (tmp_path / "c.yaml").write_text(CLUSTER, encoding="utf-8")
+    (tmp_path / "c.yaml").write_text(CLUSTER.to_yaml(), encoding="utf-8")
     result = CliRunner().invoke(main, ["runbook", str(tmp_path / "a.ps1"), "--cluster", str(tmp_path / "c.yaml")])
     lines = re.sub(r" after \d+ s", "", result.stderr).splitlines()
     assert lines[:3] == ["1 case checked, at least 2 to go", "2 cases checked, at least 1 to go", "3 cases checked"]

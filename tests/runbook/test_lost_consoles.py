@@ -1,7 +1,5 @@
 """The operator of a ticket or a pasted list outlasts the crash of a node, whichever node the procedure starts on."""
 
-import json
-
 import pytest
 
 import failsim
@@ -20,8 +18,8 @@ def run_with_crash(shell, node):
         {"at": "1s", "on": node, "shell": shell, "script": PROCEDURES[shell]},
         {"at": "20s", "fault": "crash", "node": "A"},
     ]
-    text = CLUSTER.replace("[A, B]", "[A, B, C]").replace("owner: A", "owner: B") + f"steps: {json.dumps(steps)}"
-    return [(write["node"], write["fate"]) for write in failsim.run(failsim.loads(text)).to_json()["writes"]]
+    on_b = CLUSTER.cluster(nodes=["A", "B", "C"]).role("G", owner="B").role("H", owner="B")
+    return [(write["node"], write["fate"]) for write in on_b.steps(*steps).run().to_json()["writes"]]
 
 
 @pytest.mark.parametrize("node", "ABC")

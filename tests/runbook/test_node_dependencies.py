@@ -8,12 +8,13 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.scripts.runbook.fix import _Version
 from failsim.scripts.runbook.procedure import describe_fix
 from failsim.scripts.runbook.repair.equivalence import TracedRun, find_difference, trace_effects
+from tests.support.builder import nodes
 from tests.support.fix_search import ADD, CLUSTER, HOST, KEY, PORT, SET, TRACE, fix
 
 EVERY, OWNER = "whole procedure on every node", "on the node that owns the role"
 RESTART = "Restart-Service Spooler"
 DOT_NET = r"[Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\Lark\{}', $true).SetValue('Level', 3)"
-GROUP = "cluster: {nodes: [SQL01, SQL02], sql_server: {version: 2019, availability_group: Sales, listener: SALESLSN}}"
+GROUP = nodes("SQL01", "SQL02", sql_server={"version": 2019, "availability_group": "Sales", "listener": "SALESLSN"})
 LOGS = (
     r"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', 'N', REG_DWORD, 9"
 )
@@ -112,7 +113,7 @@ def test_another_argument_is_recommended_only_if_it_passes():
 
 
 def test_an_edit_is_not_sent_to_the_node_that_the_role_is_leaving():
-    slow = CLUSTER.replace("  groups:", "  timing: {resource_online: 20s, resource_offline: 20s}\n  groups:")
+    slow = CLUSTER.cluster(timing={"resource_online": "20s", "resource_offline": "20s"})
     text = f"Move-ClusterGroup 'Quotes Role' -Node BIRCH -Wait 10\nicm BIRCH {{ {PORT} }}"
     found = fix("a.ps1", text, slow)
     assert found.text == text
@@ -151,7 +152,7 @@ def test_the_fix_for_a_wrong_key_names_the_right_one():
 
 
 def trace(text):
-    scenario = failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text)
+    scenario = failsim.runbook("a.ps1", CLUSTER.load(), text=text)
     with record_trace() as records:
         verdict = run_scenario(scenario).verdict()
     return TracedRun(text, verdict, trace_effects(scenario, verdict, records), True)

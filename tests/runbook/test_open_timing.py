@@ -3,18 +3,9 @@
 import pytest
 
 import failsim
+from tests.support.builder import nodes
 
-CLUSTER = failsim.loads(r"""cluster:
-  release: 2019
-  nodes: [N1, N2, N3]
-  groups:
-    App:
-      resources:
-        Svc: {checkpoints: ['SOFTWARE\App']}
-registry:
-  all:
-    HKLM\SOFTWARE\App: {Port: 80}
-""")
+CLUSTER = nodes("N1", "N2", "N3", release=2019).checkpoint("App", "Svc", r"SOFTWARE\App", Port=80).load()
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 8080"
 RESTART = "Stop-ClusterResource Svc; Start-ClusterResource Svc"
 ON_OWNER = "if ((Get-ClusterGroup App).OwnerNode.Name -eq $env:COMPUTERNAME)"

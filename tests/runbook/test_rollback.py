@@ -7,14 +7,13 @@ import pytest
 
 import failsim
 from failsim.report.console.terminal import console
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-cluster:
-  release: 2022
-  nodes: [A, B]
-  groups: {LEDGER: {resources: {Ledger: {type: Generic Service, checkpoints: ['SOFTWARE\Ledger']}}}}
-registry: {all: {'HKLM\SOFTWARE\Ledger': {Port: 80}}}
-"""
+CLUSTER = (
+    nodes("A", "B", release=2022)
+    .resource("LEDGER", "Ledger", type="Generic Service")
+    .checkpoint("LEDGER", "Ledger", r"SOFTWARE\Ledger", Port=80)
+)
 CHANGE, UNDO = (rf"Set-ItemProperty HKLM:\SOFTWARE\Ledger Port {port}" for port in (8080, 80))
 STOP, START = "Stop-ClusterResource Ledger", "Start-ClusterResource Ledger"
 IF = r"if (Test-Path C:\bad)"
@@ -24,7 +23,7 @@ TRIGGER = r"`Test-Path C:\bad` on line 2 is true"
 @pytest.fixture
 def check(tmp_path):
     def check(script, **options):
-        (tmp_path / "cluster.yaml").write_text(CLUSTER)
+        (tmp_path / "cluster.yaml").write_text(CLUSTER.to_yaml())
         (tmp_path / "change.ps1").write_text(script)
         result, out = failsim.check_procedure(tmp_path / "change.ps1", tmp_path / "cluster.yaml", **options), StringIO()
         result.show(console(out, width=300))

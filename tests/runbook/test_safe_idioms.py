@@ -6,15 +6,13 @@ import pytest
 
 import failsim
 from failsim.report.console.terminal import console
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-cluster:
-  release: 2022
-  nodes: [A, B]
-  quorum: {model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}
-  groups: {Books: {resources: {Ledger: {type: Generic Service, checkpoints: ['SOFTWARE\Contoso\Ledger']}}}}
-registry: {all: {'HKLM\SOFTWARE\Contoso\Ledger': {Port: 80}}}
-"""
+CLUSTER = (
+    nodes("A", "B", release=2022, quorum={"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"})
+    .resource("Books", "Ledger", type="Generic Service")
+    .checkpoint("Books", "Ledger", r"SOFTWARE\Contoso\Ledger", Port=80)
+)
 CHANGE, UNDO = (rf"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Ledger Port {port} -ea Stop" for port in (8080, 80))
 STOP, START = "Stop-ClusterResource Ledger", "Start-ClusterResource Ledger"
 WAIT = "(Get-Service Ledger).WaitForStatus"
@@ -37,7 +35,7 @@ UNSAFE = {
 @pytest.fixture
 def check(tmp_path):
     def check(script):
-        (tmp_path / "cluster.yaml").write_text(CLUSTER)
+        (tmp_path / "cluster.yaml").write_text(CLUSTER.to_yaml())
         (tmp_path / "change.ps1").write_text(script)
         result, out = failsim.check_procedure(tmp_path / "change.ps1", tmp_path / "cluster.yaml"), StringIO()
         result.show(console(out, width=300))

@@ -3,13 +3,14 @@
 import pytest
 
 import failsim
+from tests.support.clusters import SQL_INSTANCE
 
-CLUSTER = "cluster: {nodes: [DB1, DB2], sql_server: {version: 2019, instance: PAY, network_name: SQLPAY}}"
+CLUSTER = SQL_INSTANCE.cluster(nodes=["DB1", "DB2"], sql_server={"network_name": "SQLPAY"})
 ADD = r'reg add "HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer" /v NumErrorLogs /d 20 /f'
 
 
 def check(*lines, **options):
-    return failsim.check_procedure("a.sql", failsim.loads(CLUSTER), text="\n".join(lines), **options)
+    return failsim.check_procedure("a.sql", CLUSTER.load(), text="\n".join(lines), **options)
 
 
 @pytest.mark.parametrize("every", [False, True])

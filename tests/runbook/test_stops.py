@@ -16,6 +16,8 @@ from failsim.scripts.runbook.accept import accept
 from failsim.scripts.runbook.disturbances.stops import accepting_rejections, list_left, require_undoing
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions
 from failsim.scripts.runbook.result import ProcedureResult
+from tests.support.builder import nodes
+from tests.support.clusters import ONE_ROLE
 from tests.support.disturbed_checks import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
 
 MOVE = "somebody moves G"
@@ -90,7 +92,7 @@ def test_a_quiet_guard_is_inconclusive_unless_the_resource_is_meant_to_stay_offl
 @pytest.mark.slow
 @pytest.mark.parametrize(("start", "passed"), [(START, None), (RETRY, True)])
 def test_a_script_must_retry_a_start_that_a_move_rejects(start: str, passed: bool | None) -> None:
-    cluster = failsim.loads(CLUSTER.text.replace("resources: {", "resources: {Other: {}, "))  # so a move takes time
+    cluster = nodes("A", "B").resource("G", "Other").having(**ONE_ROLE).load()  # so a move takes time
     scenario = failsim.runbook("a.ps1", cluster, text=STOP + start)
     assert require_undoing(check(dict(disturbed_scenarios(scenario))[MOVE]), frozenset()).passed is passed
 
@@ -171,7 +173,6 @@ def test_a_failing_disturbance_reports_nothing_twice_and_nothing_about_the_failo
 
 @pytest.mark.slow
 def test_a_slice_finds_what_the_full_cluster_finds() -> None:
-    roles = "groups: {H: {resources: {S: {checkpoints: ['SOFTWARE\\S']}}}, "
-    text = CLUSTER.text.replace("groups: {", roles).replace("{all: {", "{all: {'HKLM\\SOFTWARE\\S': {Port: 1}, ")
-    scenario = failsim.runbook("a.ps1", failsim.loads(text), text=f"{STOP}Start-Sleep 5\n{GUARD}{RETRY}")
+    two_roles = nodes("A", "B").checkpoint("H", "S", r"SOFTWARE\S", Port=1).having(**ONE_ROLE)
+    scenario = failsim.runbook("a.ps1", two_roles.load(), text=f"{STOP}Start-Sleep 5\n{GUARD}{RETRY}")
     assert require_undoing(check(dict(disturbed_scenarios(scenario))[MOVE]), frozenset()).passed is None

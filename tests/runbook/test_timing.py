@@ -9,7 +9,7 @@ import pytest
 import failsim
 from failsim.driver.execution import scripts
 from failsim.history.questions import QuestionKind
-from tests.support.service_checks import CLUSTER, CLUSTER_TEXT, EDIT, check
+from tests.support.service_checks import CLUSTER, EDIT, SERVICE, check
 
 EVERYWHERE = r"Invoke-Command A, B { Set-ItemProperty HKLM:\SOFTWARE\Other Level 2 }"
 
@@ -166,9 +166,9 @@ def test_role_can_be_online_because_its_move_has_not_begun(start: str, node: str
 
 @pytest.mark.bulk(first=1)
 @pytest.mark.slow
-@pytest.mark.parametrize("time", ["20s", "45s", "{between: [1s, 5s]}", "{between: [10s, 40s]}"])
-def test_stated_start_time_is_no_bound(time: str) -> None:
-    cluster = failsim.loads(CLUSTER_TEXT.replace("  groups:", f"  timing: {{resource_online: {time}}}\n  groups:"))
+@pytest.mark.parametrize("time", ["20s", "45s", {"between": ["1s", "5s"]}, {"between": ["10s", "40s"]}])
+def test_stated_start_time_is_no_bound(time: object) -> None:
+    cluster = SERVICE.cluster(timing={"resource_online": time}).load()
     for wait, passed in (("Start-Sleep 120", False), (UNTIL_ONLINE, True)):
         assert failsim.check_procedure("change.ps1", cluster, text=f"{MOVE}; {wait}; {ON_B}").passed is passed
 
@@ -218,8 +218,7 @@ def test_batch_loop_passes_quickly_unless_its_count_ends_it(
     ],
 )
 def test_a_wait_covers_only_the_resources_that_its_command_needs(wait: str, passed: bool) -> None:
-    others = "        Cache: {}\n        Web: {depends_on: [App]}\nregistry:"
     lines = EDIT, "Stop-ClusterGroup Role", "Start-ClusterResource App -Wait 0", wait, "Start-Sleep 5"
     text = "\n".join((*lines, "Stop-ClusterResource App", "Start-ClusterResource App"))
-    cluster = failsim.loads(CLUSTER_TEXT.replace("registry:", others))
+    cluster = SERVICE.resource("Role", "Cache").resource("Role", "Web", depends_on=["App"]).load()
     assert failsim.check_procedure("change.ps1", cluster, text=text, check=True, jobs=1).passed is passed

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.scripts.runbook import undo
-from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster, shown
+from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, WITHOUT_OLD_DATA, check, cluster, shown
 
 pytestmark = pytest.mark.slow
 
@@ -101,7 +101,7 @@ def test_the_loss_fails_if_the_user_asks_for_the_mode(template, arguments):
 
 
 def test_a_cluster_file_with_the_new_data_gives_the_usual_failure():
-    changed = failsim.loads(CLUSTER.replace("Port: 80}", "Port: 8080}"))
+    changed = CLUSTER.key(r"SOFTWARE\App", Port=8080).load()
     text = f"{SWITCH}\nif ($Rollback) {{\n{STOP}; {UNDO}; {START} }} else {{\n{EDIT} }}"
     result = failsim.check_procedure("a.ps1", changed, text=text, arguments=["-Rollback"])
     assert list_findings(result) == [(3, "offline-edit"), (4, "not-reached")]
@@ -169,9 +169,8 @@ def test_every_timing_is_checked_on_request():
     assert (result.passed, list_findings(result)) == (True, [(4, "unsafe-undo")])
 
 
-@pytest.mark.parametrize("text", [CLUSTER.replace("{Port: 80}", "{}"), None])
-def test_the_old_data_need_not_be_known(text):
-    given = text and failsim.loads(text)
+@pytest.mark.parametrize("given", [WITHOUT_OLD_DATA, None])
+def test_the_old_data_need_not_be_known(given):
     lines = SWITCH, f"if (-not $Rollback) {{ rp {KEY} Debug; {EDIT}; exit }}", STOP, UNDO, START
     assert (4, "unsafe-undo") in list_findings(failsim.check_procedure("a.ps1", given, text="\n".join(lines)))
 

@@ -7,12 +7,12 @@ from tests.support.two_role_checks import CLUSTER
 
 pytestmark = pytest.mark.slow
 
-NAMED = CLUSTER.replace("[A, B]", "[NODE1, NODE2]").replace("owner: A", "owner: NODE1")
+NAMED = CLUSTER.cluster(nodes=["NODE1", "NODE2"]).role("G", owner="NODE1").role("H", owner="NODE1")
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port $port"
 
 
 def check(text):
-    return failsim.check_procedure("a.txt", failsim.loads(NAMED), text=text)
+    return failsim.check_procedure("a.txt", NAMED.load(), text=text)
 
 
 @pytest.mark.parametrize("text", [f"{EDIT}\n$port = 1", f"$port = $port + 1\n{EDIT}"])

@@ -73,7 +73,7 @@ def fix(tmp_path, monkeypatch):
         return CliRunner().invoke(main, ["runbook", "a.ps1", "--cluster", "c.yaml", "--fix", *arguments])
 
     monkeypatch.chdir(tmp_path)
-    (tmp_path / "c.yaml").write_text(CLUSTER, encoding="utf-8")
+    (tmp_path / "c.yaml").write_text(CLUSTER.to_yaml(), encoding="utf-8")
     return run
 
 

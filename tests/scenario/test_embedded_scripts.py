@@ -10,22 +10,15 @@ from failsim.registry import EMPTY
 from tests.library import ROOT
 from tests.runbook.procedures import PROCEDURES
 from tests.support.clean_python import python
+from tests.support.clusters import ORDERS
 
 KEY = r"HKLM:\SOFTWARE\Contoso\Orders"
 EDIT = f"Set-ItemProperty {KEY} Port 8080"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {"Orders": {"resources": {"Orders": {"checkpoints": [r"SOFTWARE\Contoso\Orders"]}}}},
-    },
-    "registry": {"all": {KEY.replace(":", ""): {"Port": 80}}},
-}
 
 
 def embed(*lines, expect=None, **more):
     step = {"at": "10s", "on": "NODE1", "script": "\n".join(lines)}
-    return CLUSTER | {"steps": [step], "expect": expect or {"changes": "survive"}} | more
+    return ORDERS | {"steps": [step], "expect": expect or {"changes": "survive"}} | more
 
 
 @pytest.mark.parametrize(

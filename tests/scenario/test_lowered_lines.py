@@ -1,7 +1,5 @@
 """A `do:` step has the effect of the same `script:` step, or a warning says how it differs."""
 
-import json
-
 import pytest
 
 import failsim
@@ -11,7 +9,7 @@ ADD = r"reg add HKLM\SOFTWARE\App /f /v"
 
 
 def load(lines):
-    return failsim.loads(f"scenario: x\n{CLUSTER}steps:\n  - do: {json.dumps(lines)}\n")
+    return CLUSTER.steps({"do": lines}).load()
 
 
 def list_warnings(lines):
@@ -74,6 +72,6 @@ def test_a_quoted_redirection_sign_is_data():
     ],
 )
 def test_a_command_that_earlier_releases_ran_still_loads_and_is_inconclusive(line, others):
-    cluster = CLUSTER.replace("{App: {", "{App: {parameters: {ServiceName: AppSvc}, ")
-    scenario = failsim.loads(f"scenario: x\n{cluster}steps:\n  - do: {json.dumps([line, *others])}\n")
+    cluster = CLUSTER.resource("G", "App", parameters={"ServiceName": "AppSvc"})
+    scenario = cluster.steps({"do": [line, *others]}).load()
     assert failsim.run(scenario).passed is None

@@ -6,21 +6,17 @@ The scripts run on NODE1, where the role is online.
 
 from __future__ import annotations
 
-CLUSTER = r"""scenario: A print role on the first of two nodes
-cluster:
-  profile: wsfc
-  nodes: [NODE1, NODE2]
-  groups:
-    Print:
-      preferred_owners: [NODE1, NODE2]
-      resources:
-        Spooler: {type: Generic Service, checkpoints: ['SOFTWARE\Contoso\S'], properties: {ServiceName: Spooler}}
-    Files: {preferred_owners: [NODE2, NODE1], resources: {Disk: {}}}
-registry:
-  all:
-    HKLM\SOFTWARE\Contoso\S: {Port: 80, Mode: fast}
-    HKLM\SOFTWARE\Microsoft\Search\Index: {Depth: 1}
-"""
+from tests.support.clusters import PRINT
+
+CLUSTER = (
+    PRINT.cluster(profile="wsfc")
+    .role("Print", preferred_owners=["NODE1", "NODE2"])
+    .resource("Print", "Spooler", type="Generic Service", properties={"ServiceName": "Spooler"})
+    .role("Files", preferred_owners=["NODE2", "NODE1"])
+    .resource("Files", "Disk")
+    .key(r"SOFTWARE\Contoso\S", Mode="fast")
+    .key(r"SOFTWARE\Microsoft\Search\Index", Depth=1)
+)
 
 NT = r"'HKLM:\SOFTWARE\Microsoft\Windows NT\CurrentVersion'"
 RES = "(Get-ClusterResource Spooler)"

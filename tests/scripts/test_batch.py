@@ -15,7 +15,8 @@ from failsim.scenario.script_protocol import ScriptEnd
 from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.environment import ScriptEnvironment
 from tests.sizes import IS_LONG
-from tests.support.batch_cluster import CLUSTER, KEY
+from tests.support.clusters import TWO_VALUES
+from tests.support.clusters import TWO_VALUES_KEY as KEY
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 UNKNOWN_OUTPUT = {
@@ -29,7 +30,7 @@ UNKNOWN_OUTPUT = {
 
 @pytest.fixture(scope="module")
 def cluster():
-    return failsim.loads(json.dumps(CLUSTER))
+    return TWO_VALUES.load()
 
 
 def run(cluster, text, **files):

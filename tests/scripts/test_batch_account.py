@@ -1,7 +1,5 @@
 """Every command of a batch file that could change something is executed, not reached for a reason, or unresolved."""
 
-import json
-
 import pytest
 from msgspec.structs import replace
 
@@ -14,7 +12,8 @@ from failsim.scripts.batch import builtins, loops, programs
 from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.batch.state import BatchState
 from failsim.scripts.environment import ScriptEnvironment
-from tests.support.batch_cluster import CLUSTER, KEY
+from tests.support.clusters import TWO_VALUES
+from tests.support.clusters import TWO_VALUES_KEY as KEY
 
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"
 NAMES = ClusterNames(("NODE1", "NODE2"), ("Print",), ("Spooler",), {"Spooler": "Spooler"})
@@ -236,7 +235,7 @@ def test_paths_that_differ_only_in_warnings_have_the_same_key():
 def test_loop_with_no_iterations_makes_the_run_inconclusive():
     text = f"cluster res Spooler /off\nfor %%n in () do {EDIT}\ncluster res Spooler /on"
     step = Step(act=Script("cmd", text, "NODE1", "change.cmd"))
-    verdict = failsim.run(replace(failsim.loads(json.dumps(CLUSTER)), steps=(step,)))
+    verdict = failsim.run(replace(TWO_VALUES.load(), steps=(step,)))
     assert [(entry.location.line, entry.text) for entry in verdict.unresolved] == [(2, EDIT)]
     assert verdict.passed is None
 
@@ -291,7 +290,7 @@ def test_an_unresolved_line_names_the_option_that_settles_it(text, remedy):
 )
 def test_objects_that_a_child_shell_prints_are_unknown_text(file, text):
     def run(rest):
-        cluster = failsim.loads(json.dumps(CLUSTER))
+        cluster = TWO_VALUES.load()
         return failsim.run(failsim.runbook(file, cluster, text=text.format(rest).replace("EDIT", EDIT)))
 
     table, names = run(""), run(" | ForEach-Object OwnerNode | ForEach-Object Name")

@@ -9,15 +9,15 @@ from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.batch.unknowns import UNKNOWN
 from failsim.scripts.environment import ScriptEnvironment
 from tests.support import sql_script_runs as scripts_dbatools
+from tests.support.builder import nodes
 from tests.support.sql_registry_write import QUERY
 
-CLUSTER = failsim.loads(r"""
-cluster:
-  release: 2022
-  nodes: [ALDER, BIRCH]
-  groups: {Books: {resources: {Ledger: {type: Generic Service, checkpoints: ['SOFTWARE\Ledger']}}}}
-registry: {all: {'HKLM\SOFTWARE\Ledger': {Port: 80}}}
-""")
+CLUSTER = (
+    nodes("ALDER", "BIRCH", release=2022)
+    .resource("Books", "Ledger", type="Generic Service")
+    .checkpoint("Books", "Ledger", r"SOFTWARE\Ledger", Port=80)
+    .load()
+)
 ENVIRONMENT = ScriptEnvironment(ClusterNames(("ALDER",), (), ()), "ALDER")
 WORDS = {
     "UNDO": "exit /b 0\n:undo\nHANDLER",

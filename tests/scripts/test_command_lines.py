@@ -98,7 +98,7 @@ def test_only_an_awaited_process_precedes_later_commands(wait, expected):
 
 
 def check_search(search, branch):
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"Level": "high"}).load()
     search = search.replace("READ", "$rows = PRIV; $null = $rows -match 'Level'")
     search = search.replace("PRIV", "cluster res App /priv")
     text = f"{EDIT}\n$found = $false\n{search}\nif ($found) {{{branch}}}"

@@ -96,7 +96,7 @@ CONDITIONS = [
 
 
 def check(text):
-    verdict = failsim.run(failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=text))
+    verdict = failsim.run(failsim.runbook("change.ps1", CLUSTER.load(), text=text))
     assert ("offline-edit" in json.dumps(verdict.to_json())) is (verdict.passed is False)
     return verdict.passed
 

@@ -11,7 +11,7 @@ EDIT = r"reg add HKLM\SOFTWARE\Contoso\S /v Port /t REG_DWORD /d 1 /f"
 
 def answers(file: str, text: str) -> dict[int, str]:
     """By line: whether it has written; `?`: it is said that nobody knows."""
-    verdict = run_without_cases(failsim.runbook(file, failsim.loads(CLUSTER), text=text))
+    verdict = run_without_cases(failsim.runbook(file, CLUSTER.load(), text=text))
     written = {int(write.label.split()[1]) for write in verdict.writes}
     # A later guard may read the value back, so the edit itself may be asked about.
     # A write whose guard is false is doubted for the same reason, because no failure is tried here.

@@ -36,7 +36,7 @@ IDIOMS = [line.split(" ", 2) for line in _FILE.splitlines() if line.startswith("
 def found(ending, text):
     for short, whole in SHORT.items():
         text = re.sub(rf"\b{short}\b", whole.replace("\\", "\\\\"), text)
-    verdict = failsim.run(failsim.runbook(f"change{ending}", failsim.loads(CLUSTER), text=text.replace(" ¦ ", "\n")))
+    verdict = failsim.run(failsim.runbook(f"change{ending}", CLUSTER.load(), text=text.replace(" ¦ ", "\n")))
     seats = verdict.to_json()["registry"]["LIC2"].get(r"HKLM\SOFTWARE\Kestrel\License", {}).get("Seats")
     return {0: str(seats), 1: "lost", 3: "open"}[exit_code_for_runs([verdict])]
 

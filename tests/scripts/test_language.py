@@ -1,7 +1,5 @@
 """Valid PowerShell is never refused, and a change in code that failsim does not execute is never ignored."""
 
-import json
-
 import pytest
 
 import failsim
@@ -9,7 +7,8 @@ from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell.parser import parse_script
 from tests.scripts.stored import run_without_cases
-from tests.support.scenario_without_cases import CLUSTER, EDIT
+from tests.support.clusters import PRINT
+from tests.support.clusters import PRINT_EDIT as EDIT
 
 VALID = [
     "$x.Cells.Item(1, 2) = 1; $task.Value('a') += 1; [Foo]::Bar(1) = 2",
@@ -39,7 +38,7 @@ def test_using_must_come_first(first):
 
 
 def verdict_of(text, run=failsim.run):
-    cluster = failsim.loads(json.dumps(CLUSTER))
+    cluster = PRINT.load()
     return run(failsim.runbook("change.ps1", cluster, text=text.replace("EDIT", EDIT)))
 
 

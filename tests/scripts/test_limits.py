@@ -1,6 +1,5 @@
 """Costly patterns, long lines and deep expressions give an answer, an inconclusive result or a one-line error."""
 
-import json
 import sys
 
 import pytest
@@ -12,20 +11,17 @@ from failsim.scripts.tickets.document import limits
 from failsim.syntax import safe_patterns
 from failsim.syntax.yaml_document import ScenarioError
 from tests.scripts.stored import run_without_cases
+from tests.support.builder import nodes
 
 KEY = "SOFTWARE\\Contoso\\S"
-CLUSTER = {
-    "scenario": "Limits",
-    "cluster": {"nodes": ["NODE1", "NODE2"], "groups": {"Print": {"resources": {"Spooler": {"checkpoints": [KEY]}}}}},
-    "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80}}},
-}
+CLUSTER = nodes("NODE1", "NODE2").checkpoint("Print", "Spooler", KEY, Port=80)
 EDIT = f"Set-ItemProperty HKLM:\\{KEY} Port 1"
 REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
 TICKET = f"Hi team,\n\n1. On NODE1, run: {REG}\n\n"
 
 
 def run(file: str, text: str, runner=failsim.run):
-    return runner(failsim.runbook(file, failsim.loads(json.dumps(CLUSTER)), text=text))
+    return runner(failsim.runbook(file, CLUSTER.load(), text=text))
 
 
 def reasons(verdict) -> str:

@@ -10,17 +10,11 @@ import pytest
 import failsim
 from failsim.history import events
 from tests import sizes
+from tests.support.clusters import PRINT
 
 KEY = "SOFTWARE\\Contoso\\S"
 PS = f"HKLM:\\{KEY}"
-CLUSTER = {
-    "scenario": "Lines",
-    "cluster": {
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}},
-    },
-    "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80, "Name": "x", "Multi": ["x", "y"]}}},
-}
+CLUSTER = PRINT.key(KEY, Name="x", Multi=["x", "y"])
 
 
 def typed(*lines, **more):

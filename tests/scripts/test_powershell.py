@@ -13,6 +13,7 @@ from failsim.scripts.powershell.vm import interpreter
 from failsim.syntax.errors import ParseError
 from tests import sizes
 from tests.scripts.alone import KEY, START, Alone, tree_of
+from tests.support.clusters import PRINT
 
 RECORDED = defaultdict(list)
 for line in Path(__file__).with_name("powershell.jsonl").read_text("utf-8").splitlines():
@@ -131,19 +132,6 @@ def test_infinite_loop_is_a_one_line_error(text, monkeypatch):
     assert end.why or text.startswith("function")
 
 
-CLUSTER = {
-    "scenario": "two roles",
-    "cluster": {
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {
-            "Print": {
-                "preferred_owners": ["NODE1"],
-                "resources": {"Spooler": {"checkpoints": ["SOFTWARE\\Contoso\\S"]}},
-            }
-        },
-    },
-    "registry": {"all": {"HKLM\\SOFTWARE\\Contoso\\S": {"Port": 80}}},
-}
 DECIDES = r"""
 $r = Get-ClusterResource | Where-Object { $_.State -eq 'Online' }
 if ($r.OwnerNode -eq 'NODE1') { $r | Stop-ClusterResource | Out-Null }
@@ -153,7 +141,7 @@ Start-ClusterResource Spooler
 
 
 def test_script_behavior_depends_on_the_cluster():
-    cluster = failsim.loads(json.dumps(CLUSTER))
+    cluster = PRINT.load()
     run = failsim.run(failsim.runbook("change.ps1", cluster, text=DECIDES))
     assert run.writes["line 4"].fate == "lost"
     kept = failsim.run(failsim.runbook("change.ps1", cluster, text=DECIDES.replace("-eq 'NODE1'", "-eq 'NODE2'")))
@@ -161,7 +149,7 @@ def test_script_behavior_depends_on_the_cluster():
 
 
 def test_script_runs_as_a_scenario_step():
-    written = failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=DECIDES).text
+    written = failsim.runbook("change.ps1", PRINT.load(), text=DECIDES).text
     assert failsim.run(failsim.loads(written)).writes["line 4"].fate == "lost"
 
 
@@ -180,7 +168,7 @@ EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 8080"
 )
 @pytest.mark.parametrize("named", ["", "-ScriptBlock "])
 def test_script_block_is_recognized_in_any_argument_position(where, named):
-    cluster = failsim.loads(json.dumps(CLUSTER))
+    cluster = PRINT.load()
     run = failsim.run(failsim.runbook("change.ps1", cluster, text=f"{where} {named}{{ {EDIT} }}"))
     assert [write.fate for write in run.writes] == ["lost"]
     assert run.to_json()["registry"]["NODE1"]["HKLM\\SOFTWARE\\Contoso\\S"] == {"Port": 80}
@@ -200,7 +188,7 @@ def test_script_block_is_recognized_in_any_argument_position(where, named):
 )
 def test_dotnet_opens_local_and_remote_keys(root: str, fate: str, opened: str) -> None:
     text = f"$key = {root}.{opened}\n$key.SetValue('Port', 8080, 'DWord')"
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert run.passed_over == ()
     assert run.writes["line 2"].fate == fate
 
@@ -245,7 +233,7 @@ def test_regex_returns_all_matches() -> None:
     ],
 )
 def test_unanalyzed_code_that_may_change_state_is_reported(text):
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=f"$x = 1\n{text}"))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=f"$x = 1\n{text}"))
     (passed,) = run.passed_over
     assert passed.line == 2
     assert passed.text.split()[0] in text
@@ -264,7 +252,7 @@ def test_unanalyzed_code_that_may_change_state_is_reported(text):
 )
 def test_missing_user_input_is_reported(begin, named):
     text = f"{begin}\n{EDIT.replace('8080', '$Port')}"
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [(passed.line, passed.text) for passed in run.passed_over] == ([(1, named)] if named else [])
 
 
@@ -284,7 +272,7 @@ HEAD = (
 )
 def test_script_imports_the_reg_file_that_it_wrote(written):
     text = f"{HEAD}\n{written}\nif (Test-Path $f) {{ reg import $f 2>&1 | Out-Null }}"
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [(write.label, write.fate) for write in run.writes] == [("line 3", "kept")]
 
 
@@ -293,7 +281,7 @@ def test_remote_writes_to_both_nodes_are_kept_without_anomalies():
   $r = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $n)
   $r.OpenSubKey('SOFTWARE\\Contoso\\S', $true).SetValue('Port', 8080, 'DWord')
 }"""
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [write.fate for write in run.writes] == ["kept", "kept"]
     assert run.anomalies == ()
 
@@ -307,7 +295,7 @@ while ((Get-ClusterResource Spooler).State -ne 'Offline') {{
 }}
 $watch.Stop(); "$($watch.Elapsed)"
 """
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     (write,) = run.writes
     assert (write.value, 300_000_000 < write.at < 330_000_000, run.passed_over) == ("Waited", True, ())
 
@@ -318,7 +306,7 @@ iex "`$x = 81; Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S $name `$x"
 'Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Other $x' | Invoke-Expression
 Invoke-Expression (Get-Content \\\\server\\x.txt -Raw)
 Invoke-Expression 'if ('"""
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [(write.label, write.value, write.fate) for write in run.writes] == [
         ("line 2", "Port", "kept"),
         ("line 3", "Other", "kept"),
@@ -344,7 +332,7 @@ def test_unreached_commands_are_reported(text, lines, monkeypatch):
     if not sizes.IS_LONG:  # the real limit takes a second to reach
         monkeypatch.setattr("failsim.scripts.powershell.vm.interpreter.MOST_STEPS", 100_000)
     text = text.replace("EDIT", "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 7")
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [passed.line for passed in run.passed_over] == lines
 
 
@@ -352,7 +340,7 @@ def test_reg_export_can_be_edited_and_imported():
     text = """reg export HKLM\\SOFTWARE\\Contoso\\S C:\\s.reg /y
 (Get-Content C:\\s.reg) -replace 'dword:00000050', 'dword:00000051' | Set-Content C:\\s.reg
 reg import C:\\s.reg"""
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert run.passed_over == ()
     (write,) = run.writes
     assert (write.why[0], write.fate) == (
@@ -370,13 +358,13 @@ reg import C:\\s.reg"""
     ],
 )
 def test_an_object_may_be_given_by_name(text):
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=f"{text}\n{EDIT}"))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=f"{text}\n{EDIT}"))
     assert [write.cause for write in run.writes] == ["offline-edit"]
 
 
 def test_private_properties_are_set_by_a_table():
     text = "Get-ClusterResource Spooler | Set-ClusterParameter -Multiple @{ Address = '10.0.0.1'; ProbePort = 5 }"
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert not run.passed_over
     assert [write.value for write in run.writes] == ["Address", "ProbePort"]
 
@@ -399,7 +387,7 @@ def test_private_properties_are_set_by_a_table():
     ],
 )
 def test_common_commands_run(text, fates):
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert not run.passed_over
     assert [write.fate for write in run.writes] == fates
 
@@ -419,7 +407,7 @@ def test_common_commands_run(text, fates):
     ],
 )
 def test_code_that_would_not_run_is_reported(text, line, why):
-    run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert run.passed_over[0].line == line
     assert why in run.passed_over[0].why
 
@@ -427,7 +415,7 @@ def test_code_that_would_not_run_is_reported(text, line, why):
 @pytest.mark.parametrize("text", ["$x ?? 5", "Get-Date && Get-Date", "$x ? 1 : 2", "Get-Date\n | Out-Null"])
 def test_powershell_7_only_syntax_is_reported(text):
     """Windows PowerShell 5.1 runs nothing of such a script."""
-    cluster = failsim.loads(json.dumps(CLUSTER))
+    cluster = PRINT.load()
     (passed,) = failsim.run(failsim.runbook("change.ps1", cluster, text=f"{text}\n{EDIT}")).passed_over
     assert "PowerShell 7" in passed.why
     verdict = failsim.run(failsim.runbook("change.ps1", cluster, text=f"#requires -Version 7.2\n{text}\n{EDIT}"))
@@ -440,7 +428,7 @@ def fates(text, **files):
     for name, content in files.items():
         (folder / f"{name}.ps1").write_text(content, encoding="utf-8")
     file = "change.ps1" if folder is None else folder / "change.ps1"
-    run = failsim.run(failsim.runbook(file, failsim.loads(json.dumps(CLUSTER)), text=text))
+    run = failsim.run(failsim.runbook(file, PRINT.load(), text=text))
     return [write.fate for write in run.writes], [passed.line for passed in run.passed_over]
 
 

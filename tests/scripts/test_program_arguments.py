@@ -80,7 +80,7 @@ def test_timeout_waits_however_it_is_written(seconds):
     ],
 )
 def test_a_search_with_an_unknown_result_is_checked_both_ways(found):
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"Level": "high"}).load()
     start = f"{EDIT}\n$name = Get-Content C:\\name.txt -Raw\nif ({found})"
     unsafe, safe = (failsim.check_procedure("a.ps1", listed, text=f"{start} {{{each}}}") for each in (UNSAFE, SAFE))
     assert "lost (offline-edit)" in shown(unsafe)
@@ -113,7 +113,7 @@ def test_alternative_values_of_a_simulated_property_stay_known():
     ],
 )
 def test_a_second_search_may_find_an_unlisted_property(search):
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"Level": "high"}).load()
     search = search.replace("READ", "$rows = cluster res App /priv; $null = $rows -match 'Level'")
     result = failsim.check_procedure("a.ps1", listed, text=f"{EDIT}\n{search}\nif ($found) {{{UNSAFE}}}")
     assert "lost (offline-edit)" in shown(result)
@@ -186,7 +186,7 @@ def test_an_empty_argument_that_reaches_the_program(text):
     ],
 )
 def test_taskkill_fails_a_resource_only_on_its_node(command, fails):
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {ServiceName: AppSvc}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"ServiceName": "AppSvc"}).load()
     result = failsim.check_procedure("a.cmd", listed, text=f"{ADD} X /d 1\n{command}")
     assert result.passed is True
     assert ("App failed" in shown(result)) is fails
@@ -200,7 +200,7 @@ def test_taskkill_fails_a_resource_only_on_its_node(command, fails):
     ],
 )
 def test_a_second_target_is_not_ignored(command):
-    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {ServiceName: AppSvc}, "))
+    listed = CLUSTER.resource("G", "App", parameters={"ServiceName": "AppSvc"}).load()
     text = f"{ADD} X /d 1\n{command}"
     assert failsim.check_procedure("a.cmd", listed, text=text).passed is None
 

@@ -15,6 +15,7 @@ from failsim.registry import KeyPath, Value
 from failsim.scenario.model import Script, Step
 from failsim.scenario.script_protocol import Answer, Execute, Pause, Print, Query, ScriptEnd, Skipped, TimeQuery
 from failsim.scripts import launch
+from tests.support.clusters import SPOOLER
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -29,14 +30,7 @@ def shells():
 
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\Spooler")
-CLUSTER = {
-    "scenario": "a script",
-    "cluster": {
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {"Print": {"resources": {"Spooler": {"checkpoints": ["SOFTWARE\\Contoso\\Spooler"]}}}},
-    },
-    "registry": {"all": {"HKLM\\SOFTWARE\\Contoso\\Spooler": {"Port": 80}}},
-}
+CLUSTER = SPOOLER.cluster(nodes=["NODE1", "NODE2"]).key(r"SOFTWARE\Contoso\Spooler", Port=80)
 
 
 class Patient:
@@ -85,7 +79,7 @@ def _on(verb: ResourceVerb, wait: int | None = None) -> Command:
 @pytest.fixture(scope="module")
 def scenario() -> sim.Scenario:
     step = Step(act=Script("patient", "", "NODE1", "patient.txt"), label=None)
-    return replace(sim.loads(json.dumps(CLUSTER)), steps=(step,))
+    return replace(CLUSTER.load(), steps=(step,))
 
 
 def test_script_branches_on_the_state_that_it_reads(scenario):
@@ -141,11 +135,11 @@ class Passer:
 
 
 def test_skipped_script_commands_appear_in_the_verdict() -> None:
-    scenario = replace(sim.loads(json.dumps(CLUSTER)), steps=(Step(act=Script("passer", "", "NODE1", "change.cmd")),))
+    scenario = replace(CLUSTER.load(), steps=(Step(act=Script("passer", "", "NODE1", "change.cmd")),))
     verdict = sim.run(scenario)
     right = {"line": 7, "text": "setup.exe /quiet", "why": "nobody knows what it changes", "remedy": DECLARE_KEY}
     assert verdict.to_json()["passed_over"] == [{**right, "code": "not-analyzed"}]
-    assert "passed_over" not in sim.run(sim.loads(json.dumps(CLUSTER))).to_json()
+    assert "passed_over" not in sim.run(CLUSTER.load()).to_json()
 
 
 WAITS = {
@@ -156,7 +150,7 @@ WAITS = {
 
 @pytest.mark.parametrize(("file", "line"), [("wait.ps1", 2), ("wait.cmd", 4)])
 def test_script_that_waits_forever_is_reported_with_its_line(file, line):
-    run = sim.run(sim.runbook(file, sim.loads(json.dumps(CLUSTER)), text=WAITS[file]))
+    run = sim.run(sim.runbook(file, CLUSTER.load(), text=WAITS[file]))
     assert run.failures[0].startswith(f"step 1 ({file}, line {line}) never completed")
 
 
@@ -174,6 +168,6 @@ def test_script_that_waits_forever_is_reported_with_its_line(file, line):
     ],
 )
 def test_script_that_skips_all_its_changes_reports_it(file, text, line):
-    verdict = sim.run(sim.runbook(file, sim.loads(json.dumps(CLUSTER)), text=text))
+    verdict = sim.run(sim.runbook(file, CLUSTER.load(), text=text))
     said = [event.output for event in verdict.history if isinstance(event, events.Command) and event.text == file]
     assert [each.split(" did")[0] for each in said] == ([] if line is None else [f"changed nothing: line {line}"])

@@ -5,27 +5,20 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from failsim import Run, loads, run, runbook
+from failsim import Run, run, runbook
 from failsim.history.events import Write
+from tests.support.builder import nodes
 
-CLUSTER = loads(r"""
-scenario: One service
-cluster:
-  profile: wsfc
-  nodes: [NODE1, NODE2]
-  groups:
-    G:
-      resources:
-        App: {checkpoints: ['SOFTWARE\Contoso\App']}
-registry:
-  all:
-    HKLM\SOFTWARE\Contoso\App: {Port: 80, LegacyMode: 1}
-    HKLM\SOFTWARE\Contoso\App\Log: {Level: 1}
-    HKLM\SOFTWARE\Contoso\App\Tls: {Level: 2}
-    HKLM\SOFTWARE\Contoso\App\Tls\Deep: {Level: 3}
-    HKLM\SOFTWARE\Contoso\App\[T]ls: {Level: 4}
-    HKLM\SYSTEM\CurrentControlSet\Services\App\Parameters\One: {Level: 5}
-""")
+CLUSTER = (
+    nodes("NODE1", "NODE2", profile="wsfc")
+    .checkpoint("G", "App", r"SOFTWARE\Contoso\App", Port=80, LegacyMode=1)
+    .key(r"SOFTWARE\Contoso\App\Log", Level=1)
+    .key(r"SOFTWARE\Contoso\App\Tls", Level=2)
+    .key(r"SOFTWARE\Contoso\App\Tls\Deep", Level=3)
+    .key(r"SOFTWARE\Contoso\App\[T]ls", Level=4)
+    .key(r"SYSTEM\CurrentControlSet\Services\App\Parameters\One", Level=5)
+    .load()
+)
 APP = r"HKLM:\SOFTWARE\Contoso\App"
 CONTROL = r"HKLM:\SYSTEM\CurrentControlSet\Control"
 

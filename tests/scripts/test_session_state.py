@@ -195,7 +195,7 @@ SEND = '$d = "function G { ${function:F} }"; icm LIC1 { . ([scriptblock]::Create
 )
 def test_verdict(text, passed):
     text = text.replace("LOSE", LOSE).replace("SET", SET)
-    verdict = failsim.run(failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=text))
+    verdict = failsim.run(failsim.runbook("change.ps1", CLUSTER.load(), text=text))
     assert verdict.passed is passed
     assert ("offline-edit" in json.dumps(verdict.to_json())) is (passed is False)
 
@@ -269,6 +269,6 @@ RACE = "may run before or after"
 def test_a_background_change_needs_a_wait(text, problem):
     text = text.replace("JOB", "$j = Start-Job { SET }").replace("SET", SET).replace("PROCESS", PROCESS)
     text = text.replace("MOVE", "Move-ClusterGroup 'License Role'").replace("RUNS", "$j.State -eq 'Running'")
-    verdict = failsim.run(failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=text))
+    verdict = failsim.run(failsim.runbook("change.ps1", CLUSTER.load(), text=text))
     assert verdict.passed is (None if problem else True)
     assert problem in json.dumps(verdict.to_json())

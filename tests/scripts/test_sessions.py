@@ -10,7 +10,7 @@ OPEN = "$s = New-PSSession LIC1; $t = New-PSSession LIC1\n"
 
 
 def build_scenario(text, **how):
-    return failsim.runbook("change.ps1", failsim.loads(CLUSTER), text=OPEN + text.replace("SET", SET), **how)
+    return failsim.runbook("change.ps1", CLUSTER.load(), text=OPEN + text.replace("SET", SET), **how)
 
 
 @pytest.mark.parametrize(

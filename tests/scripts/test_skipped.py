@@ -1,13 +1,13 @@
 """Without cases, code that depends on an unknown value is skipped and reported by line. Other code is judged."""
 
-import json
-
 import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from tests.scripts.stored import run_without_cases
-from tests.support.scenario_without_cases import CLUSTER, EDIT, KEY
+from tests.support.clusters import PRINT
+from tests.support.clusters import PRINT_EDIT as EDIT
+from tests.support.clusters import PRINT_KEY as KEY
 
 REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
 
@@ -18,7 +18,7 @@ ADMIN = "$who = [Security.Principal.WindowsPrincipal][Security.Principal.Windows
 
 def run(file: str, text: str) -> tuple[list[int], list[int]]:
     """The lines that write, and those that are not run."""
-    cluster = failsim.loads(json.dumps(CLUSTER))
+    cluster = PRINT.load()
     verdict = run_without_cases(
         failsim.runbook(file, cluster, text=text.replace("EDIT", REG if ".cmd" in file else EDIT))
     )
@@ -148,12 +148,12 @@ NEW = "HKLM\\SOFTWARE\\New"
     ],
 )
 def test_key_is_created_when_its_existence_is_unknown(file, text):
-    verdict = failsim.run(failsim.runbook(file, failsim.loads(json.dumps(CLUSTER)), text=text))
+    verdict = failsim.run(failsim.runbook(file, PRINT.load(), text=text))
     assert not verdict.passed_over
     assert verdict.writes
 
 
 def test_script_with_an_unknown_exit_code_still_produces_json():
     text = f"reg query {NEW} /v Port\ngoto :eof\nreg add {NEW} /v Port /d 1 /f"
-    verdict = failsim.run(failsim.runbook("change.cmd", failsim.loads(json.dumps(CLUSTER)), text=text))
+    verdict = failsim.run(failsim.runbook("change.cmd", PRINT.load(), text=text))
     assert verdict.to_json()["writes"] == []

@@ -4,16 +4,18 @@ import pytest
 
 import failsim
 from failsim.history.events import Write
+from tests.support.clusters import SQL_INSTANCE
 
-CLUSTER = failsim.loads(r"""scenario: The instance PAY
-cluster:
-  nodes: [OAK1, OAK2]
-  sql_server: {version: 2019, instance: PAY, network_name: PAYVS, checkpoints: [MSSQLServer, SQLServerAgent]}
-registry:
-  all:
-    HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer\Parameters:
-      {SQLArg0: '-dS:\master.mdf', SQLArg1: '-eS:\ERRORLOG', SQLArg2: '-lS:\mastlog.ldf'}
-""")
+CLUSTER = (
+    SQL_INSTANCE.cluster(sql_server={"checkpoints": ["MSSQLServer", "SQLServerAgent"]})
+    .key(
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer\Parameters",
+        SQLArg0=r"-dS:\master.mdf",
+        SQLArg1=r"-eS:\ERRORLOG",
+        SQLArg2=r"-lS:\mastlog.ldf",
+    )
+    .load()
+)
 SMO = "Microsoft.SqlServer.Management.Smo"
 COMPUTER = f"$mc = New-Object {SMO}.Wmi.ManagedComputer\n"
 TCP = f"{COMPUTER}$tcp = $mc.ServerInstances['PAY'].ServerProtocols['Tcp']\n"

@@ -4,10 +4,9 @@ import pytest
 
 import failsim
 from failsim.registry.unknown_text import show_unknown
+from tests.support.clusters import SQL_INSTANCE
 
-CLUSTER = failsim.loads(
-    "cluster:\n  nodes: [OAK1, OAK2]\n  sql_server: {version: 2019, instance: PAY, network_name: PAYVS}\n"
-)
+CLUSTER = SQL_INSTANCE.load()
 ROOT = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 SERVICE = "$s = (New-Object Microsoft.SqlServer.Management.Smo.Wmi.ManagedComputer).Services['MSSQL$PAY']\n"
 

@@ -7,12 +7,13 @@ from failsim.history.events import Write
 from failsim.registry import KeyPath, Value
 from failsim.scripts.report.changes import describe_changes
 from failsim.sql_server import settings
+from tests.support.clusters import SQL_INSTANCE
 
 INSTANCE = """cluster:
   nodes: [OAK1, OAK2]
   sql_server: {version: 2019, instance: PAY, network_name: PAYVS}
 """
-CLUSTER = failsim.loads(INSTANCE)
+CLUSTER = SQL_INSTANCE.load()
 ROOT = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 LISTED = failsim.loads(
     f"{INSTANCE}registry: {{all: {{'HKLM\\{ROOT}\\Parameters': {{SQLArg0: -da, SQLArg1: -eb, SQLArg2: -lc}}}}}}"

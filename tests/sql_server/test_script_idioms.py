@@ -6,13 +6,14 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.history.events import Write
+from tests.support.clusters import SQL_INSTANCE
 
 DESCRIPTION = """scenario: The instance PAY
 cluster:
   nodes: [OAK1, OAK2]
   sql_server: {version: 2019, instance: PAY, network_name: PAYVS}
 """
-CLUSTER = failsim.loads(DESCRIPTION)
+CLUSTER = SQL_INSTANCE.load()
 SMO = "Microsoft.SqlServer.Management.Smo"
 SERVER = f"$srv = New-Object {SMO}.Server 'PAYVS\\PAY'\n"
 CHANGE = "Set-DbaErrorLogConfig -SqlInstance PAYVS\\PAY -LogCount 12\n"

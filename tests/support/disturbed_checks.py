@@ -7,16 +7,10 @@ from functools import cache
 import failsim
 from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import Check, check
+from tests.support.clusters import ONE_ROLE
 
 SECOND = 1_000_000
-CLUSTER = failsim.loads(r"""scenario: Two nodes
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
-registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
-steps: [{do: Get-Cluster}]
-""")
+CLUSTER = ONE_ROLE.steps("Get-Cluster").load()
 EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\R Port 81\n"
 LOOKUP = "$owner = (Get-ClusterGroup G).OwnerNode.Name\n"
 

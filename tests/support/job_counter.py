@@ -2,18 +2,11 @@
 
 import failsim
 from failsim import winreg
+from tests.support.clusters import ORDERS
 
 SUBKEY = r"SOFTWARE\Contoso\Orders"
 KEY = rf"HKLM\{SUBKEY}"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2"],
-        "quorum": {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"},
-        "groups": {"Orders": {"resources": {"Orders": {"checkpoints": [SUBKEY]}}}},
-    },
-    "registry": {"all": {KEY: {"Port": 80, "Jobs": 0}}},
-}
+CLUSTER = ORDERS.cluster(quorum={"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"}).key(KEY, Jobs=0)
 MOVE = "Move-ClusterGroup Orders -Node NODE2"
 
 

@@ -6,23 +6,18 @@ from failsim.explore.checker.availability import search_availability
 from failsim.explore.checker.search import ALL
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.endings import Endings
+from tests.support import builder
 
 CRASH = {"fault": "crash", "node": "B", "for": "3min"}
 
 
 def night(nodes="AB", patched="A", may=CRASH, limit="1h", **more):
-    steps = []
+    draft = builder.nodes(*nodes, release=2022, quorum={"model": "CloudWitness", "witness": "store"})
+    draft = draft.role("Role", owner="A").resource("Role", "App").having(may=[may])
     for node in patched:
-        steps += [{"do": f"Suspend-ClusterNode {node} -Drain -Wait"}, {"fault": "reboot", "node": node}]
-        steps += [{"wait": "5min"}, {"do": f"Resume-ClusterNode {node}"}]
-    cluster = {
-        "release": 2022,
-        "nodes": list(nodes),
-        "quorum": {"model": "CloudWitness", "witness": "store"},
-        "groups": {"Role": {"owner": "A", "resources": {"App": {}}}},
-    }
-    expect = {"roles": {"Role": {"max_downtime": limit}}}
-    return as_scenario({"cluster": cluster, "steps": steps, "may": [may], "expect": expect, **more})
+        drain, resume = f"Suspend-ClusterNode {node} -Drain -Wait", f"Resume-ClusterNode {node}"
+        draft = draft.steps(drain, builder.fault("reboot", node), builder.wait("5min"), resume)
+    return as_scenario(draft.expect(roles={"Role": {"max_downtime": limit}}) | more)
 
 
 def search(scenario, reductions=ALL, working=lambda: None):

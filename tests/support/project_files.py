@@ -2,12 +2,9 @@
 
 from pathlib import Path
 
-CLUSTER = r"""
-cluster:
-  nodes: [NODE1, NODE2]
-  groups: {Print: {resources: {Spooler: {checkpoints: ['SOFTWARE\Contoso']}}}}
-registry: {all: {HKLM\SOFTWARE\Contoso: {Port: 80}}}
-"""
+from tests.support.builder import nodes
+
+CLUSTER = nodes("NODE1", "NODE2").checkpoint("Print", "Spooler", r"SOFTWARE\Contoso", Port=80)
 GOOD = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso Port 81\n"
 LOST = f"Stop-ClusterResource Spooler\n{GOOD}Start-ClusterResource Spooler\n"
 

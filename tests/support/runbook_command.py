@@ -6,20 +6,11 @@ import pytest
 from click.testing import CliRunner
 
 from failsim.cli import main
+from tests.support.builder import nodes
 
-CLUSTER = r"""
-scenario: A print cluster
-cluster:
-  profile: wsfc
-  nodes: [NODE1, NODE2]
-  groups:
-    Print Group:
-      resources:
-        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
-registry:
-  all:
-    HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}
-"""
+CLUSTER = nodes("NODE1", "NODE2", profile="wsfc").checkpoint(
+    "Print Group", "Spooler", r"SOFTWARE\Contoso\Spooler", Port=80
+)
 KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Port {}"
 ADD = rf"reg add {KEY} /v Port /t REG_DWORD /d {{}} /f"
@@ -29,7 +20,7 @@ STOP, START = "Stop-ClusterResource Spooler", "Start-ClusterResource Spooler"
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    Path("cluster.yaml").write_text(CLUSTER, "utf-8")
+    Path("cluster.yaml").write_text(CLUSTER.to_yaml(), "utf-8")
 
 
 def runbook(file, text, *options):

@@ -6,22 +6,15 @@ from typing import Any
 
 import failsim
 from failsim.scripts.runbook.result import ProcedureResult
+from tests.support.builder import nodes
 
-CLUSTER_TEXT = r"""
-scenario: Two nodes
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups:
-    Role:
-      resources:
-        App: {type: Generic Service, checkpoints: ['SOFTWARE\App'], parameters: {ServiceName: AppSvc}}
-registry:
-  all:
-    HKLM\SOFTWARE\App: {Port: 80}
-    HKLM\SOFTWARE\Other: {Level: 1}
-"""
-CLUSTER = failsim.loads(CLUSTER_TEXT)
+SERVICE = (
+    nodes("A", "B", profile="wsfc")
+    .resource("Role", "App", type="Generic Service", parameters={"ServiceName": "AppSvc"})
+    .checkpoint("Role", "App", r"SOFTWARE\App", Port=80)
+    .key(r"SOFTWARE\Other", Level=1)
+)
+CLUSTER = SERVICE.load()
 
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 8080"
 

@@ -1,24 +1,11 @@
 """Run an abbreviated script (see `SHORT`) on a print cluster, with or without cases."""
 
-import json
-
 import failsim
 from tests.scripts.stored import run_without_cases
+from tests.support.clusters import PRINT
 
 KEY = "SOFTWARE\\Contoso\\S"
-CLUSTER = failsim.loads(
-    json.dumps(
-        {
-            "scenario": "Accounting",
-            "cluster": {
-                "profile": "wsfc",
-                "nodes": ["NODE1", "NODE2"],
-                "groups": {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}},
-            },
-            "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80}, f"HKLM\\{KEY}\\Leaf": {"A": 1}}},
-        }
-    )
-)
+CLUSTER = PRINT.cluster(profile="wsfc").key(r"SOFTWARE\Contoso\S\Leaf", A=1).load()
 SHORT = {
     "EDIT": "Set-ItemProperty KEY Port 1",
     "KEY": f"HKLM:\\{KEY}",

@@ -1,21 +1,12 @@
 """Run an abbreviated script (see `SHORT`) that depends on unknown values."""
 
-import json
 import re
 
 import failsim
+from tests.support.builder import nodes
 
 KEY = "SOFTWARE\\Contoso\\S"
-GROUPS = {"Print": {"resources": {"Spooler": {"checkpoints": [KEY]}}}}
-CLUSTER = failsim.loads(
-    json.dumps(
-        {
-            "scenario": "Cases",
-            "cluster": {"profile": "wsfc", "nodes": ["NODE1", "NODE2"], "groups": GROUPS},
-            "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80, "Name": "a"}}},
-        }
-    )
-)
+CLUSTER = nodes("NODE1", "NODE2", profile="wsfc").checkpoint("Print", "Spooler", KEY, Port=80, Name="a").load()
 SHORT = {
     "LOSE": "STOP; Set-ItemProperty KEY Port 2; START",
     "EDIT": "Set-ItemProperty KEY Port 1",

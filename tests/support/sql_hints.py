@@ -7,6 +7,7 @@ from functools import cache
 from msgspec.structs import replace
 
 import failsim
+from tests.support.clusters import SQL_INSTANCE
 
 KEY = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 EDIT = rf'reg add "HKLM\{KEY}" /v AuditLevel /t REG_DWORD /d 3 /f'
@@ -14,8 +15,7 @@ EDIT = rf'reg add "HKLM\{KEY}" /v AuditLevel /t REG_DWORD /d 3 /f'
 
 @cache
 def cluster():
-    instance = "{version: 2019, instance: PAY, network_name: PAYVS, checkpoints_on: sql-server}"
-    return failsim.loads(f"cluster:\n  nodes: [OAK1, OAK2]\n  sql_server: {instance}\n")
+    return SQL_INSTANCE.cluster(sql_server={"checkpoints_on": "sql-server"}).load()
 
 
 def run(name, text, *, with_cases=True):

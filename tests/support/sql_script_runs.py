@@ -4,6 +4,7 @@ from functools import cache
 
 import failsim
 from failsim.history.events import ProcessEnded, ProcessStarted, Write
+from tests.support.builder import nodes
 
 KEY = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 EDIT = f"Set-ItemProperty '{KEY}' LoginMode 2"
@@ -12,10 +13,8 @@ EDIT = f"Set-ItemProperty '{KEY}' LoginMode 2"
 @cache
 def cluster(instance: str):
     key = KEY.replace("HKLM:", "HKLM").replace("PAY", instance)
-    return failsim.loads(
-        f"cluster: {{nodes: [A, B], sql_server: {{version: 2019, instance: {instance}, network_name: VS}}}}\n"
-        f"registry: {{all: {{'{key}\\Parameters': {{SQLArg0: -dmaster, SQLArg1: -elog, SQLArg2: -lmastlog}}}}}}"
-    )
+    draft = nodes("A", "B", sql_server={"version": 2019, "instance": instance, "network_name": "VS"})
+    return draft.key(rf"{key}\Parameters", SQLArg0="-dmaster", SQLArg1="-elog", SQLArg2="-lmastlog").load()
 
 
 def run(text: str, file: str = "a.ps1", instance: str = "PAY"):

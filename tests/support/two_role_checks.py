@@ -5,26 +5,23 @@ from functools import cache
 
 import failsim
 from failsim.report.console.terminal import console
+from tests.support.builder import Draft, nodes
 
-CLUSTER = r"""
-cluster:
-  release: 2019
-  nodes: [A, B]
-  groups:
-    G: {owner: A, resources: {App: {checkpoints: ['SOFTWARE\App']}}}
-    H: {owner: A, resources: {Other: {checkpoints: ['SOFTWARE\Other']}}}
-registry:
-  all:
-    HKLM\SOFTWARE\App: {Port: 80}
-    HKLM\SOFTWARE\Other: {Port: 81}
-"""
+CLUSTER = (
+    nodes("A", "B", release=2019)
+    .role("G", owner="A")
+    .checkpoint("G", "App", r"SOFTWARE\App", Port=80)
+    .role("H", owner="A")
+    .checkpoint("H", "Other", r"SOFTWARE\Other", Port=81)
+)
+WITHOUT_OLD_DATA = Draft(cluster=CLUSTER["cluster"]).key(r"SOFTWARE\App").key(r"SOFTWARE\Other", Port=81)
 STOP, START = "Stop-ClusterResource App", "Start-ClusterResource App"
 EDIT, UNDO = (rf"Set-ItemProperty HKLM:\SOFTWARE\App Port {port}" for port in (8080, 80))
 
 
 @cache
 def cluster():
-    return failsim.loads(CLUSTER)
+    return CLUSTER.load()
 
 
 def check(*lines, **options):

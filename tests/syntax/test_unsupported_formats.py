@@ -41,7 +41,7 @@ REFUSED = {
 def test_an_unsupported_format_is_named_whatever_the_file_is_called(case, file):
     data, name = REFUSED[case]
     with pytest.raises(failsim.ScenarioError, match=rf"\A{file}:1:1: this is .*{name}.*; (save|write) .*\Z"):
-        failsim.runbook(file, failsim.loads(CLUSTER), text=data)
+        failsim.runbook(file, CLUSTER.load(), text=data)
 
 
 @pytest.mark.parametrize(

@@ -10,17 +10,11 @@ import pytest
 import failsim
 from failsim import SimulationError, winreg
 from failsim.winreg import HKEY_LOCAL_MACHINE as HKLM
+from tests.support.clusters import ORDERS
 
 SUBKEY = r"SOFTWARE\Contoso\Orders"
 KEY = rf"HKLM\{SUBKEY}"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2", "NODE3"],
-        "groups": {"Orders": {"resources": {"Orders": {"checkpoints": [SUBKEY]}}}},
-    },
-    "registry": {"all": {KEY: {"Port": 80}}},
-}
+CLUSTER = ORDERS.cluster(nodes=["NODE1", "NODE2", "NODE3"])
 
 
 @pytest.fixture

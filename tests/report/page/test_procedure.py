@@ -43,7 +43,7 @@ def test_procedure_page_is_accessible(opened):
 @pytest.mark.slow
 def test_unresolved_line_and_its_run_have_no_check_mark(opened):
     text = f"Subject: while you are patching LIC2\n{EDIT}"
-    verdict = failsim.run(failsim.runbook("ticket.txt", failsim.loads(CLUSTER), text=text))
+    verdict = failsim.run(failsim.runbook("ticket.txt", CLUSTER.load(), text=text))
     shown = opened(render_procedure_page(verdict, text, None, ["one run"]))
     assert shown.locator(".passed").count() == 0
     assert shown.locator("h1").inner_text() == "INCONCLUSIVE: 1 line could not be analyzed."

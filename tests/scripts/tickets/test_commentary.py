@@ -16,7 +16,7 @@ KEY = r"HKLM\SOFTWARE\Kestrel\License"
 SENTENCE = "Thank the help desk."
 """The classifier ignores it, as the first test shows, so only the state of the cluster can make it unresolved."""
 
-cluster = failsim.loads(CLUSTER)
+cluster = CLUSTER.load()
 
 
 def run(text):
@@ -222,12 +222,7 @@ def test_a_number_that_may_be_hexadecimal_is_not_read_as_decimal(steps, data):
 
 @pytest.mark.parametrize(("sentence", "lines"), [(SENTENCE, []), ("Thank the users of the Print Role.", [3])])
 def test_with_two_roles_the_node_must_own_the_one_that_the_sentence_names(sentence, lines):
-    other = (
-        "    Print Role:\n      preferred_owners: [LIC2]\n      resources: {Spooler: {checkpoints: ['SOFTWARE\\P']}}\n"
-    )
-    two = failsim.loads(
-        CLUSTER.replace("registry:\n  all:\n", f"{other}registry:\n  all:\n    HKLM\\SOFTWARE\\P: {{A: 1}}\n")
-    )
+    two = CLUSTER.role("Print Role", preferred_owners=["LIC2"]).checkpoint("Print Role", "Spooler", r"SOFTWARE\P", A=1)
     text = f"1. Get-ClusterGroup 'Print Role'\n2. On LIC1: {EDIT}\n3. {sentence}"
     verdict = failsim.run(failsim.runbook("ticket.txt", two, text=text))
     assert [each.location.line for each in verdict.unresolved if "would be lost" in each.why] == lines

@@ -17,15 +17,15 @@ from failsim.history.events import Write
 from failsim.registry.unknown_text import show_unknown
 from failsim.scripts.tickets.items import Instruction
 from failsim.scripts.tickets.reader import parse_ticket
+from tests.support.clusters import SQL_INSTANCE
 
-CLUSTER = "cluster:\n  nodes: [OAK1, OAK2]\n  sql_server: {version: 2019, instance: PAY, network_name: PAYVS}\n"
 _FILE = Path(__file__).with_name("sql_tools.txt").read_text(encoding="utf-8")
 TICKETS = [tuple(each.split("\n", 1)) for each in _FILE.split("\n%% ")[1:]]
 
 
 @cache
 def cluster():
-    return failsim.loads(CLUSTER)
+    return SQL_INSTANCE.load()
 
 
 def shown(write: Write) -> str:
@@ -86,7 +86,7 @@ def test_page_names_the_tool_in_a_sentence_that_is_not_understood():
 def test_fix_moves_the_clicks_with_the_change(tmp_path):
     steps = ["Take the role offline.", "In SSCM, open Startup Parameters.", "Type -T1222.", "Click Add, then OK."]
     steps.append("Bring the role online.")
-    (tmp_path / "sql.yaml").write_text(CLUSTER, encoding="utf-8")
+    (tmp_path / "sql.yaml").write_text(SQL_INSTANCE.to_yaml(), encoding="utf-8")
     (tmp_path / "ticket.txt").write_text("".join(f"- {each}\n" for each in steps), encoding="utf-8")
     arguments = ["runbook", str(tmp_path / "ticket.txt"), "--cluster", str(tmp_path / "sql.yaml"), "--fix"]
     assert CliRunner().invoke(main, arguments).stdout.splitlines() == [f"- {steps[at]}" for at in (1, 2, 3, 0, 4)]

@@ -2,14 +2,13 @@
 
 import pytest
 
-import failsim
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.registry import EMPTY
 from failsim.scripts.tickets.items import Instruction, is_powershell
 from failsim.scripts.tickets.reader import find_commentary, parse_ticket
 from tests.support.tickets import CLUSTER, EDIT
 
-NAMES = collect_cluster_names(failsim.loads(CLUSTER).cluster)
+NAMES = collect_cluster_names(CLUSTER.load().cluster)
 
 
 @pytest.mark.parametrize(

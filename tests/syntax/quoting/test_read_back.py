@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-
 import pytest
 
 import failsim
@@ -12,7 +10,7 @@ from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.registry import Value
 from failsim.registry.values import Type
 from tests import sizes
-from tests.support.string_value_cluster import CLUSTER
+from tests.support.clusters import STRING_VALUE
 from tests.syntax.quoting import cases
 
 LOOP = "setlocal enabledelayedexpansion\nfor %%i in (1) do (\n{}\n)"
@@ -30,9 +28,9 @@ def read_back(reader: str, event: events.Write) -> None:
     line = tool.edit(event, "N1")
     assert line is not None
     if file is None:
-        scenario = failsim.loads(f"{CLUSTER}steps:\n  - do: {json.dumps(line, ensure_ascii=False)}\n")
+        scenario = STRING_VALUE.steps(line).load()
     else:
-        scenario = failsim.runbook(file, failsim.loads(CLUSTER), text=frame.format(line))
+        scenario = failsim.runbook(file, STRING_VALUE.load(), text=frame.format(line))
     run = failsim.run(scenario)
     made = [(each.key, each.value, each.data) for each in run.history if isinstance(each, events.Write)]
     assert made[-1:] == [(event.key, event.value, event.data)], line

@@ -9,8 +9,8 @@ import pytest
 
 import failsim
 from failsim.registry import EMPTY, Value, write_reg
+from tests.support.clusters import STRING_VALUE
 from tests.support.command_line import called
-from tests.support.string_value_cluster import CLUSTER
 from tests.syntax.quoting import cases
 
 ADD = r'reg add "\\N1\HKLM\SOFTWARE\Contoso" /v Site /t REG_SZ /d'
@@ -26,15 +26,14 @@ OFFLINE, ONLINE = 'cluster resource "R" /offline /wait', 'cluster resource "R" /
 )
 def test_advice_for_a_script_is_in_its_language(file: str, data: str, shell: str, line: str) -> None:
     text = f"{OFFLINE}\n{ADD} {data} /f\n{ONLINE}\n"
-    (write,) = failsim.run(failsim.runbook(file, failsim.loads(CLUSTER), text=text)).writes
+    (write,) = failsim.run(failsim.runbook(file, STRING_VALUE.load(), text=text)).writes
     assert write.advice == (ONLINE, line, OFFLINE)
     assert (write.advised.tried, write.to_json()["advised"]["shell"]) == (True, shell)
 
 
 def test_cmdlets_in_place_of_reg_are_tried_in_a_scenario() -> None:
     edit = r'reg add HKLM\SOFTWARE\Contoso /v Site /d "a \"b\""'
-    steps = "".join(f"  - do: {json.dumps(line)}\n" for line in (OFFLINE, f"{edit} /f", ONLINE))
-    (write,) = failsim.run(failsim.loads(f"{CLUSTER}steps:\n{steps}")).writes
+    (write,) = STRING_VALUE.steps(OFFLINE, f"{edit} /f", ONLINE).run().writes
     assert write.advice[1].endswith("""-Name "Site" -Type String -Value 'a "b"' }""")
     assert (write.advised.tried, write.advised.fate) == (True, "kept")
     assert "in PowerShell" in write.advised.heading(write.fate)
