@@ -11,6 +11,15 @@ POLL = "$j = Start-Job { 1 }; while ($j.State -eq 'Running')"
 SCRIPTS = {
     "exit 0": "if ($d -lt 60) { exit 0 }; UNDO",
     "exit": "if ($d -lt 60) { exit }; UNDO",
+    "nested exit": "if ($d -lt 60) { if (!$keepOpen) { exit 0 } }; UNDO",
+    "exit in a function": "function Quit($code) { exit $code }; if ($d -lt 60) { Quit 0 }; UNDO",
+    "empty catch": "try { if ($d -gt 60) { throw }; $ok = $true } catch { }; if (!$ok) { UNDO }",
+    "inner catch": "try { try { if ($d -gt 60) { throw } } catch { $late = 1 }; if ($late) { UNDO } } catch { exit 1 }",
+    "finally": "try { if ($d -gt 60) { throw }; $ok = $true } finally { if (!$ok) { UNDO } }",
+    "cleanup": "function F { if (!$ok) { UNDO } }; try { if ($d -gt 60) { throw }; $ok = $true } finally { F }",
+    "Write-Error": "try { if ($d -gt 60) { Write-Error slow -ErrorAction Stop } } catch { UNDO }",
+    "optional throw": "if ($d -gt 60) { $late = $true; if ($strict) { throw } }; if ($late) { UNDO }",
+    "throw in elseif": "if ($d -lt 60) { $ok = $true } elseif ($d -gt 600) { throw }; if (!$ok) { UNDO }",
     "value of if": "$v = if ($d -gt 60) { 'slow' } else { 'ok' }; if ($v -eq 'slow') { UNDO }",
     "flag of catch": "$ok = $true; try { if ($d -gt 60) { throw } } catch { $ok = $false }; if (!$ok) { UNDO }",
     "local namesake": "function F { $d = 'x' }; F; if ($d -gt 60) { UNDO }",
@@ -31,3 +40,9 @@ def test_the_slow_branch_is_checked(name):
     assert unsafe.passed is False
     assert "(offline-edit)" in shown(unsafe)
     assert safe.passed is True, shown(safe)
+
+
+def test_a_table_with_a_count_keeps_its_other_entries():
+    wait = f"{POLL} {{ $s.N++; sleep 5 }}; if ($s.N -gt 300) {{ Write-Warning slow }}"
+    result = check("$s = @{N = 0; Name = 'App'}", wait, EDIT, "Stop-ClusterResource $s.Name", START)
+    assert result.passed is True, shown(result)

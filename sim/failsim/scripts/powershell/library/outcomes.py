@@ -19,7 +19,7 @@ from failsim.history.account import UNKNOWN_VALUE
 from failsim.scripts import questions
 from failsim.scripts.powershell.library import external, jobs
 from failsim.scripts.powershell.library.analysis import isolation
-from failsim.scripts.powershell.library.analysis.traits import QUIET, Trait, get_traits
+from failsim.scripts.powershell.library.analysis.traits import QUIET, Trait, get_traits, walk_all
 from failsim.scripts.powershell.runtime import builtin_methods, values
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import SiteInventory
@@ -300,16 +300,28 @@ def reaches_rollback(shell: PSState) -> bool:
 
 
 def reaches_fallback(shell: PSState) -> bool:
-    """Whether an error that is thrown now could reach a handler that lets the script continue."""
-    handlers = [node for frame in shell.frames if type(frame) is CallFrame for node in _list_handlers(frame)]
-    return bool(handlers) and Trait.STOPS not in get_traits(shell).of(handlers).traits
+    """Whether the script could continue after an error that is thrown now, or choose a change in a `finally` block."""
+    traits, frames = get_traits(shell), [frame for frame in shell.frames if type(frame) is CallFrame]
+    for node in walk_all(node for frame in frames for node in _list_guard_nodes(frame, "finally")):
+        calls_function = isinstance(node, ast.Command) and traits.defines(ast.constant_name(node.name))
+        if (calls_function or isinstance(node, ast.If | ast.Switch)) and Trait.OTHER in traits.of([node]).traits:
+            return True
+    tries = (node for frame in frames for node in _list_guard_nodes(frame, "try") if isinstance(node, ast.Try))
+    catches = (handler for node in tries for _, handler in node.catches)
+    traps = (node.children() for frame in frames for node in _list_handlers(frame) if isinstance(node, ast.Trap))
+    return not all(map(traits.ends_script, (*catches, *traps)))
+
+
+def _list_guard_nodes(frame: CallFrame, kind: str) -> list[ast.Node]:
+    """Return a frame's open `try` statements that have a `catch`, or the statements of its open `finally` blocks."""
+    sources = (block.source for block in frame.open if isinstance(block, GuardBlock) and block.kind == kind)
+    return [node for source in sources if source for node in source.nodes]
 
 
 def _guards_only_reads(shell: PSState, frame: CallFrame) -> bool:
     """Whether an open `try` statement has changes in its handlers alone, so that only a failed read leads to them."""
     within, changes = frame.source.inventory.within, shell.evidence_of(frame.source).suspects
-    sources = (block.source for block in frame.open if isinstance(block, GuardBlock) and block.kind == "try")
-    tries = (node for source in sources if source for node in source.nodes if isinstance(node, ast.Try))
+    tries = (node for node in _list_guard_nodes(frame, "try") if isinstance(node, ast.Try))
     return any(
         within(handler) & changes and not within(node.body) & changes for node in tries for _, handler in node.catches
     )

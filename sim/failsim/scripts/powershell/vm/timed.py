@@ -17,7 +17,14 @@ from failsim.scripts import questions
 from failsim.scripts.powershell.library import outcomes
 from failsim.scripts.powershell.library.analysis.skipped import skip_branch
 from failsim.scripts.powershell.library.analysis.tallies import ADDS
-from failsim.scripts.powershell.library.analysis.traits import LOOP_JUMPS, QUIET, Summary, Trait, get_traits
+from failsim.scripts.powershell.library.analysis.traits import (
+    LOOP_JUMPS,
+    QUIET,
+    ScriptTraits,
+    Summary,
+    Trait,
+    get_traits,
+)
 from failsim.scripts.powershell.runtime import dates
 from failsim.scripts.powershell.runtime import instructions as ops
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
@@ -159,24 +166,40 @@ def decide(shell: PSState, frame: CallFrame, branch: SkippedBranch, after: int, 
     return answer
 
 
-def _is_successful_exit(node: ast.Node) -> bool:
-    """Whether a statement may be `exit 0`. Other exits guard the next lines against a wait that has failed."""
-    codes = (part.text for part in node.walk() if isinstance(part, ast.Number))
-    return isinstance(node, ast.Exit) and all(code == "0" for code in codes)
+def _may_exit_with_success(node: ast.Node, traits: ScriptTraits, depth: int = 3) -> bool:
+    """Whether a node may run `exit 0`. Other exits guard the next lines against a wait that has failed.
+
+    A number in the call of a function is taken for its exit code. `depth` ends a recursion.
+    """
+    if Trait.STOPS not in traits.of([node]).traits:
+        return False
+    if not isinstance(node, ast.Exit | ast.Command):
+        return any(_may_exit_with_success(part, traits, depth) for part in node.children())
+    codes = {part.text for part in node.walk() if isinstance(part, ast.Number)}
+    if codes and "0" not in codes:
+        return False
+    if isinstance(node, ast.Exit) or not depth:
+        return True
+    functions = traits.get_definitions(ast.constant_name(node.name))
+    return any(_may_exit_with_success(function, traits, depth - 1) for function in functions)
 
 
 def _matters(shell: PSState, branch: SkippedBranch, *, holds: bool, polls: bool) -> bool:
     """Whether the side that the simulated result rules out could lead to other changes. `polls`: it is in a poll."""
     traits = get_traits(shell)
-    ruled_out = traits.of(branch.nodes[branch.first :] if holds else branch.nodes[: branch.first])
+    statements = branch.nodes[branch.first :] if holds else branch.nodes[: branch.first]
+    ruled_out, errors = traits.of(statements), Trait.STOPS | Trait.COMPLAINS
     # A timeout that only stops the script makes no further change, unless a handler makes one or continues.
-    if Trait.STOPS in ruled_out.traits and ruled_out.has_only(QUIET | Trait.STOPS | Trait.COMPLAINS):
-        return outcomes.reaches_rollback(shell) or outcomes.reaches_fallback(shell)
+    if ruled_out.traits & errors and ruled_out.has_only(QUIET | errors):
+        if outcomes.reaches_rollback(shell) or outcomes.reaches_fallback(shell):
+            return True
+        if traits.ends_script(statements) and not (holds and branch.has_elseif):
+            return False
 
     both = traits.of(branch.nodes)
     if polls:
         # Jumps and flags need no question here. `open_loop` has marked what they decide, so later tests ask.
         return Trait.OTHER in both.traits
-    if any(map(_is_successful_exit, branch.nodes)):  # a rollback may follow `if ($isInTime) { exit 0 }`
-        return True
+    if any(_may_exit_with_success(node, traits) for node in branch.nodes):
+        return True  # a rollback may follow `if ($isInTime) { exit 0 }`
     return bool(both.traits & (Trait.OTHER | Trait.RETURNS | LOOP_JUMPS)) or any(map(traits.is_relevant, both.assigns))

@@ -69,9 +69,10 @@ def forget_counts(shell: PSState, changed: frozenset[str]) -> None:
     """Make the counts of an unlimited wait unknown if the script tests them, because a real job may take longer."""
     trees = [evidence.source.inventory.script for evidence in shell.evidence.values()]
     tallies = set(map(strip_scope_prefix, find_compared_tallies(shell, _list_open_loops(shell)[-1:])))
+    shell.timed_variables |= tallies & changed  # a list or a table stays known, because it holds more than its count
     for name in find_compared_sources(trees, get_traits(shell)):
         scope = shell.scope.holder(name)
-        if name in changed and scope and (name in tallies or isinstance(scope.variables[name], int | float)):
+        if name in changed and scope and isinstance(scope.variables[name], int | float):
             unknown = values.Unknown("depends on how long a background job runs")
             scope.variables[name] = identities.identify(unknown, name)
 

@@ -141,6 +141,11 @@ class ScriptTraits:
     def of(self, nodes: Iterable[Node]) -> Summary:
         return _merge(map(self._summarize, nodes))
 
+    def ends_script(self, statements: Iterable[Node]) -> bool:
+        """Whether one of these statements exits or throws, itself or through a function, and not in a branch."""
+        plain = (each for each in statements if isinstance(each, ast.Exit | ast.Throw | ast.Pipeline))
+        return Trait.STOPS in self.of(plain).traits
+
     def _summarize(self, node: Node) -> Summary:
         # The cache holds on to each node, so that no other object can get its id.
         if id(node) not in self._summaries:
