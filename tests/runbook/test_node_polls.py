@@ -31,6 +31,26 @@ def test_a_restart_before_the_first_change_can_time_out():
     assert "(offline-edit)" in shown(unsafe)
 
 
+@pytest.mark.parametrize("state", ["Down", "Paused", "Joining"])
+@pytest.mark.parametrize("read", [f"$s = {STATE}; {EDIT}", f"{EDIT}; {RESTART}; sleep 300; $s = {STATE}"])
+def test_each_state_is_tried_before_and_after_a_change(read, state):
+    unsafe, safe = (check(read, f"if ($s -eq '{state}') {{{each}}}") for each in (UNSAFE, SAFE))
+    assert (unsafe.passed, safe.passed) == (False, True)
+    assert "(offline-edit)" in shown(unsafe)
+
+
+def test_equal_edits_in_both_branches_of_one_line():
+    result = check(f"if ({STATE} -ne 'Up') {{ {STOP}; {EDIT}; {START} }} else {{ {EDIT} }}")
+    assert result.passed is False
+    assert "(offline-edit)" in shown(result)
+
+
+def test_a_down_node_does_not_hide_an_offline_resource():
+    result = check(f"if ({STATE} -ne 'Up' -or (Get-ClusterResource App).State -ne 'Online') {{ {EDIT} }}", START)
+    assert result.passed is False
+    assert "(offline-edit)" in shown(result)
+
+
 def test_a_node_may_also_return_at_once():
     assert check(EDIT, f"if ({STATE} -eq 'Down') {{ sleep 60; if ({STATE} -eq 'Up') {{{UNSAFE}}} }}").passed is False
 
