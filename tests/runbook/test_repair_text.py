@@ -233,6 +233,10 @@ def test_the_dry_run_switch_cannot_change_while_the_checkpoint_is_removed(name):
         (f"$b = {{ param($d) if (!$d) {{ {EDIT} }} }}\nInvoke-Command A $b -ArgumentList $CODE", "DryRun", "isSet"),
         (f"Invoke-Command A {{ $CODE = $using:DryRun; {EDIT} }}", "WhatIfPreference", "unused"),
         (f"Invoke-Command A {{ if ($using:mode -ne 'CODE') {{ {EDIT} }} }}", "DryRun", "Fast"),
+        (f"Invoke-Command A {{ switch ($using:mode) {{ CODE {{ }} default {{ {EDIT} }} }} }}", "DryRun", "Fast"),
+        (f"if (!$CODE) {{ $go = $true }}\nInvoke-Command A {{ if ($using:go) {{ {EDIT} }} }}", "DryRun", "isSet"),
+        (f"function F($d) {{\nInvoke-Command A {{ if (!$using:d) {{ {EDIT} }} }}\n}}\nF $CODE", "DryRun", "isSet"),
+        (f"$common.CODE\n{EDIT} @common", "Add('WhatIf', $x)", "Remove('WhatIf')"),
         (f"$common = @{{CODE = $x}}\n{EDIT} @common", "WhatIf", "Verbose"),
         (f"{EDIT} -WhatIf:CODE", "([bool]($x))", "([bool]$x)"),
         (f"{EDIT}\nif ($x) {{ CODE }}\n{EDIT}", "./failover.ps1", "Get-Date"),
@@ -254,6 +258,10 @@ def test_an_edit_stays_after_a_guard_on_its_line(action):
 def test_a_skipped_deletion_of_files_is_not_sent_to_another_node(drive):
     text = f"Invoke-Command B {{\n{EDIT}\nif ($x) {{ Remove-Item {drive}:/Old }}\n}}"
     assert bool(barriers(text).to_rename([0])) is (drive == "E")
+
+
+def test_the_exit_code_is_not_set_inside_a_comment():
+    assert "<# a\nb #>" in enclose(f"{EDIT}\nif ($x) {{ 1 }} else {{ 2 }} <# a\nb #>")[0]
 
 
 def test_a_failed_removal_skips_a_function_that_supplies_the_data():

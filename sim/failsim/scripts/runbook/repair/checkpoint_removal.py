@@ -223,7 +223,7 @@ def _has_unusable_switch(tree: ScriptTree, statements: Sequence[ast.Node], edits
 
 def _tests_dry_run(tree: ScriptTree, statement: ast.Node) -> bool:
     """Whether a statement has a test such as `if ($DryRun)`. A removal around it would also happen in a dry run."""
-    tests = [test for node in statement.walk() if isinstance(node, ast.If) for test, _ in node.branches]
+    tests = [test for node in statement.walk() for test in _list_tests(node)]
     has_condition = bool(tests)
     uses = [use for node in tree.nodes for use in tree.list_uses(node)]
     for node in statement.walk():
@@ -235,11 +235,35 @@ def _tests_dry_run(tree: ScriptTree, statement: ast.Node) -> bool:
             if calls_routine or (has_condition and _is_remote_call(node)):
                 tests += [value for value in node.arguments if not _has_block(value)]
 
-    derived: set[str] = set()  # as in `$isReal = -not $DryRun`
+    derived = _find_derived_switches(tree, statement)
+    return any(_names_dry_run(test, derived) for test in tests)
+
+
+def _list_tests(node: ast.Node) -> list[ast.Node]:
+    if isinstance(node, ast.Switch):
+        return [node.subject, *(test for test, _ in node.clauses if test)]
+    return [test for test, _ in node.branches] if isinstance(node, ast.If) else []
+
+
+def _find_derived_switches(tree: ScriptTree, statement: ast.Node) -> set[str]:
+    """The variables that follow a dry-run switch, as in `$isReal = -not $DryRun` or `if ($DryRun) { $go = $false }`."""
+    derived: set[str] = set()
     for node in sorted(tree.nodes, key=lambda node: node.at):
-        if isinstance(node, ast.Assignment) and not _has_block(node) and _names_dry_run(node.value, derived):
-            derived.update(list_assigned(node))
-    return any(_names_dry_run(test, derived - {"whatifpreference"}) for test in tests)
+        if isinstance(node, ast.Assignment) and not _has_block(node):
+            sources = [node.value]
+            if {get_name(part) for part in node.value.walk()} - {""} in ({"$true"}, {"$false"}):
+                sources += (test for outer in tree.climb(node) for test in _list_tests(outer))
+            if any(_names_dry_run(source, derived) for source in sources):
+                derived.update(list_assigned(node))
+
+    # The function around the statement can take the switch under another name.
+    for function in (node for node in tree.climb(statement) if isinstance(node, ast.Function)):
+        names = [part.name.lower() for part in function.walk() if isinstance(part, ast.Parameter)]
+        calls = (use for use in tree.list_uses(function) if not _get_switch(tree, use))
+        is_passed = any(_names_dry_run(call, derived) for call in calls)
+        if is_passed and not any(_DRY_RUN.fullmatch(f"${name}") for name in names):
+            derived.update(names)
+    return derived - {"whatifpreference"}
 
 
 def _has_block(node: ast.Node) -> bool:
@@ -255,7 +279,7 @@ def _names_dry_run(node: ast.Node, derived: set[str]) -> bool:
 def _has_hidden_switch(tree: ScriptTree, node: ast.Node) -> bool:
     """Whether a command may get a `-WhatIf` whose value cannot be copied: by splatting, or as a nested expression."""
     if isinstance(node, ast.Splat):
-        return re.search(r"(?i)(?<![-$])\bwhatif(?:\s*=|['\"])", tree.text) is not None
+        return re.search(r"(?i)(?<![-$])\bwhatif(?:\s*=|['\"](?!\)))", tree.text) is not None
     words = split_words(tree.text, node) if isinstance(node, ast.Command) else ()
     return any(word.lower().startswith("-whatif:") and not rewrites.WHAT_IF.match(word) for word in words)
 
@@ -430,7 +454,8 @@ def _exit_if_failed(text: str) -> str:
     tree, last = ScriptTree(text), script.body[-1]
     if not isinstance(last, ast.Exit | ast.Return | ast.Throw):
         end = tree.find_end(last)  # no code may follow a signature block
-        end += len(text[end:].partition("\n")[0])
+        rest = text[end:].partition("\n")[0]
+        end += 0 if "<#" in rest else len(rest)  # a block comment may continue on the next line
         text = f"{text[:end]}\n{test}{text[end:]}"
     in_order = sorted(tree.nodes, key=lambda node: node.at)
     for node in reversed(in_order):
