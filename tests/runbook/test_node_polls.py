@@ -51,6 +51,15 @@ def test_a_down_node_does_not_hide_an_offline_resource():
     assert "(offline-edit)" in shown(result)
 
 
+@pytest.mark.parametrize(
+    ("branch", "passed"), [(STOP, None), ("Resume-ClusterNode B", True), ("Start-ClusterNode B", True)]
+)
+def test_a_branch_without_a_write_can_lose_a_later_one(branch, passed):
+    result = check(f"if ({STATE} -ne 'Up') {{ {branch} }}", EDIT, START)
+    assert result.passed is passed, shown(result)
+    assert ("conditional-loss" in shown(result)) is (passed is None)
+
+
 def test_a_node_may_also_return_at_once():
     assert check(EDIT, f"if ({STATE} -eq 'Down') {{ sleep 60; if ({STATE} -eq 'Up') {{{UNSAFE}}} }}").passed is False
 

@@ -11,6 +11,7 @@ that check to fail. A start without changed settings is a trial only if a write 
 If a write has still run in no case, less likely failures are tried as a *last resort*: any other such start, several
 handled failures together, and a failed query or resource, a moved role or a down node when the script tests for one.
 The very last is a resource or a node that is not up from the start. Such a case counts only if it may reach that write.
+A node's state also counts if the script has a branch for it, after which a write is lost.
 
 What can fail:
 - Whatever is not simulated, if the script handles errors or tests the status, even of a remote block or job.
@@ -143,12 +144,27 @@ class Tally:
         # A role's event before the first change is only for `removals`. The initial states stand for it here.
         # A node's event comes last, so that it does not hide a more harmful way to the same write.
         yield from self._find_failures([each for each in early if each.kind in NODE_EVENTS], asked)
+        yield from self._find_harmful_branches([each for each in asked if each.kind in NODE_EVENTS])
+
+    def _find_harmful_branches(self, questions: list[Question]) -> Iterator[tuple[CheckedCase, Question]]:
+        """Yield each node state whose branch only stops or moves something, and so loses a later write."""
+        for trial in questions:
+            if not (idle := self._list_idle()):
+                return
+            base = next(case for case in self.tried if trial in case.questions)
+            case = self._evaluate({**base.answers, trial.name: FAILS}, False)
+            if any(_reaches(case, entry) for entry in idle) and _list_lost(case) - _list_lost(base):
+                yield base, trial
+
+    def _list_idle(self) -> list[Entry]:
+        """The commands that no case has reached."""
+        skipped = self.tried[0].outcome.not_reached
+        return [entry for entry in skipped if not any(_reaches(case, entry) for case in self.tried)]
 
     def _find_failures(
         self, questions: list[Question], known: Container[Question]
     ) -> Iterator[tuple[CheckedCase, Question]]:
-        skipped = filter(may_write_registry, self.tried[0].outcome.not_reached)
-        writes = {write for write in skipped if not any(_reaches(case, write) for case in self.tried)}
+        writes = set(filter(may_write_registry, self._list_idle()))
         bases = list(self.tried)
         # The latest test of a state comes first: an earlier failure would also hit writes that it does not guard.
         kinds = *LATE_EVENTS, QuestionKind.QUERY
@@ -177,9 +193,7 @@ class Tally:
         """Yield each initial state that the script has a branch for, if it writes there."""
         for trial in questions:
             # A batch file's branch may write through a subroutine that runs anyway. Then only its start is unreached.
-            skipped = self.tried[0].outcome.not_reached
-            idle = [entry for entry in skipped if not any(_reaches(case, entry) for case in self.tried)]
-            if not idle:
+            if not (idle := self._list_idle()):
                 return
             base = next(case for case in self.tried if trial in case.questions)
             case = self._evaluate({**base.answers, trial.name: FAILS}, False)
