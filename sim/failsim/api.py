@@ -32,7 +32,7 @@ from failsim.explore.danger.search import locate_danger
 from failsim.explore.deciding import find_deciding
 from failsim.explore.list_order import note_list_order
 from failsim.explore.repair.adviser import Adviser
-from failsim.explore.runs.alternatives import judge_run, may_be_uncertain
+from failsim.explore.runs.alternatives import judge_run, list_texts, may_be_uncertain
 from failsim.explore.runs.rerun import load_recipe_scenario, replay_recipe, run_scenario
 from failsim.explore.runs.rerun import make_token as pack_token
 from failsim.explore.runs.token import ReplayRecipe, decode_token
@@ -43,8 +43,10 @@ from failsim.explore.sweep import sweep as run_sweep
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import list_yaml_files
 from failsim.history.events import AnyEvent
+from failsim.history.ledger import Ledger
 from failsim.inventory.model import ClusterError, is_collected
 from failsim.judge.conditions import OwnerCondition
+from failsim.judge.monitor import Monitor
 from failsim.limits.time_limit import Limits, check_within
 from failsim.results import Check, LossMap, Run, Sweep
 from failsim.scenario import loader
@@ -334,7 +336,7 @@ def stream(
 ) -> Iterator[AnyEvent]:
     """Run a scenario and yield its events as they happen, without keeping them.
 
-    Memory grows only with the registries' contents and a seeded run's choices. To judge the writes, pass all the events
+    Memory grows only with the commands, their data and a seeded run's choices. To judge the writes, pass all the events
     to `Verdict`. Options and errors are as for `run`. A scenario with `changes:`, `cases:` or unknown checkpoints that
     matter is first run and judged whole, because its verdict depends on other runs.
     """
@@ -342,7 +344,9 @@ def stream(
     if may_be_uncertain(scenario):
         return iter(run(scenario, seed=seed, policy=policy, until=until, naive=naive).history)
     chosen = _parse_policy(policy) or scenario.cluster.policy
-    return start_run(scenario, seed=seed, policy=chosen, until=_parse_until(until), naive=naive).stream()
+    # Only a monitor notices all outdated data that a command reads. A plain ledger needs less memory.
+    ledger = Monitor if any(list_texts(scenario)) else Ledger
+    return start_run(scenario, seed=seed, policy=chosen, until=_parse_until(until), naive=naive, ledger=ledger).stream()
 
 
 def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:

@@ -27,6 +27,7 @@ PROCEDURES = {
     "an error": (procedure("throw 'x'"), None),
     "an error before the edit": (procedure("throw 'x'", EDIT), None),
     "an error after the edit": (procedure(EDIT, "throw 'x'"), None),
+    "only a message": (procedure("Write-Host x", EDIT), True),
     "a safe edit": (procedure(EDIT), True),
     "an outdated backup": (procedure(rf"reg copy \\B\{KEY} {KEY} /s /f", STOP, START), False),
     "a loss in one case": (procedure(EDIT, rf"if (Test-Path C:\x) {{ {STOP}; {EDIT}1; {START} }}", cases="all"), False),
@@ -57,6 +58,43 @@ def test_an_accepted_loss_stays_accepted():
     run = failsim.run(failsim.runbook("change.ps1", APP.load(), text=text))
     assert [write.suppressed for write in run.writes] == [True]
     assert_saved_verdict_is_equal(run)
+
+
+@pytest.mark.parametrize("end", ["", "if errorlevel 1 exit /b"], ids=["the last line", "an exit"])
+def test_the_exit_code_of_a_failed_command_is_saved(end):
+    text = f"reg add {KEY} /v Port /t REG_DWORD /d 81 /f\nreg query {KEY} /v Missing\n{end}"
+    run = failsim.run(failsim.runbook("change.cmd", APP.load(), text=text))
+    assert Verdict(from_lines(to_lines(run.history))).monitor.facts.exit_code == 1
+    assert_saved_verdict_is_equal(run)
+
+
+UNREPORTED = {
+    "a command that may fail": procedure(r"net use \\fs\x /user:a hunter2", "if ($LASTEXITCODE) { 'x' }", EDIT),
+    "another case": procedure(rf"if (Test-Path C:\x) {{ {EDIT} }} else {{ {EDIT}hunter2 }}", cases="all"),
+}
+
+
+@pytest.mark.parametrize("name", UNREPORTED)
+def test_a_command_that_no_report_shows_is_not_saved(name):
+    run = UNREPORTED[name].run()
+    assert b"hunter2" not in to_lines(run.history)
+    assert_saved_verdict_is_equal(run)
+
+
+def test_a_stated_answer_is_still_known_to_be_used():
+    run = procedure(rf"if (Test-Path C:\x) {{ {EDIT} }}", cases={r"condition/Test-Path C:\x/1": "true"}).run()
+    assert run.all_warnings == ()
+    assert_saved_verdict_is_equal(run)
+
+
+def test_a_stream_notices_a_copy_from_before_an_edit_without_a_checkpoint():
+    moves = [f"Move-ClusterGroup G -Node {node}" for node in "BAB"]
+    remove, add = (rf'cluster res App /{verb}checkpoints:"SOFTWARE\App"' for verb in ("remove", "add"))
+    lines = *moves[:2], remove, moves[2], ON_PASSIVE_NODE, rf"reg copy \\A\{KEY} \\B\{KEY} /s /f", add
+    scenario = APP.steps({"script": "\n".join(lines)}).load()
+    streamed = Verdict(tuple(failsim.stream(scenario)))
+    assert [warning.code for warning in streamed.all_warnings] == ["unchecked-loss"]
+    assert to_lines(streamed.history) == to_lines(failsim.run(scenario).history)
 
 
 def test_a_simulation_keeps_its_verdict():

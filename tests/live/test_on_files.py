@@ -22,6 +22,7 @@ from failsim.live.files import RealFiles
 from failsim.live.run import LiveRun, run
 from tests import sizes
 from tests.library import NAMES, scenario
+from tests.support.builder import nodes
 from tests.support.live_runs import (
     AT_ONCE,
     LIVE,
@@ -128,6 +129,17 @@ def test_no_process_outlives_failsim(how: signal.Signals, tmp_path: Path) -> Non
     while any(map(alive, below)):
         assert time.monotonic() < deadline
         time.sleep(0.02)
+
+
+@pytest.mark.parametrize(("node", "code"), [("A", 0), ("B", 1)], ids=["the owner node", "a passive node"])
+def test_the_other_cases_of_a_script_count(node: str, code: int, tmp_path: Path) -> None:
+    edit = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 81"
+    script = rf"if (Test-Path C:\x) {{ {edit} }} else {{ Invoke-Command {node} {{ {edit} }} }}"
+    draft = nodes("A", "B", profile="nt4").checkpoint("G", "App", r"SOFTWARE\App", Port=80).steps({"script": script})
+    path = tmp_path / "test.yaml"
+    path.write_text(draft.expect(changes="survive").having(cases="all").to_yaml(), encoding="utf-8")
+    arguments = ["live", str(path), "--dir", str(tmp_path / "cluster"), "--speed", "1000"]
+    assert subprocess.run([sys.executable, "-m", "failsim", *arguments], check=False).returncode == code
 
 
 def test_nonempty_folder_is_rejected(tmp_path: Path) -> None:

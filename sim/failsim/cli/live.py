@@ -16,6 +16,7 @@ from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import echo_json, print_verdict, write_history
 from failsim.cli.output_paths import output_folder
 from failsim.explore.runs.alternatives import may_be_uncertain
+from failsim.judge.monitor import Monitor
 from failsim.judge.result import exit_code
 from failsim.judge.uncertainty import CERTAIN
 from failsim.judge.verdict import Verdict
@@ -71,7 +72,7 @@ def live(
     interrupted = f"the run is not complete; delete the partial files in {folder} before you run it again"
     try:
         with exit_on_interrupt(f"{scenario}: interrupted: {interrupted}"), exit_on_run_error(loaded):
-            done = run_live(loaded, Path(folder), ground=backend, speed=speed, **settings)
+            done = run_live(loaded, Path(folder), ground=backend, speed=speed, ledger=Monitor, **settings)
     except OSError as error:
         fail(f"{folder}: cannot write to the folder: {error.strerror}; choose another folder")
     # Only one alternative runs on real processes; the simulator says whether the others agree.
@@ -80,7 +81,8 @@ def live(
         simulated = api.run(loaded, **settings)
         uncertainty = simulated.uncertainty
         if uncertainty.cases:  # the case that the simulator shows need not be the one that ran
-            uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failures=simulated.failure_lines))
+            failed = *simulated.failed, *uncertainty.cases.more_failed
+            uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failed=failed))
     verdict = Verdict(done.history, file=loaded.file, uncertainty=uncertainty)
     if history is not None:
         write_history(history, verdict)

@@ -13,7 +13,8 @@ from typing import Any, TypeVar
 import msgspec
 
 from failsim.history.account import Location
-from failsim.history.run_facts import RunContext, RunFacts, RunSetup
+from failsim.history.questions import STATED_ANSWER
+from failsim.history.run_facts import Asked, RunContext, RunFacts, RunSetup
 from failsim.registry import KeyPath
 from failsim.syntax.reason import Reason
 
@@ -33,7 +34,12 @@ _REASON = "$reason"
 
 
 def encode_context(context: RunContext) -> object:
-    return _encode(context, context.setup.paths)
+    # A question quotes a command, which can have a password. A verdict needs it only to check the stated answers.
+    if not any(key.startswith(STATED_ANSWER) for key, _ in context.setup.stated_settings):
+        needed = tuple((after, each) for after, each in context.annotations if not isinstance(each, Asked))
+        context = msgspec.structs.replace(context, annotations=needed)
+    parts = {name: _encode(part, context.setup.paths) for name, part in _list_saved_fields(context)}
+    return {name: part for name, part in parts.items() if part}  # one may have only `UNSAVED` fields
 
 
 def decode_context(data: object) -> RunContext:
@@ -60,6 +66,8 @@ def _encode(value: object, paths: tuple[str, ...]) -> object:
             for path in filter(None, paths):
                 text = text.replace(f"{path}:", f"{PureWindowsPath(path).name}:")
             return text
+        case int() if not isinstance(value, bool):
+            return int(value)  # the shells have integer types of their own, which msgspec rejects
         case msgspec.Struct():
             return {name: _encode(item, paths) for name, item in _list_saved_fields(value)}
         case Mapping():

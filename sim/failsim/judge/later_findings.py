@@ -11,7 +11,7 @@ from failsim.history.events import AnyEvent, Attachment
 from failsim.history.expect import Invariant
 from failsim.history.ledger import HistoryError, Ledger, get_context
 from failsim.history.notes import ScenarioNote
-from failsim.history.run_facts import RunContext
+from failsim.history.run_facts import Annotation, Noted, RunContext
 from failsim.json_types import Frozen
 from failsim.judge.uncertainty import CERTAIN, Uncertainty
 
@@ -35,7 +35,17 @@ NO_FINDINGS = LaterFindings()
 def attach_findings(history: Sequence[AnyEvent], findings: LaterFindings) -> tuple[AnyEvent, ...]:
     """Return the history with these findings in its `end` event."""
     context = replace(get_context(history) or RunContext(), findings=None if findings == NO_FINDINGS else findings)
+    if findings.uncertainty.cases is not None:
+        annotations = tuple((after, _hide_unreached_command(each)) for after, each in context.annotations)
+        context = replace(context, annotations=annotations)
     return *history[:-1], replace(history[-1], context=Attachment(context))
+
+
+def _hide_unreached_command(annotation: Annotation) -> Annotation:
+    """The account of all cases replaces the run's own, so no report shows this text. It can have a password."""
+    if isinstance(annotation, Noted) and annotation.entry.status is Status.NOT_REACHED:
+        return Noted(replace(annotation.entry, text=""))
+    return annotation
 
 
 def read_findings(history: Sequence[AnyEvent], ledger: Ledger) -> LaterFindings:

@@ -17,7 +17,8 @@ from failsim.judge.write_record import WriteRecord
 
 EXCEPTIONS: dict[type, dict[str, str]] = {
     RunFacts: {
-        "scenario_notes risky_commands": "`_account` has the warnings; a search collects the assumptions of all runs",
+        "scenario_notes": "`_account` has the warnings that a search reports; it collects the assumptions of all runs",
+        "risky_commands": "read only from a run that is shown",
         "rejections": "`_account` has them without their event ids",
         "handled shown_errors script_errors failed_joins": "`_account` has the warnings that they cause",
         "stopped_by exit_code handlers messages": "read only from a case's default run",
@@ -30,7 +31,8 @@ EXCEPTIONS: dict[type, dict[str, str]] = {
         "superseding outdated key_copies _current_copies latest_nodes": "`state_key` has them without ids",
         "nodes flushed copies quorum newest previous unlisted saving saving_of merging": "in `_registry_state`",
         "_guids stored": "they repeat the contents of the cluster database, and of the images that nodes keep",
-        "resources listed lists_more around members observed split unrestored logged unmet": "in `_cluster`",
+        "resources listed around members observed split unrestored logged unmet": "in `_cluster`",
+        "lists_more": "it follows from `listed`",
         "last_down quorum_owner unwatched": "in `_write_context`",
         "account questions warnings": "in `_account`",
         "refused excused struck_commands attempts": "`_account` and `_procedure` have the findings that they cause",

@@ -10,7 +10,8 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.declarations.faults import FAULT_SPECS
 from failsim.driver.run import ActiveRun, RunError
-from failsim.history.events import AnyEvent
+from failsim.history.events import AnyEvent, Begin
+from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen
 from failsim.live import wine
 from failsim.live.backend import LiveBackend
@@ -54,6 +55,7 @@ def run(
     policy: Policy | None = None,
     until: int | None = None,
     watch: Callable[[LiveBackend], None] | None = None,
+    ledger: Callable[[Begin], Ledger] = Ledger,
 ) -> LiveRun:
     """Run a scenario in an empty folder, with nodes on hive files or Wine prefixes. Raises RunError.
 
@@ -74,7 +76,7 @@ def run(
         return backends[0]
 
     try:
-        running = ActiveRun(scenario, policy=policy, until=until, make_backend=make_backend)
+        running = ActiveRun(scenario, policy=policy, until=until, make_backend=make_backend, ledger=ledger)
         if watch is not None:
             watch(backends[0])
         history = running.finish()
