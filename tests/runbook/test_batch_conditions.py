@@ -98,3 +98,36 @@ def test_a_command_after_echo_needs_its_argument(start):
     write = r"reg add HKLM\SOFTWARE\App /v Name /f /d"
     assert judge(f'{start} {write} "%1"') == (None, {"missing-input"})
     assert judge(f'{start} {write} "a"') == (True, set())
+
+
+@pytest.mark.parametrize(
+    "default",
+    [
+        'if "%~1"=="" (set p=1) else (set p=%~1)',
+        'if "%~1"=="" (\nset p=1\n) else (\nset "p=%~1"\n)',
+        'set p=1\nif "%~1" neq "" set p=%~1',
+        "set p=1\nif not [%1]==[] set p=%1",
+        'set p=%1\nif "%p%" equ "" set p=1',
+    ],
+)
+def test_an_optional_argument_has_its_default(default):
+    assert judge(f"{default}\n{SET} %p%") == (True, set())
+    assert judge(f"{default}\nif %p%==1 {LOSS}") == (False, {"offline-edit"})
+    assert judge(f"{default}\nif %p%==2 {LOSS}") == (None, {"missing-input"})
+
+
+@pytest.mark.parametrize("use", ["set p=%2", f"(set p=%1& {SET} %1)", f"(\nset p=%1\n{SET} %1\n)"])
+def test_a_test_for_an_argument_excuses_only_storing_it(use):
+    assert judge(f"if not [%1]==[] {use}\n{SET} 82") == (None, {"missing-input"})
+
+
+@pytest.mark.parametrize("test", ["[%1]==[undo]", "'%1'=='undo'", '"%1" equ "undo"', 'not "%~1" neq "undo"'])
+def test_any_comparison_can_select_an_undo_mode(test):
+    assert judge(f"if {test} {LOSS} else {SET} 82") == (True, {"unsafe-undo"})
+    assert judge(f"if {test} ({SET} 80) else {SET} 82") == (True, set())
+
+
+def test_a_date_can_be_cut_after_a_replacement():
+    file = r"C:\app%day:~4,10%.reg"
+    lines = "set day=%DATE:/=-%", "set day=%day: =_%", rf"reg export HKLM\SOFTWARE\App {file} /y", f"reg import {file}"
+    assert judge("\n".join(lines)) == (True, set())

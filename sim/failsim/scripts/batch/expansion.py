@@ -11,6 +11,7 @@ from __future__ import annotations
 import ntpath
 from collections.abc import Callable, Mapping
 from pathlib import PureWindowsPath
+from string import digits
 
 from failsim.scripts.batch.unknowns import (
     DOUBTFUL,
@@ -41,10 +42,10 @@ _SUBSTRING = re.compile(r"~\s*([-+]?\d+|)\s*(?:,\s*([-+]?\d+|)\s*)?\Z")  # an em
 _PRINTS = re.compile_nocase(r"""^(?:[\s@&|]*(?:(?:rem\b|::).*|(?:echo|title)\b(?:\^.|"[^"]*"|>&|[^&|])*))+""")
 # `%%` and `%name%`, whose last `%` must not be read as the start of an argument: `%name%1`
 _NO_ARGUMENT = re.compile(r"%%|%[^%:\d*~\s][^%]*%")
-# `if /i "%~1"=="undo"`
-_TEST = re.compile_nocase(r"\bif\s+(?:/i\s+)?(?:not\s+)?\"?%~?[1-9]\"?\s*==\s*(?:\"[^\"%]*\"|[^\s\"%]+)")
-# `if not "%~1"=="" set "port=%~1"`
-_IF_GIVEN = re.compile_nocase(r"""\s*@?if\s+(?:/i\s+)?not\s+"%~?(\d)"\s*==\s*""\s+set\s+"?\w+=%~?\1"?\s*$""")
+_COMPARISON = r"""\bif\s+(?:/i\s+)?(?:not\s+)?["'\[]?%~?([1-9])["'\]]?(?:\s*==\s*|\s+(?:equ|neq)\s+)"""
+# `if /i "%~1"=="undo"` or `if [%1] equ [undo]`
+_TEST = re.compile_nocase(rf'{_COMPARISON}(?:"[^"%]*"|[^\s"%]+)')
+_EMPTINESS_TEST = rf"""{_COMPARISON}(?:""|''|\[])\s"""
 # `set "port=%~1"`
 _STORES_ARGUMENT = re.compile_nocase(r"[\s@]*set\s+\"?(\w+)=\"?%~?[1-9]\"?\s*\Z")
 _USES_ARGUMENT = re.compile_nocase(r"%(?:\*|(?:~[a-z]*)?[1-9])")
@@ -98,15 +99,19 @@ def needs_arguments(line: str) -> bool:
 
 def has_default(line: str, lines: tuple[str, ...]) -> bool:
     """Return whether a line stores an argument in a variable only if it is given, or has a default for it."""
-    if _IF_GIVEN.match(line):
-        return True
+    if test := re.match(rf"(?i)[\s@]*{_EMPTINESS_TEST}", line):
+        rest = re.sub(rf'(?i)\bset\s+"?\w+="?%~?{test[1]}', "", line)
+        if rest != line:
+            return not needs_arguments(rest)
     stored = _STORES_ARGUMENT.match(line)
     if stored is None:
         return False
     name = re.escape(stored[1])
     # `if not defined port` or `if "%port%"==""`. Any `==` test of the variable counts.
-    emptiness_test = re.compile_nocase(rf"\bif\s+(?:not\s+defined\s+{name}\b|(?:/i\s+)?\S*%{name}%\S*\s*==\s*\S*)")
-    return emptiness_test.search(join_batch_code(lines)) is not None
+    emptiness_test = re.compile_nocase(rf"\bif\s+(?:not\s+defined\s+{name}\b|(?:/i\s+)?\S*%{name}%\S*\s*(?:==|equ))")
+    conditional = re.compile_nocase(rf'{_EMPTINESS_TEST}[\s(]*set\s+"?{name}=')  # `if "%~1"=="" (set port=80`
+    code = join_batch_code(lines)
+    return bool(emptiness_test.search(code) or conditional.search(code))
 
 
 def has_argument_check(line: str) -> bool:
@@ -203,10 +208,10 @@ def _cut(value: str, offset: int, length: int) -> str:
 
     value = mark_folders(value)  # a piece of such a folder could not be recognized later
     for found in re.finditer(f"{DOUBTFUL.pattern}+", value):
-        # Unlike a date, which has digits, a name or a folder may have any length. So may a piece of one.
+        # Unlike a date, which has digits, a name or a folder may have any length. Either may be in several pieces.
         text = decode_assumed(found[0])
         is_stand_in = text in SERVER_SPECIFIC.values() or STAND_IN_FOLDER.match(text)
-        has_any_length = is_stand_in or not re.search(r"\d", text)
+        has_any_length = is_stand_in or not any(digit in value for digit in derive_placeholder(found[0][0], digits))
         if has_any_length and (offset > found.start() or not value[part]):
             return without_identity(found[0][0])
     return value[part]
