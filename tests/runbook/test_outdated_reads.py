@@ -329,3 +329,10 @@ def test_an_unchecked_value_is_followed_although_no_change_is_predicted(use, por
     guard = f"$p = Invoke-Command B {{ gp {PATH} }}; if ($p.Data -ne 5) {{ throw 'no' }}"
     lines = f"sp {PATH} Data 7; sp {PATH} Port 81", guard, LATER_EDIT, f"$port = {port}", use
     assert list_rules(check(*lines, passive=5)) == rules
+
+
+@pytest.mark.parametrize(("data", "rules"), [("$p.Port", ["unverified-copy"]), ("81", [])])
+def test_a_second_check_does_not_hide_the_use_of_another_value(data, rules):
+    guard = f"$p = Invoke-Command B {{ gp {PATH} }}; if ($p.Data -ne 5) {{ throw 'no' }}"
+    lines = f"sp {PATH} Data 7; sp {PATH} Port 81", guard, guard, LATER_EDIT, f"sp {PATH} Listen {data}"
+    assert list_rules(check(*lines, passive=5)) == rules

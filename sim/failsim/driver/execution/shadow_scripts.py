@@ -266,10 +266,20 @@ def _answer_read(world: World, script: RunningScript, shadow: RunningScript) -> 
     if not repeats_edit or _list_cells(others) == _list_cells(writes):
         return current
 
+    def count_writes(original: _Cells) -> Counter[Cell]:
+        return Counter(_list_cells(look_ahead(original)[0]))
+
+    needed = Counter(_list_cells(others))
+    checked = tuple(each for each in cells if each in script.untraced_cells)
+    if checked not in ((), cells) and count_writes(checked) >= needed:  # an earlier read has found them all
+        cells = checked
+
     # Keep following the values that are not checked. Trying each one is slow, so repeat that only before a change.
-    for cell in cells if _has_change(world, others) else [each for each in cells if each not in script.untraced_cells]:
+    for cell in cells if _has_change(world, others) else [each for each in cells if each not in checked]:
         rest = tuple(each for each in cells if each != cell)
-        if rest and Counter(_list_cells(look_ahead(rest)[0])) >= Counter(_list_cells(others)):
+        if not rest or count_writes((cell,))[cell] > _list_cells(writes).count(cell):
+            continue  # a much shorter trial has shown that it guards its own edit
+        if count_writes(rest) >= needed:
             cells = rest
     script.untraced_cells |= set(cells)
     return _answer(world, shadow, original=cells)
