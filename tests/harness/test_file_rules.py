@@ -1,5 +1,7 @@
 """The rules of Windows for files. In `.ci/windows`, the same programs meet Wine's implementation of them."""
 
+import sys
+
 import pytest
 
 import failsim
@@ -22,6 +24,8 @@ finally:
         if hasattr(each, "closed") or isinstance(each, sqlite3.Connection):
             each.close()
 """
+DOCUMENTED = pytest.mark.skipif(sys.platform == "win32", reason="not compared with Wine")
+FOLDER = "os.mkdir(d := a + 'd'); f = open(os.path.join(d, 'x'), 'w'); "
 TWO = "f, g = open(a, 'r+b', 0), open(a, 'r+b', 0); "
 
 
@@ -41,6 +45,11 @@ TWO = "f, g = open(a, 'r+b', 0), open(a, 'r+b', 0); "
         ("f = open(a); os.replace(a, b)", "EACCES 32"),
         ("f = open(b); os.replace(a, b)", "EACCES 5"),
         ("f = sqlite3.connect(a + '2'); f.execute('create table t (x)'); os.remove(a + '2')", "EACCES 32"),
+        ("f = open(a, 'a'); os.fsync(f)", "done"),
+        (FOLDER + "f.close(); os.rename(d, d + '2')", "done"),
+        pytest.param(FOLDER + "os.rename(d, d + '2')", "EACCES 5", marks=DOCUMENTED),
+        pytest.param("f = open(a); os.fsync(f)", "EBADF None", marks=DOCUMENTED),
+        pytest.param("os.chmod(a, 0o444); os.remove(a)", "EACCES 5", marks=DOCUMENTED),
         (TWO + "lock(f); lock(g)", "EACCES None"),
         (TWO + "lock(f); lock(g, start=2)", "done"),
         (TWO + "lock(f); lock(f, msvcrt.LK_UNLCK); lock(g)", "done"),

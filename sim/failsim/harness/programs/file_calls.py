@@ -25,7 +25,15 @@ from failsim.harness.node_process import find_caller
 from failsim.harness.programs import handles, restoring
 from failsim.harness.programs.aliases import replace_everywhere
 from failsim.harness.programs.files import WRITES, check_log_read, refuse_dir_fd
-from failsim.harness.programs.open_files import OpenFile, OpenFiles, find_refusal, find_region, is_locked, make_error
+from failsim.harness.programs.open_files import (
+    OpenFile,
+    OpenFiles,
+    check_sync,
+    find_refusal,
+    find_region,
+    is_locked,
+    make_error,
+)
 from failsim.harness.programs.patches import replace
 from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.storage.cache import Writer
@@ -364,6 +372,8 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
     if verb:
         outside(restoring.remember_again, process.session.storage, file.path)
     is_sync, local = verb == "synced", process.session.storage.cache.local
+    if is_sync:
+        check_sync(descriptor)
     if verb and not file.mount:
         (local.discard if is_sync or file.writes_through else local.add)(_identify(file.status))
     if not (verb or file.mount):

@@ -1,6 +1,7 @@
 """The files that programs have open, and the rules of Windows that depend on them.
 
 Python opens a file without FILE_SHARE_DELETE, so nobody can remove or rename it meanwhile (Microsoft, "CreateFileW").
+Its folder cannot be renamed either ("FILE_RENAME_INFORMATION"). A read-only file cannot be removed ("DeleteFileW").
 `os.rename` never replaces a file (Python, `os.rename`). A locked region is closed to every other handle, also for
 reading (Microsoft, "LockFile" and "_locking"). Windows itself needs no simulation of these rules.
 
@@ -15,10 +16,11 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from os import lseek, stat
+from stat import S_IWRITE
 from traceback import walk_stack
 from types import FrameType
 
-from failsim.harness.programs.process import ProgramProcess, current
+from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.programs.windows import PASSED_THROUGH, is_programs
 from failsim.harness.storage.folders import Mount
 
@@ -97,11 +99,22 @@ def find_refusal(process: ProgramProcess, source: str, target: str | None = None
         return 0
     if _is_open(process, source):
         return 32
-    if target is None or not os.path.lexists(target) or os.path.samefile(source, target):
+    if target is None:
+        return 0 if os.lstat(source).st_mode & S_IWRITE else 5
+    tree = outside(lambda: list(os.walk(source)))
+    if any(_is_open(process, os.path.join(folder, name)) for folder, _, names in tree for name in names):
+        return 5
+    if not os.path.lexists(target) or os.path.samefile(source, target):
         return 0
     if not replaces:
         return 183
     return 5 if _is_open(process, target) or os.path.isdir(target) else 0
+
+
+def check_sync(descriptor: int) -> None:
+    """Windows syncs only a file that is open for writing (Microsoft, "FlushFileBuffers")."""
+    if IS_SIMULATED and _is_own_call(sys._getframe()):
+        outside(os.write, descriptor, b"")  # raises the same error
 
 
 def is_locked(file: OpenFile, region: range, *, by_itself: bool = False) -> bool:
