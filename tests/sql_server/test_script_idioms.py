@@ -8,11 +8,6 @@ from failsim.cli import main
 from failsim.history.events import Write
 from tests.support.clusters import SQL_INSTANCE
 
-DESCRIPTION = """scenario: The instance PAY
-cluster:
-  nodes: [OAK1, OAK2]
-  sql_server: {version: 2019, instance: PAY, network_name: PAYVS}
-"""
 CLUSTER = SQL_INSTANCE.load()
 SMO = "Microsoft.SqlServer.Management.Smo"
 SERVER = f"$srv = New-Object {SMO}.Server 'PAYVS\\PAY'\n"
@@ -75,7 +70,7 @@ def test_what_is_unknown_stays_inconclusive(text, why):
 
 def runbook_output(tmp_path, text, *options):
     (tmp_path / "a.ps1").write_text(text, encoding="utf-8")
-    (tmp_path / "c.yaml").write_text(DESCRIPTION, encoding="utf-8")
+    (tmp_path / "c.yaml").write_text(SQL_INSTANCE.to_yaml(), encoding="utf-8")
     arguments = ["runbook", str(tmp_path / "a.ps1"), "--cluster", str(tmp_path / "c.yaml"), *options]
     return " ".join(CliRunner().invoke(main, arguments).output.split())
 

@@ -6,7 +6,6 @@ import failsim
 from failsim.scripts.runbook.fix import find_correction
 from tests.support.clusters import SQL_INSTANCE
 
-TEXT = "cluster:\n  nodes: [OAK1, OAK2]\n  sql_server: {version: 2019, instance: PAY, network_name: PAYVS}\n"
 CLUSTER = SQL_INSTANCE.load()
 ROOT = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 ADDRESS = rf"{ROOT}\SuperSocketNetLib\Tcp\IP7"
