@@ -1,6 +1,9 @@
 """Reports select and shorten notes by their parts, whatever their wording."""
 
+import json
+
 import pytest
+from msgspec.structs import asdict, replace
 
 import failsim
 from failsim.history.notes import ScenarioNote, make_assumption, make_step_warning, select_warnings
@@ -56,7 +59,16 @@ def test_a_stored_warning_is_shortened_like_a_new_one(draft):
     stored = ScenarioNote(**new.to_json())
     assert stored.with_parts(advice="").text == new.with_parts(advice="").text != new.text
     assert stored.parts.describe(brief=True) == new.parts.describe(brief=True)
-    assert select_warnings(stored, new) == (new,)
+    assert [note.record for note in select_warnings(stored, new)] == [new.record]
+
+
+def test_a_program_can_compare_change_and_encode_a_note_without_knowing_its_record():
+    note = make_step_warning("rejected", 1, "it failed.")
+    built = ScenarioNote("rejected", "step 1", 0, "Warning: step 1: it failed.")
+    assert {note, built} == {built}
+    assert (note != built, note != replace(note, line=2)) == (False, True)
+    assert replace(note, text="Warning: other").message == "other"
+    assert ScenarioNote(**json.loads(json.dumps(asdict(note)))).message == "step 1: it failed."
 
 
 def test_a_message_that_looks_like_advice_is_kept_after_a_failure():

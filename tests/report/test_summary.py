@@ -4,7 +4,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from failsim.history.notes import make_warning
+from failsim.history.notes import make_step_warning
 from failsim.report.result_summary import Summary
 from tests.support.click_runner import call
 
@@ -57,5 +57,5 @@ def test_a_pass_without_expectations_depends_on_nothing(output):
 
 
 def test_the_errors_of_one_command_share_a_warning():
-    notes = [make_warning("rejected", "step 1", f"step 1: 'x' failed with {error}.") for error in ("A (1)", "B (2)")]
+    notes = [make_step_warning("rejected", 1, "'x' failed with", error=error) for error in ("A (1)", "B (2)")]
     assert Summary().with_notes(notes).list_notes() == ["Warning: step 1: 'x' failed with A (1) or B (2)."]

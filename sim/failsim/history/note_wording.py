@@ -2,8 +2,7 @@
 
 import re
 from enum import StrEnum
-
-from failsim.json_types import Frozen
+from typing import NamedTuple
 
 
 class Label(StrEnum):
@@ -14,8 +13,8 @@ class Label(StrEnum):
     NEVER_REACHED = "Never reached"
 
 
-class NoteParts(Frozen, omit_defaults=True):
-    """What a note says."""
+class NoteParts(NamedTuple):
+    """What a note says. As a tuple, it lets `json` encode every field of a note. Files store it in this order."""
 
     label: Label
     statement: str

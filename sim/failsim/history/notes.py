@@ -2,9 +2,10 @@
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from msgspec import to_builtins
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from failsim.history.events import AnyEvent, Command, DataMovement, ForcedFailover
 from failsim.history.note_wording import Label, NoteParts, read_stored_note
@@ -51,7 +52,7 @@ class ScenarioNote(Frozen, omit_defaults=True):
     """A warning, an assumption or a hint. `key`: its setting or step. `text`: the whole line that reports show.
 
     `brief`: the short line that default output shows for an assumption. Without one, the assumption is only counted.
-    Both lines are views of `record`, which JSON does not have.
+    Both lines are views of `record`, which JSON does not have, and which comparisons ignore.
     """
 
     code: str
@@ -61,9 +62,21 @@ class ScenarioNote(Frozen, omit_defaults=True):
     brief: str = ""
     record: NoteParts | None = None
 
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, ScenarioNote) and astuple(self)[:-1] == astuple(other)[:-1]
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash(self.text)
+
     @property
     def parts(self) -> NoteParts:
-        return self.record or read_stored_note(self.text)
+        """The record, unless a program has replaced the text, or has built the note from plain data."""
+        if isinstance(self.record, NoteParts) and self.record.describe() == self.text:
+            return self.record
+        return read_stored_note(self.text)
 
     @property
     def without_record(self) -> "ScenarioNote":
@@ -72,9 +85,9 @@ class ScenarioNote(Frozen, omit_defaults=True):
     def to_json(self) -> JsonObject:
         return dict(to_builtins(self.without_record))
 
-    def with_parts(self, **changes: str) -> "ScenarioNote":
+    def with_parts(self, **changes: Any) -> "ScenarioNote":
         """Return the note with other parts, worded again."""
-        return make_note(self.code, self.key, replace(self.parts, **changes), self.line)
+        return make_note(self.code, self.key, self.parts._replace(**changes), self.line)
 
     @property
     def is_assumption(self) -> bool:
@@ -134,7 +147,7 @@ def select_warnings(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
     """Return the distinct warnings among the notes, except those that another of the notes accepts."""
     accepted = list_accepted(notes)
     warnings = (note for note in notes if note.is_warning and note.code not in accepted)
-    return tuple({note.without_record: note for note in warnings}.values())  # a stored one may have no record
+    return tuple({note: note for note in warnings}.values())  # a stored one may have no record
 
 
 def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:

@@ -127,7 +127,7 @@ def _merge_rejections(warnings: Iterable[ScenarioNote]) -> list[ScenarioNote]:
     """Return each warning once, and one for a command that fails with different errors in different timings."""
     alike: dict[NoteParts, dict[str, ScenarioNote]] = {}
     for note in warnings:
-        common = replace(note.parts, error="") if note.code == REJECTED_COMMAND else note.parts
+        common = note.parts._replace(error="") if note.code == REJECTED_COMMAND else note.parts
         alike.setdefault(common, {})[note.parts.error] = note
 
     merged = []
