@@ -7,6 +7,7 @@ import failsim
 from failsim.cli import main
 from failsim.history.notes import WARNING_CODES
 from failsim.rules import RULES, WARNINGS
+from tests.support.scrambled_notes import scramble_notes
 
 CLUSTER = """\
 cluster:
@@ -96,6 +97,10 @@ def test_a_recovery_counts_only_in_the_allowed_time(load, within, warns):
             "'Spare'",
             False,
         ),
+        ("Get-ClusterOwnerNode -Group Shpo", "unknown group 'Shpo'", True),
+        ("try { Get-ClusterNode N7 -ea Stop } catch { sleep 1; throw ('Failed: ' + $_) }", "'N7' was not found", True),
+        ("try { Get-ClusterNode N7 -ea Stop } catch { throw 'no spare' }", "no spare", False),
+        ("throw 'unknown node ''N7'' given'", "unknown node 'N7'", False),
         ("throw 'not ready'", "not ready", False),
         ("exit 3", "exit code 3", False),
     ],
@@ -105,6 +110,12 @@ def test_an_expected_error_is_shown_and_must_not_be_an_unknown_name(load, script
     code, output = invoke("run", scenario.file, "--strict")
     assert error in output.partition("step 1 failed as expected: ")[2].partition("Not as expected")[0]
     assert (code, "accept_warnings: [unintended-error]" in output) == (warns, warns)
+
+
+def test_an_unknown_name_is_found_whatever_its_wording(load, monkeypatch):
+    scramble_notes(monkeypatch)
+    scenario = load("{script: Move-ClusterGroup Shpo -ErrorAction Stop, fails: true}")
+    assert list_codes(failsim.run(scenario)) == ["unintended-error"]
 
 
 @pytest.mark.parametrize("code", WARNING_CODES)

@@ -44,6 +44,7 @@ class Inquiry:
     `failed_query`: the command and error message of a program's query that has failed since the last request.
     `may_have_failed`: the current status may come from a command that is only assumed to work.
     `checks_result`: the first line that looks at such a status, or 0. The driver keeps it, so `copy` and `key` omit it.
+    `unknown_names`: see `report_unknown_name`. They are read only after a run, so `key` omits them.
     """
 
     __slots__ = (
@@ -62,6 +63,7 @@ class Inquiry:
         "has_asked",
         "may_have_failed",
         "messages",
+        "unknown_names",
     )
 
     def __init__(self, case: Mapping[str, str] | None) -> None:
@@ -74,6 +76,7 @@ class Inquiry:
         self.failed_query: tuple[str, str] | None = None
         self.handlers: frozenset[tuple[Statement, str | None]] = frozenset()
         self.messages: frozenset[str] = frozenset()
+        self.unknown_names: frozenset[str] = frozenset()
         self.files: dict[str, str] = {}
 
         # The answers are by kind and identity, and the counts by kind and text. `_identities` counts the new
@@ -87,6 +90,7 @@ class Inquiry:
         other._answers, other._occurrences = dict(self._answers), dict(self._occurrences)
         other._identities, other.files = self._identities, dict(self.files)
         other.has_asked, other.may_have_failed = self.has_asked, self.may_have_failed
+        other.unknown_names = self.unknown_names
         return other
 
     def on_next_node(self) -> Inquiry:

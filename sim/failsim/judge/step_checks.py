@@ -5,7 +5,6 @@ Holds:    both are found after a run, so they add no states to a search. A check
 Checked:  `tests/judge/test_step_warnings.py`.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
@@ -25,16 +24,12 @@ from failsim.judge.failure import Failure, Subject
 from failsim.judge.failure_wording import Wanted
 from failsim.judge.stored_failures import read_mismatch
 from failsim.judge.wording import format_elapsed
+from failsim.syntax.reason import get_argument
 
 _REACTIONS = events.ResourceState, events.NodeState, events.GroupOwner, events.View, events.ProcessEnded
 
 _HEALTHY = "online", "Online", "OnlinePending", "Up"
 """Any other state, such as Failed, is usually meant to be temporary."""
-
-_UNKNOWN_NAME = (
-    r"(?:unknown|The cluster(?= \w+ '.*' was not found)) (group|role|resource|node|service) '(.*?)'"
-    r"|' is not recognized|Cannot find any service"
-)
 
 
 def list_early_checks(monitor: Ledger, history: Sequence[AnyEvent]) -> Iterator[ScenarioNote]:
@@ -102,10 +97,10 @@ def _find_later_mismatch(
 def list_unintended_errors(monitor: Ledger) -> Iterator[ScenarioNote]:
     """Yield a warning for each step with `fails: true` whose error is an unknown name."""
     for number, error in monitor.facts.expected_errors:
-        if found := re.search(_UNKNOWN_NAME, error):
+        if (noun := get_argument(error, "noun")) in ("group", "resource", "node", "function"):
             # A step may test that an earlier one has deleted something. These tables keep such names.
             assert monitor.observed is not None
-            earlier = monitor.observed.role_of if found[1] == "resource" else monitor.observed.counting
-            if found[1] in ("node", "service") or (found[2] or "").lower() not in map(str.lower, earlier):
+            earlier = monitor.observed.role_of if noun == "resource" else monitor.observed.counting
+            if noun in ("node", "function") or get_argument(error, "name").lower() not in map(str.lower, earlier):
                 text = f"'fails: true' is met by an unknown name ({error}). Correct the name."
                 yield make_step_warning(UNINTENDED_ERROR, number, text)

@@ -20,7 +20,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.history.inquiry import Inquiry, shorten
 from failsim.history.questions import FAILS, FALSE, NONE, ONE, SUCCEEDS, TRUE, TWO, QuestionKind
 from failsim.scenario.script_protocol import CallListener, TracedCall
-from failsim.syntax.reason import Reason
+from failsim.syntax.reason import Reason, get_argument
 
 _LENGTHS = {ONE: 1, NONE: 0, TWO: 2}
 
@@ -194,6 +194,12 @@ def report_failed_query(text: str, message: str) -> None:
     """Report the error of a program's query. It is a warning unless the script handles it."""
     if (current := _CURRENT.get()) is not None:
         current.inquiry.failed_query = text, message
+
+
+def report_unknown_name(message: str) -> None:
+    """Keep an error's message, if it has the `noun` and `name` of something unknown. A script gets only its text."""
+    if (current := _CURRENT.get()) is not None and get_argument(message, "noun"):
+        current.inquiry.unknown_names |= {message}
 
 
 def report_result_check(*, may_fail: bool = False) -> None:

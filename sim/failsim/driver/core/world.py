@@ -60,6 +60,7 @@ from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Win32
 from failsim.registry.unlisted import hide_unlisted
 from failsim.scenario.model import Case, Fault, Step
+from failsim.syntax.reason import with_arguments
 from failsim.windows.filesystem import FileContent, FileLocation
 from failsim.windows.known_keys import RUNNING_CASE, KnownRegistry
 
@@ -406,7 +407,10 @@ class World:
         if self.steps[index].fails:
             self.failed_steps |= {index}
             if error and (index + 1, error) not in self.ledger.facts.expected_errors:
-                self.ledger.learn_more(expected_errors=[(index + 1, error)])
+                # A script can quote an error in one of its own, as in `throw "Failed: $_"`.
+                unknown = self.scripts[index].inquiry.unknown_names if index in self.scripts else ()
+                cause = min((message for message in unknown if message in error), default="")
+                self.ledger.learn_more(expected_errors=[(index + 1, with_arguments(error, cause=cause))])
 
     def land(self, flight: PendingEffect) -> None:
         """Complete a due effect and resume its operation."""

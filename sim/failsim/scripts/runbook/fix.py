@@ -69,7 +69,6 @@ from failsim.scripts.runbook.repair.error_checks import find_broken_check
 from failsim.scripts.runbook.repair.fix_candidates import EDITABLE, ON_PASSIVE_NODE, FixCandidate, FixCandidates
 from failsim.scripts.runbook.repair.node_dependencies import (
     PASS_OWNER,
-    RUN_WHOLE,
     WAIT_FOR_MOVE,
     explain_identity,
     find_node_argument,
@@ -81,6 +80,7 @@ from failsim.scripts.runbook.result import Correction
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, RunSettings, report_work
 from failsim.scripts.runbook.timings import needs_timings
+from failsim.syntax.reason import get_argument
 from failsim.syntax.yaml_document import ScenarioError
 
 EFFORT = 20_000
@@ -488,7 +488,7 @@ class _Search:
             else:
                 reason = "the command fails on every node"
         elif remedy := self._find_remedy(best, lost):
-            return remedy, True
+            return str(remedy), True
         elif self.effort <= 0:
             reason = "the search for a fix reached its limit"
         elif self.shell not in EDITABLE:
@@ -520,7 +520,7 @@ class _Search:
         all_unprotected = all(write.fate is Fate.UNPROTECTED and not write.doubt for write in lost)
         # If no checkpoint covers any of the keys, advice that came from a partial fix applies to all of them.
         for advice in self.rejected:
-            if all_unprotected and advice.startswith(RUN_WHOLE):
+            if all_unprotected and get_argument(advice, "runs_whole"):
                 return advice
 
         # An argument may choose the node. `verified` is None unless the script could be run with another node there.
@@ -618,7 +618,7 @@ class _Search:
         compared = list(zip(start.runs, runs, strict=True))  # each case before and after the change
         advice = _first(find_node_dependency(*pair, self.shell) for pair in compared)
         if advice and not version.lost:  # it works only on this node, so the user must make the change
-            verified = self._try_other_argument(start, advice) if advice.startswith(PASS_OWNER) else None
+            verified = self._try_other_argument(start, advice) if get_argument(advice, "passes_owner") else None
             # If another argument was tried in vain, only the general advice is left.
             if verified is not None:
                 advice = verified or ON_PASSIVE_NODE

@@ -64,10 +64,11 @@ from failsim.scripts.powershell.runtime.values import (
     to_ps_string,
     unroll,
 )
+from failsim.scripts.questions import report_unknown_name
 from failsim.scripts.rewrites.other_clusters import OTHER_CLUSTER
 from failsim.scripts.rewrites.outside import NAME_CLUSTER
 from failsim.syntax.powershell import enumerations
-from failsim.syntax.reason import Reason
+from failsim.syntax.reason import Reason, with_arguments
 
 NAMESPACE = "Microsoft.FailoverClusters.PowerShell"
 
@@ -225,6 +226,11 @@ def _cluster_error(name: str, text: str) -> ScriptError:
     return ScriptError(name, text, f"{NAMESPACE}.ClusterCmdletException")
 
 
+def _convert_error(stage: PipelineStage, error: CommandError) -> ScriptError:
+    report_unknown_name(error.problem)
+    return _cluster_error("ClusterObjectNotFound", f"{stage.command_name}: {error.problem}")
+
+
 # --- queries ---
 
 
@@ -289,7 +295,7 @@ def _build_query(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]
     except CommandError as error:
         if error.code is arguments.CommandErrorCode.CORE_OBJECT:
             raise not_modelled_error("a query for a core cluster group or resource") from None
-        raise _cluster_error("ClusterObjectNotFound", f"{stage.command_name}: {error.problem}") from None
+        raise _convert_error(stage, error) from None
 
 
 _NOUNS = {"ClusterResource": "resource", "ClusterGroup": "group", "ClusterNode": "node"}
@@ -340,6 +346,7 @@ def _find_by_name(shell: PSState, stage: PipelineStage, objects: list[PSObject],
         output.append(PSObject(f"{NAMESPACE}.{noun}", text=pattern, Name=pattern))
     elif not output and not has_wildcards(pattern):
         text = f"The cluster {_NOUNS[noun]} '{pattern}' was not found."
+        report_unknown_name(with_arguments(text, noun=_NOUNS[noun], name=pattern))
         shell.complain(_cluster_error("ClusterObjectNotFound", text), stage.error_action)
     return output
 
@@ -414,11 +421,7 @@ def change(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], *, w
         request = _build_request(stage.command_name, given, shell.names)
     except CommandError as error:
         report_stage(shell, stage, rejected_reason(error))
-        shell.complain(
-            _cluster_error("ClusterObjectNotFound", f"{stage.command_name}: {error.problem}"),
-            stage.error_action,
-            shown=True,
-        )
+        shell.complain(_convert_error(stage, error), stage.error_action, shown=True)
         return
     send_command(shell, stage, _make_command(text, request, given), writes=writes)
 

@@ -25,8 +25,8 @@ from failsim.scripts.powershell.runtime.parameters import binding_error
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, to_ps_string
 from failsim.scripts.powershell.vm import branches, functions
-from failsim.scripts.questions import record_invocation
-from failsim.syntax.reason import depends_on_unsupported
+from failsim.scripts.questions import record_invocation, report_unknown_name
+from failsim.syntax.reason import depends_on_unsupported, with_arguments
 
 
 def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
@@ -55,6 +55,7 @@ def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
     # The script defines a function with this name, but it is not in scope yet.
     if typed.lower() in shell.source.functions:
         text = f"The term '{typed}' is not recognized: the function's definition has not run yet."
+        report_unknown_name(with_arguments(text, noun="function", name=typed))
         kind = "CommandNotFoundException"
         raise values.ScriptError(kind, text, f"System.Management.Automation.{kind}")
     if cmdlet is None:

@@ -24,6 +24,7 @@ from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell.parser import parse_script
+from failsim.syntax.reason import with_arguments
 
 RUN_WHOLE = "carry out the whole procedure on"
 PASS_OWNER = "pass the node that owns the role"
@@ -143,14 +144,16 @@ def _choose_manual_fix(
         if not reason:
             continue
 
+        runs_whole = everywhere or not (drains or _follows_move(edit, run))
         if everywhere:
             how = f"{RUN_WHOLE} {_EVERY_NODE}"
             if run.branches and edit.node not in "".join(barriers.code).lower() and not edit.remote:
                 how += " (check that with --each-node)"
         else:
-            how = EDIT_OWNER if drains or _follows_move(edit, run) else f"{RUN_WHOLE} {_OWNER_NODE}"
+            how = f"{RUN_WHOLE} {_OWNER_NODE}" if runs_whole else EDIT_OWNER
         shortcut = "copying" if everywhere else "moving"
-        return f"{how}; {shortcut} only the registry edit there is not enough, because {reason}"
+        advice = f"{how}; {shortcut} only the registry edit there is not enough, because {reason}"
+        return with_arguments(advice, runs_whole=runs_whole)
     return ""
 
 
@@ -266,7 +269,7 @@ def _describe_choice(target: str, barriers: FixBarriers, everywhere: bool) -> st
         return f"change the lookup that sets {target}, so that it returns {_EVERY_NODE if everywhere else _OWNER_NODE}"
     if parameters or _ARGUMENT.search(text):
         how = "run the script for every node, with its name" if everywhere else PASS_OWNER
-        return f"{how} as {parameters[0] if parameters else target}"
+        return with_arguments(f"{how} as {parameters[0] if parameters else target}", passes_owner=not everywhere)
     return ""
 
 
