@@ -941,3 +941,10 @@ def test_a_local_file_reaches_a_shared_disk_only_as_a_copy(start, data, disk):
     assert sim.path(r"S:\Queue\b").read_text() == "1"
     sim.fault("crash", node="NODE1", lose_unsynced=True)
     assert sim.path(r"S:\Queue\b").read_text() == ""
+
+
+@pytest.mark.parametrize(("target", "is_refused"), [("T:/Done", True), ("s:/Done", False)])
+def test_a_rename_cannot_change_the_drive(start, target, is_refused):
+    sim = start(f"(Q / 'b').write_text('2'); os.replace(Q / 'b', '{target}/b')", [r"S:\Queue", target])
+    assert ("different disk drive" in str(sim.result().tracebacks)) is is_refused
+    assert sim.path(f"{target}/b").exists() is not is_refused

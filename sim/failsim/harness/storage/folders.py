@@ -114,6 +114,7 @@ class Storage:
         self.on_change: Callable[[str, str, str], None] = lambda *_: None
         self._temporary = ""  # the real path of a folder that is created on demand
         self._mounts: list[Mount] = []
+        self._drives: dict[str, str] = {}  # by real path, the drive or share that the user named
         for folder in folders:
             self._mount(folder)
         self._mounts.sort(key=lambda mount: -len(mount.name))  # a subfolder can be on another disk
@@ -128,6 +129,7 @@ class Storage:
         is_elsewhere = WINDOWS_PATH.match(given) and not _is_on_this_computer(Path(given))
         root = self._find_temporary(name) if is_elsewhere or folder.files is not None else os.path.realpath(given)
         self._mounts += [Mount(each, root, folder.disk) for each in dict.fromkeys((name, spell(root)))]
+        self._drives[root] = ntpath.splitdrive(name)[0].lower()
 
         if isinstance(folder.files, str | PathLike):
             shutil.copytree(folder.files, root, dirs_exist_ok=True)
@@ -164,7 +166,9 @@ class Storage:
     def are_on_different_disks(self, one: Mount | None, other: Mount | None) -> bool:
         """None stands for a local path. One beside a shared file, or a folder in place, may just not be listed."""
         if one and other:
-            return bool(one.disk and other.disk) and one.disk != other.disk
+            if one.disk and other.disk:
+                return one.disk != other.disk
+            return self._drives[one.root] != self._drives[other.root]
         mount = one or other
         return bool(mount and os.path.isdir(mount.root) and (mount.disk or self._is_temporary(mount.root)))
 
