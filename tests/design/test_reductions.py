@@ -21,6 +21,7 @@ from failsim.explore.checker.search import DEFAULT_REDUCTIONS
 from failsim.explore.runs.rerun import run_scenario
 from tests import sizes
 from tests.design.random_designs import QUORUMS, random_design
+from tests.support.regressions import regression
 
 UNREDUCED = DEFAULT_REDUCTIONS - {"nodes", "members"}
 AT_MOST, SEEDS = 3_000, 5
@@ -121,7 +122,10 @@ def test_reductions_change_no_answer(seed):
 
 @pytest.mark.long
 def test_an_incomplete_search_is_not_blamed_on_the_site_of_the_witness():
-    assert compare_seed(727_640_014)["reference is incomplete"]
+    stored = regression("a search is incomplete and the witness has no site")
+    (design,) = load_designs(stored["scenario"])
+    chosen = [each for each in list_combinations(design) if str(each) in stored["failures"]]
+    assert compare(design, chosen)["reference is incomplete"]
 
 
 def equal_roles(resources, **settings):

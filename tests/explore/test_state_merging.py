@@ -9,6 +9,7 @@ from unittest.mock import patch
 import pytest
 
 import failsim
+from failsim.api import as_scenario
 from failsim.explore.check import StopSearch, check
 from failsim.explore.checker import strategy
 from failsim.explore.checker.search import HISTORIES, PathSearch, gc_disabled
@@ -20,6 +21,7 @@ from tests.benchmarks.growth import answers, procedure
 from tests.explore.attack import made
 from tests.explore.open_times import CASES
 from tests.library import scenario
+from tests.support.regressions import regression
 
 SOME = sizes.sized(3, 200)
 """So many random scenarios; `both_searches` has more."""
@@ -67,7 +69,8 @@ def test_merged_states_give_the_same_outcomes_in_random_scenarios() -> None:
 @pytest.mark.slow
 def test_merging_keeps_outcomes_that_need_simultaneous_events() -> None:
     """Node A crashes between the flush of its registry and the next edit, which come at one instant."""
-    joined = MergingSearch(PathSearch(failsim.loads(json.dumps(made(119)))))
+    stored = regression("a crash comes between a flush and an edit")
+    joined = MergingSearch(PathSearch(as_scenario(stored["scenario"])))
     for _ in joined.follow():
         pass
     assert ("fates", "w0", "stranded") in joined.outcomes()[START]

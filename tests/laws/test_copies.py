@@ -13,6 +13,7 @@ import failsim
 from tests import sizes
 from tests.explore.attack import CROWDED, budget
 from tests.laws.copies import KINDS, ROLE, Account, random_cluster, random_fault, random_scenario, seconds
+from tests.support.regressions import regression
 
 MILLISECOND = 1000
 
@@ -71,11 +72,12 @@ def test_a_current_copy_takes_over(seed: int) -> None:
 
 def test_a_removed_node_does_not_fail_the_witness_of_its_successor() -> None:
     """The isolated owner's check of the witness is due at the moment when another node takes the witness over."""
-    check_takeover(544_194_373)
+    assert failsim.run(**regression("a removed node checks the witness")).availability.roles[ROLE].online
 
 
 def test_a_frozen_member_does_not_make_up_for_an_absent_one_that_is_behind() -> None:
-    check_seed(468_009_689)
+    stored = regression("a pool has a frozen and an outdated member")
+    assert Account(stored["scenario"], "pool", failsim.run(**stored)).find_violation() is None
 
 
 @pytest.mark.slow

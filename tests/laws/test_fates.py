@@ -25,6 +25,7 @@ import pytest
 
 import failsim
 from tests import sizes
+from tests.support.regressions import regression
 
 KEY = r"HKLM\SOFTWARE\Contoso\Orders"
 VALUES = ("Port", "Limit")
@@ -174,7 +175,10 @@ def check_seed(seed: int) -> Counter[str]:
 
 
 def test_a_late_save_is_rejected_although_the_new_owner_could_not_claim_the_disk() -> None:
-    check_seed(590_161_588)
+    (write,) = (
+        each for each in failsim.run(**regression("a thawed owner saves after a disk fault")).writes if each.value
+    )
+    assert (write.fate, write.cause) == ("stranded", "unsaved")
 
 
 @pytest.mark.parametrize("seed", range(sizes.FATES))

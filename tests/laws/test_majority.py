@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 
 import failsim
+from failsim.api import as_scenario
 from failsim.cluster.votes import Model
 from failsim.history import events
 from failsim.history.jsonl import to_lines
@@ -16,6 +17,7 @@ from failsim.simulated.run import run
 from tests import sizes
 from tests.laws.membership import timeline
 from tests.support.majority_invariants import broken_laws
+from tests.support.regressions import each_regression
 
 MODELS = (None, Model.NODE_MAJORITY, Model.NODE_AND_SHARE)
 
@@ -40,9 +42,9 @@ def test_only_a_majority_acts(batch: int) -> None:
         assert list(broken_laws(run(found)[0], found.cluster)) == [], f"timeline {seed}"
 
 
-@pytest.mark.parametrize("seed", [78, 125, 184, 1166, 1465])
-def test_only_a_majority_acts_after_an_eviction(seed: int) -> None:
-    found = drawn(seed)
+@each_regression("evictions")
+def test_only_a_majority_acts_after_an_eviction(stored) -> None:
+    found = as_scenario(stored["scenario"])
     assert "/evict" in found.text
     assert list(broken_laws(run(found)[0], found.cluster)) == []
 

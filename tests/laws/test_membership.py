@@ -10,12 +10,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import failsim
+from failsim.api import as_scenario
 from failsim.cluster.regroup import Hearing, find_best_clique, sides
 from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run
 from tests import sizes
 from tests.laws.membership import in_the_end, objections, timeline, two_views
+from tests.support.regressions import each_regression
 
 
 @pytest.mark.parametrize("batch", range(4))
@@ -25,19 +27,9 @@ def test_one_partition_survives_and_the_cluster_recovers(batch: int) -> None:
         assert [*objections(history), *in_the_end(history)] == [], f"timeline {seed}"
 
 
-@pytest.mark.parametrize(("seed", "nodes"), [(3925, 7), (434, 2), (1996, 3), (124_089_100, 4)])
-def test_campaign_regression_timelines(seed: int, nodes: int) -> None:
-    """3925: nobody was left to take a group, and its node joined without it; 434: a refused eviction is none;
-    1996: a node that nobody had missed yet formed no cluster, and hosted a group all the same;
-    124089100: the quorum disk's owner crashed during a regroup's cleanup, and the others continued without the disk.
-    """
-    history = run(timeline(seed, nodes=(nodes, nodes)), seed=seed)[0]
-    assert [*objections(history), *in_the_end(history)] == []
-
-
-@pytest.mark.parametrize("seed", [1362, 2553], ids=["a replaced owner thaws", "an eviction misses the quorum log"])
-def test_rare_timelines(seed: int) -> None:
-    history = run(timeline(seed, nodes=(2, 8)), seed=seed)[0]
+@each_regression("membership")
+def test_rare_timelines(stored) -> None:
+    history = run(as_scenario(stored["scenario"]), seed=stored.get("seed"))[0]
     assert [*objections(history), *in_the_end(history)] == []
 
 

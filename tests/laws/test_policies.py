@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import failsim
+from failsim.api import as_scenario
 from failsim.checkpoint.engine import NOT_QUARANTINED
 from failsim.checkpoint.policy import Policy, reconcile
 from failsim.commands.parse import ClusterNames, FileReaders, parse_command
@@ -26,6 +27,7 @@ from tests.judge import builder
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml
 from tests.registry.strategies import plain_trees
+from tests.support.regressions import regression
 
 BEYOND = (Policy.QUARANTINE, Policy.MERGE)
 SECOND = 1_000_000
@@ -264,7 +266,7 @@ def test_an_undo_file_brings_back_exactly_the_lost_edits(batch: int, policy: Pol
 
 
 def test_a_missing_key_is_no_local_change_before_the_first_restore() -> None:
-    verdict = failsim.run(failsim.loads(to_yaml(generate(1327))), policy=Policy.QUARANTINE)
+    verdict = failsim.run(**regression("a key is missing before the first restore"), policy=Policy.QUARANTINE)
     assert (quarantined(verdict), unreported(verdict)) == ([], [])
 
 
@@ -295,7 +297,9 @@ def test_a_checkpoint_that_is_removed_during_its_restore_undoes_nothing(policy, 
 
 
 def test_a_restore_uses_the_image_that_it_read_before_the_damage() -> None:
-    check_seed(468_009_564)
+    plan = as_scenario(regression("an image is damaged after it was read")["scenario"])
+    for policy in BEYOND:
+        assert undo_brings_back(plan, policy, Counter()) == []
 
 
 def check_seed(seed: int) -> Counter[str]:

@@ -11,6 +11,7 @@ import pytest
 import failsim
 from tests import sizes
 from tests.laws.recovery import check_seed, find_abandoned_roles, find_violations
+from tests.support.regressions import regression
 
 
 @pytest.mark.parametrize("seed", range(sizes.RECOVERY_LAW))
@@ -52,15 +53,15 @@ def test_a_failed_role_leaves_a_paused_node_once_its_failovers_have_expired() ->
 
 
 def test_a_pool_cannot_resynchronize_two_members_while_a_third_has_lost_its_drives() -> None:
-    assert check_seed(942_462_852) == []
+    assert find_abandoned_roles(**regression("a pool lacks current drives")) == []
 
 
 def test_a_virtual_machine_stays_down_without_a_client_network() -> None:
-    assert check_seed(846_533_243) == []
+    assert find_abandoned_roles(**regression("a virtual machine has no client network")) == []
 
 
 def test_the_reason_names_the_restart_limit_although_the_node_is_also_paused() -> None:
-    assert check_seed(887_062_467) == []
+    assert find_violations(**regression("a paused node reaches the restart limit")) == []
 
 
 def on_disks(release: str, disks: list[str], steps: list[dict[str, Any]], nodes: int = 2) -> dict[str, Any]:
@@ -90,4 +91,4 @@ def test_the_reason_names_the_resource_that_stays_failed_although_another_fails_
 
 
 def test_a_member_without_its_drives_does_not_count_for_the_pool() -> None:
-    assert check_seed(564_161_674) == []
+    assert find_abandoned_roles(**regression("a pool member has lost its drives")) == []

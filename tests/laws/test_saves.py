@@ -5,6 +5,8 @@ Runs are random timelines (crashes, moves, failing disks, damage, re-added check
 
 from __future__ import annotations
 
+import json
+
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
@@ -18,25 +20,30 @@ from failsim.registry import EMPTY, KeyPath, Registry, Win32, physical
 from tests import sizes
 from tests.reference.timeline import generate, to_yaml
 from tests.registry.strategies import trees
+from tests.support.regressions import regression
 
 KEY = KeyPath.parse(r"SOFTWARE\X")
 
-seeds = st.integers(min_value=0, max_value=10**9)
+scenarios = st.integers(min_value=0, max_value=10**9).map(lambda seed: to_yaml(generate(seed)))
 
 
-def run(seed: int) -> failsim.Verdict:
-    return failsim.run(failsim.loads(to_yaml(generate(seed))))
+def stored(name: str) -> str:
+    return json.dumps(regression(name)["scenario"])
 
 
-@given(seeds)
-@example(20411)  # the checkpoint is removed while its image is read
+def run(text: str) -> failsim.Verdict:
+    return failsim.run(failsim.loads(text))
+
+
+@given(scenarios)
+@example(stored("a checkpoint is removed while its image is read"))
 @settings(max_examples=sizes.RUNS)
-def test_the_engine_never_loses_an_acknowledged_save(seed: int) -> None:
+def test_the_engine_never_loses_an_acknowledged_save(text: str) -> None:
     """Every restore brings back the newest image that was acknowledged, and finds it.
 
     Damage at rest alone excuses an older one or none; a key that is held open and a disk that is gone, a failure.
     """
-    verdict = run(seed)
+    verdict = run(text)
     newest = {(each.resource, each.key): [each.version] for each in verdict.begin.checkpoints}
     for event in verdict.history:
         match event:
@@ -55,12 +62,12 @@ def test_the_engine_never_loses_an_acknowledged_save(seed: int) -> None:
                 assert excused or not newest.get((event.resource, event.key)), f"{event.error.name} at {event.at}"
 
 
-@given(seeds)
-@example(123536325)  # a save that began while the first image was being taken: its version is known when it lands
+@given(scenarios)
+@example(stored("a save begins while the first image is taken"))
 @settings(max_examples=sizes.RUNS)
-def test_image_holds_the_key_as_of_save_start(seed: int) -> None:
+def test_image_holds_the_key_as_of_save_start(text: str) -> None:
     """Between start and end of a save the key may change; what is stored is what was read."""
-    verdict = run(seed)
+    verdict = run(text)
     started = {event.id: event for event in verdict.history if isinstance(event, events.SaveStarted)}
     for event in verdict.history:
         if isinstance(event, events.Saved):
@@ -68,11 +75,11 @@ def test_image_holds_the_key_as_of_save_start(seed: int) -> None:
 
 
 @pytest.mark.slow
-@given(seeds)
-@example(4573)  # the fix is to move a step, so it has no command
+@given(scenarios)
+@example(stored("the fix moves a step and has no command"))
 @settings(max_examples=sizes.RUNS)
-def test_every_write_has_exactly_one_fate(seed: int) -> None:
-    verdict = run(seed)
+def test_every_write_has_exactly_one_fate(text: str) -> None:
+    verdict = run(text)
     made = [event.write for event in verdict.history if isinstance(event, events.Write)]
     assert made == list(range(1, len(made) + 1)) == [write.id for write in verdict.writes]
     for write in verdict.writes:
@@ -84,10 +91,10 @@ def test_every_write_has_exactly_one_fate(seed: int) -> None:
         assert helped == (write.fate in (Fate.LOST, Fate.STRANDED)) or write.fate is Fate.UNPROTECTED
 
 
-@given(seeds)
+@given(scenarios)
 @settings(max_examples=sizes.RUNS)
-def test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time(seed: int) -> None:
-    verdict = run(seed)
+def test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time(text: str) -> None:
+    verdict = run(text)
     running: dict[str, str] = {name: each.node for name, each in verdict.begin.resources.items()}
     for event in verdict.history:
         if isinstance(event, events.ProcessStarted):
@@ -98,11 +105,11 @@ def test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time(seed: int) -> No
             assert running.pop(event.resource) == event.node
 
 
-@given(seeds)
+@given(scenarios)
 @settings(max_examples=sizes.RUNS)
-def test_every_event_has_a_cause_that_came_before_it(seed: int) -> None:
+def test_every_event_has_a_cause_that_came_before_it(text: str) -> None:
     by_id: dict[int, AnyEvent] = {}
-    for event in run(seed).history:
+    for event in run(text).history:
         for cause in event.because:
             assert by_id[cause].at <= event.at
         by_id[event.id] = event

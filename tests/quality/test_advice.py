@@ -13,6 +13,7 @@ import msgspec
 import pytest
 
 import failsim
+from failsim.api import as_scenario
 from failsim.cluster.profile import Profile
 from failsim.commands.parse import ClusterNames, FileReaders, parse_command
 from failsim.history import events
@@ -25,6 +26,7 @@ from failsim.scenario.model import After, Do, Scenario, Step
 from tests import sizes
 from tests.library import NAMES, scenario, verdict_of
 from tests.reference.timeline import generate, to_yaml
+from tests.support.regressions import regression
 
 GOOD = (Fate.KEPT, Fate.SUPERSEDED)
 
@@ -187,8 +189,11 @@ def random_plan(seed: int) -> Scenario:
 
 
 def check_seed(seed: int) -> Counter[str]:
+    return check_advice(random_plan(seed))
+
+
+def check_advice(plan: Scenario) -> Counter[str]:
     """Assert that the advice for a timeline works, and count the losing steps by what keeps their writes."""
-    plan = random_plan(seed)
     verdict = failsim.run(plan)
     failures = tried(plan, verdict, Counter())
     assert not failures, "\n".join(failures)
@@ -208,7 +213,8 @@ def test_advice_fixes_library_scenarios(name: str) -> None:
 
 
 def test_advice_to_delete_a_key_everywhere_helps_although_one_node_creates_it_again() -> None:
-    assert check_seed(887_052_353)["kept by the advice"]
+    plan = as_scenario(regression("one node creates a deleted key again")["scenario"])
+    assert check_advice(plan)["kept by the advice"]
 
 
 def test_advice_uses_cmdlets_under_wsfc() -> None:

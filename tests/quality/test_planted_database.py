@@ -192,7 +192,7 @@ def seeds_needed() -> int | None:
 
 def agrees(seed: int) -> None:
     """The independent reference comes to the same fates (tests/reference)."""
-    assert not differences(seed, with_updates)
+    assert not differences(with_updates(seed))
 
 
 def breaks(check: Callable[[], object]) -> bool:

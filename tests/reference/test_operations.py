@@ -11,6 +11,7 @@ from tests.reference.compare_operations import find_difference, observe
 from tests.reference.operations import RULES
 from tests.reference.presence import OutOfScopeError
 from tests.reference.workdays import generate, to_yaml
+from tests.support.regressions import each_regression
 
 SAMPLE = {
     0: ("failback on resume", "preferred owners"),
@@ -25,22 +26,6 @@ SAMPLE = {
     183: ("forced database",),
 }
 """Seeds, each with rules that decide its outcome. After a change of the generator, `deciding_rules` finds new ones."""
-
-CORRECTED = {
-    6: "pausing a paused node fails",
-    55: "a node is drained to itself",
-    4: "forced quorum keeps a pause that the forced node has missed",
-    184: "forced quorum keeps a persistent state that the forced node has missed",
-    273: "a move without a target is accepted while a resource is pending",
-    2076: "a role stays offline after its node becomes a possible owner",
-    2532: "a role stays offline after its enforced rival stops",
-    3948: "a role moves to a node that an enforced rival has taken meanwhile",
-    2163: "a second drain forgets the roles that the first one moved",
-    100987: "a role that cannot run takes the node to which its rival is moving",
-    101785: "a role that cannot run turns its rival away from a node",
-    193: "a role with No Auto Start starts after its node has stopped and no node could take it",
-}
-"""A seed for each way in which failsim has contradicted a source of `operations.py`."""
 
 
 @cache
@@ -76,9 +61,9 @@ def test_comparison_finds_a_planted_bug(rule):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", CORRECTED)
-def test_scenarios_that_exposed_a_bug_in_the_simulator(seed):
-    assert_agreement(*sampled(seed))
+@each_regression("operations")
+def test_scenarios_that_exposed_a_bug_in_the_simulator(stored) -> None:
+    assert_agreement(stored, observe(stored))
 
 
 @pytest.mark.long

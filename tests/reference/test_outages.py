@@ -11,7 +11,9 @@ import failsim
 from tests import sizes
 from tests.reference.disasters import generate, to_yaml
 from tests.reference.recovery import RecoveryModel
+from tests.reference.timeline import Timeline
 from tests.reference.votes import WITNESS
+from tests.support.regressions import each_regression
 
 BATCHES = 8
 
@@ -35,8 +37,8 @@ MIX = {
 """The least share of the scenarios that has each feature."""
 
 
-def simulated(seed: int) -> RecoveryModel:
-    model = RecoveryModel(generate(seed))
+def simulated(timeline: Timeline) -> RecoveryModel:
+    model = RecoveryModel(timeline)
     model.run()
     return model
 
@@ -69,35 +71,17 @@ def features(model: RecoveryModel) -> set[str]:
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_on_availability(batch: int) -> None:
     for seed in range(batch, sizes.DISASTERS, BATCHES):
-        assert not differences(simulated(seed)), f"seed {seed}"
+        assert not differences(simulated(generate(seed))), f"seed {seed}"
 
 
-@pytest.mark.parametrize("seed", [42, 57, 178, 808, 1_084, 1_000_532, 1_001_067])
-def test_scenarios_that_exposed_a_bug_in_the_simulator(seed: int) -> None:
-    """Interrupted moves and stops, and forced starts that overlap with other faults."""
-    assert not differences(simulated(seed))
-
-
-def test_reference_restarts_a_dependent_that_was_already_offline() -> None:
-    assert not differences(simulated(986_153_441))
-
-
-@pytest.mark.parametrize("seed", [942_463_298, 754_320_639])
-def test_reference_thaws_starting_nodes_in_the_listed_order(seed: int) -> None:
-    assert not differences(simulated(seed))
-
-
-def test_reference_moves_no_group_to_a_thawed_node_that_was_removed() -> None:
-    assert not differences(simulated(544_203_853))
-
-
-def test_reference_forgets_a_stop_that_a_forced_node_has_missed() -> None:
-    assert not differences(simulated(308_305_245))
+@each_regression("outages")
+def test_scenarios_that_exposed_a_bug(stored) -> None:
+    assert not differences(simulated(stored))
 
 
 def test_generator_has_the_required_mix() -> None:
     number = max(sizes.DISASTERS, 150)
-    counts = Counter(name for seed in range(number) for name in features(simulated(seed)))
+    counts = Counter(name for seed in range(number) for name in features(simulated(generate(seed))))
     assert not {name: counts[name] / number for name, least in MIX.items() if counts[name] < least * number}
 
 
@@ -129,7 +113,7 @@ def test_reference_agrees_after_a_new_owner_retries_the_witness(witness):
 
 
 def check_seed(seed: int) -> Counter[str]:
-    model = simulated(seed)
+    model = simulated(generate(seed))
     found = differences(model)
     assert not found, "\n".join(found)
     return Counter(sorted(features(model)))

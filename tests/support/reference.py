@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 import failsim
 from tests.reference.fates import Answer, JudgedModel
 from tests.reference.recovery import RecoveryModel
-from tests.reference.timeline import Timeline, generate, to_yaml
+from tests.reference.timeline import Timeline, to_yaml
 
 
 def real(timeline: Timeline, run: failsim.Verdict) -> dict[str, list[Answer]]:
@@ -37,9 +35,8 @@ def key_of_parameter(timeline: Timeline, command: str) -> str:
     return f"db {command.split()[2]}"
 
 
-def differences(seed: int, made: Callable[[int], Timeline] = generate) -> list[str]:
+def differences(timeline: Timeline) -> list[str]:
     """List the differences in availability and in the fates of writes."""
-    timeline = made(seed)
     model, run = simulated(timeline), failsim.run(failsim.loads(to_yaml(timeline)))
     ours, theirs = real(timeline, run), model.answers_by_label()
     return model.availability.differences(run.availability) + [

@@ -11,6 +11,7 @@ from tests import sizes
 from tests.laws.realistic import history_laws
 from tests.laws.realistic.laws import LAWS, assert_law, check_seed
 from tests.laws.realistic.shrink import shrink
+from tests.support.regressions import regression
 
 
 @pytest.mark.parametrize("seed", range(sizes.REALISTIC))
@@ -103,4 +104,4 @@ def test_no_rival_starts_beside_a_virtual_machine_that_has_outlasted_its_cluster
 
 
 def test_a_later_fault_changes_no_handover_of_the_witness():
-    check_seed(law="later-steps", seed=308_305_022)
+    assert_law("later-steps", **regression("a fault follows a handover of the witness"))
