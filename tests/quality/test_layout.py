@@ -27,7 +27,8 @@ def test_the_package_and_the_manual_name_the_enforced_subsystems():
     assert [(name, sorted(packages.split(", "))) for name, packages in in_docstring] == enforced
 
     page = (ROOT / "sim/docs/explanation/architecture.md").read_text("utf-8")
-    rows = re.findall(r"(?m)^\| \**([\w ]+)\** \| .+ \| (`.+) \|$", page)
+    section = page.partition("## The nine subsystems")[2].partition("\n## ")[0]
+    rows = re.findall(r"(?m)^\| \**([\w ]+)\** \| .+ \| (`.+) \|$", section)
     for (name, packages), (row, text) in zip(enforced, rows, strict=True):
         assert name == row
         assert set(packages) <= set(re.findall(r"`(\w+)`", text))
