@@ -102,6 +102,12 @@ def test_a_tolerated_loss(tolerate, code):
     assert (found, window["tolerated"]) == (code, not code)
 
 
+def test_a_tolerated_loss_in_a_sweep():
+    path = save(TOLERATED.cluster(timing={"checkpoint_save": "20s"}).having(tolerate="1min"))
+    code, [(_, _, [window])] = compare_wordings(partial(decide_file, "sweep --seeds 40 --jobs 1", path))
+    assert (code, window["tolerated"]) == (0, True)
+
+
 # --- generated suites ---
 
 
