@@ -67,12 +67,12 @@ def build_exploration_data(document: Document, loss_map: Document | None, runs: 
         "counterexample": numbers.get(document.get("counterexample") or ""),
         "availability": [
             {
-                "text": escape_invisible("; ".join((convert_long_times(text), *departures))),
-                "run": numbers.get(replay),
-                "problem": problem,
-                "detail": detail,
+                "text": escape_invisible("; ".join((convert_long_times(line.text), *line.departures))),
+                "run": numbers.get(line.replay),
+                "problem": line.is_problem,
+                "detail": line.is_detail,
             }
-            for text, replay, problem, departures, detail in describe_explored(document)
+            for line in describe_explored(document)
         ],
         "charts": [(escape_invisible(title), bars) for title, bars in chart_downtime(document)],
         "tables": [
