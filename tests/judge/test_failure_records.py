@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
+from failsim.gate.known_failures import find_excuse
 from failsim.history.fates import Cause, Fate
 from failsim.judge import failure_wording
 from failsim.judge.failure import Failure, Subject
@@ -15,7 +16,6 @@ from failsim.judge.loss_window import may_be_unavoidable
 from failsim.judge.stored_failures import get_failure, name_failure
 from failsim.judge.uncertainty import AllCases
 from failsim.report.last_line import count_expectations
-from failsim.scenario.known_failures import find_excuse
 from tests.support.failure_kinds import FAILING
 
 

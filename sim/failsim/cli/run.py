@@ -15,6 +15,7 @@ from failsim.cli.options import Batch, exit_on_run_error
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.explore.dependencies import list_run_dependencies
 from failsim.explore.runs import open_choices
+from failsim.gate.known_failures import find_excuse
 from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.history.jsonl import to_lines
 from failsim.json_types import JsonObject
@@ -29,7 +30,6 @@ from failsim.report.page import page as render_page
 from failsim.report.result_summary import summarize_run
 from failsim.results import Run
 from failsim.scenario.discovery import has_events
-from failsim.scenario.known_failures import find_excuse
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 

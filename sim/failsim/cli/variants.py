@@ -13,6 +13,7 @@ from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import Batch
 from failsim.cli.output import echo_json
 from failsim.explore.runs.deadline import OutOfTimeError
+from failsim.gate.known_failures import find_excuse
 from failsim.judge.result import exit_code
 from failsim.limits.shared_time import Turns
 from failsim.report.console.scenario_result import show_batch_result
@@ -22,7 +23,6 @@ from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.expected_failure import MarkedResult, combine_marked, count_results
 from failsim.report.last_line import join_clauses
 from failsim.report.result_summary import get_summary
-from failsim.scenario.known_failures import find_excuse
 from failsim.scenario.model import Scenario
 
 _DOCUMENTS = "failsim.variant_documents"

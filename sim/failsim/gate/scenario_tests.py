@@ -9,6 +9,7 @@ from failsim import api
 from failsim.explore.checker.search import AT_MOST, Progress
 from failsim.explore.runs.open_choices import open_choice_names
 from failsim.explore.runs.rerun import share_default_run
+from failsim.gate.known_failures import find_excuse
 from failsim.history.notes import ScenarioNote, select_assumptions
 from failsim.judge.loss_window import list_window_notes
 from failsim.judge.result import decide
@@ -17,7 +18,6 @@ from failsim.report.entry_text import use_step_keys
 from failsim.report.failure_text import explain_failures
 from failsim.report.result_summary import summarize_run
 from failsim.results import Check, Run
-from failsim.scenario.known_failures import find_excuse
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 
