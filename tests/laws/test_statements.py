@@ -11,6 +11,7 @@ import pytest
 import failsim
 from failsim.judge.state_key import _write_content
 from tests.support.builder import nodes
+from tests.support.two_role_checks import shown
 
 pytestmark = pytest.mark.slow
 
@@ -46,6 +47,8 @@ SCRIPTS = {
     "two guards": ("ps1", "MAYBE {~exit 1~}~EDIT~WAIT~if (Test-Path D:) {~exit 1~}~EDIT~WAIT", PASS),
     "idle handler": ("ps1", "SAVED~MAYBE {~exit 1~}~try {~EDIT -ea Continue~} catch {~UNDO~}", HANDLER),
     "handler stops": ("ps1", "STRICT~EDIT~WAIT~try {~PROBE~} catch {~Write-Error x~UNDO~}", HANDLER),
+    "handler fails": ("ps1", "STRICT~EDIT~WAIT~try {~PROBE~} catch {~Stop-ClusterResource Typo~UNDO~}", HANDLER),
+    "harmless handler": ("ps1", "SAVED~try {~PROBE~} catch {~throw [Exception]::new($_)~}", PASS),
     "empty loop": ("ps1", "SAVED~MAYBE {~foreach ($i in @()) {~EDIT~}~}", EMPTY),
     "equal edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~STOP~EDIT~START~}", LOST),
     "equal safe edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~EDIT~WAIT~STOP~START~}", PASS),
@@ -115,3 +118,8 @@ def test_a_report_lists_equal_commands_on_one_line_once():
 def test_the_state_key_tells_the_statements_of_equal_writes_apart(text, count):
     monitor = as_steps(text).run().monitor
     assert len({_write_content(monitor, record) for record in monitor.records.values()}) == count
+
+
+def test_lines_that_write_in_only_some_timings_are_named_as_a_range():
+    result = failsim.check_procedure("main.ps1", SHOP.load(), text=expand("EDIT~SAVED"), check=True, disturbed=True)
+    assert "In some timings, lines 1-2 make no change." in shown(result)

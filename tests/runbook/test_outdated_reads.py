@@ -85,7 +85,7 @@ def test_a_change_that_outdated_data_prevents_is_a_warning(change):
 
 
 @pytest.mark.parametrize(
-    ("data", "rules"), [("$old", ["conditional-loss"]), ("($old + 1)", ["unverified-copy"]), ("5", [])]
+    ("data", "rules"), [("$old", ["outdated-copy"]), ("($old + 1)", ["unverified-copy"]), ("5", [])]
 )
 def test_data_stays_suspect_after_an_error_in_a_branch_that_it_selects(data, rules):
     attempt = f"try {{ if ($old -ne 5) {{ sp {PATH} Port 80 -ErrorAction Stop }} }}"

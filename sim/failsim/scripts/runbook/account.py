@@ -150,9 +150,19 @@ def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> l
     by_command: dict[object, Entry] = {}
     for entry in (entry for case in cases for entry in case.outcome.not_reached):
         is_idle = all(entry.command in commands for commands in counted) and entry.statement not in executed
+        is_idle = is_idle and not any(_runs_in_catch(case, entry) for case in cases)
         if is_idle and (len(cases) == 1 or entry.location not in unresolved):
             by_command.setdefault(entry.command, entry)
     return list(by_command.values())
+
+
+def _runs_in_catch(case: CheckedCase, entry: Entry) -> bool:
+    """Whether a case enters the `catch` block around a command and runs it. A harmless one leaves no event."""
+    if get_kind(entry.why) != "branch-not-taken.catch":
+        return False
+    block = replace(get_argument(entry.why, "where").statement, script=entry.location.script)
+    is_entered = any(at == block for at, _ in case.run.monitor.facts.handlers)
+    return is_entered and all(other.command != entry.command for other in (*case.unresolved, *case.outcome.not_reached))
 
 
 _ERROR_ACTION_STOP = re.compile(r"(?i)(?:ErrorAction\w*|-EA)\W+Stop\b")

@@ -437,7 +437,7 @@ def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSO
 def _take_error(shell: PSState, record: PSObject, *, prints: bool) -> None:
     """Record that a handler receives an error. `prints`: it has a message for the operator."""
     shell.remember(record)
-    report_handler(record.text)
+    report_handler(record.text, shell.location())
     shell.failure_asked = False
     shell.has_caught = shell.complained or record.has(values.UNKNOWN_DETAILS)
     shell.complained = False
