@@ -49,6 +49,7 @@ SCRIPTS = {
     "handler stops": ("ps1", "STRICT~EDIT~WAIT~try {~PROBE~} catch {~Write-Error x~UNDO~}", HANDLER),
     "handler fails": ("ps1", "STRICT~EDIT~WAIT~try {~PROBE~} catch {~Stop-ClusterResource Typo~UNDO~}", HANDLER),
     "harmless handler": ("ps1", "SAVED~try {~PROBE~} catch {~throw [Exception]::new($_)~}", PASS),
+    "null method": ("ps1", "STRICT~SAVED~try {~PROBE~} catch {~$null.Foo()~UNDO~}", HANDLER),
     "empty loop": ("ps1", "SAVED~MAYBE {~foreach ($i in @()) {~EDIT~}~}", EMPTY),
     "equal edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~STOP~EDIT~START~}", LOST),
     "equal safe edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~EDIT~WAIT~STOP~START~}", PASS),

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from failsim.history.account import Entry, Status
+from failsim.history.account import STOPPED, Entry, Status
 from failsim.scripts.ledger import Finding, site_numbers
 from failsim.scripts.powershell.library.analysis import side_effects
 from failsim.scripts.powershell.library.sql_server import smo_objects
@@ -63,7 +63,9 @@ class _ReportBuilder:
                 if finding is None:
                     continue
                 entry = _make_entry(evidence, number, finding)
-                if entry.location not in self.shell.passed_over:
+                # A report of a line does not stand for the later statements on it that an error skips.
+                reports = (at for at in self.shell.passed_over if at == entry.location)
+                if all(entry.code == STOPPED and at.site < entry.site for at in reports):
                     unresolved |= entry.status is Status.UNRESOLVED
                     yield entry
 
