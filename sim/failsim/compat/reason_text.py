@@ -2,8 +2,6 @@
 
 from collections.abc import Sequence
 
-from msgspec.structs import replace
-
 from failsim.commands.reasons import get_remedy
 from failsim.history.events import Begin
 from failsim.history.expect import ExpectedWrite
@@ -58,7 +56,7 @@ def describe_unexpected(expected: ExpectedWrite, judged: Judgment) -> str:
 
 
 def drop_advice(text: str) -> str:
-    return replace(read_stored_note(text), advice="").describe()
+    return read_stored_note(text)._replace(advice="").describe()
 
 
 def drop_repeated_advice(texts: list[str]) -> list[str]:

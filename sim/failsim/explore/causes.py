@@ -227,7 +227,7 @@ class _Problem:
         waiting += self._describe_slowest(during, "OfflinePending", "stop", "resource_offline")
         starting = self._describe_slowest(during, "OnlinePending", "start", "resource_online")
 
-        phases = (
+        phases: tuple[tuple[str, str, Sequence[Setting | Part | str]], ...] = (
             ("pause", "a pause without storage", ["AutomaticCriticalErrorActionTimeout limits it"]),
             ("detection", "detecting the failure", detection),
             ("isolation", "waiting for the isolated node", self._select(_RESILIENCY)),

@@ -433,7 +433,7 @@ def run_until_stopped(search: Callable[[], object], is_open: Callable[[], object
 
 def incomplete_reasons(forks: int, reasons: dict[str, int], at_most: int, ended: str | None = None) -> tuple[str, ...]:
     """Return a line for each reason why a search is incomplete. `ended`: the stop reason, unless it was the limit."""
-    lines = []
+    lines: list[str] = []
     if forks or ended is not None:
         why = ended or f"--at-most {at_most} was reached"
         lines.append(with_arguments(f"the search stopped early ({why}), so some timings were not checked", cause=why))

@@ -146,7 +146,7 @@ class CheckedCase:
 
     def reports_failure(self, other: "CheckedCase") -> bool:
         """Whether the script stops with an error, or has an exit code, error or warning that `other` lacks."""
-        own, usual = self.run.monitor, other.run.monitor
+        own, usual = self.run.monitor.facts, other.run.monitor.facts
         has_report = any(mark == REPORTED for _, mark in own.handlers - usual.handlers)
         return own.stopped or has_report or own.exit_code not in (0, usual.exit_code)
 

@@ -88,9 +88,9 @@ def _find_receiver(frame: CallFrame, step: ops.Op) -> PSValue:
     return receiver
 
 
-def _holds(value: PSValue, receiver: PSValue, depth: int = 3) -> bool:
+def _holds(value: object, receiver: PSValue, depth: int = 3) -> bool:
     """Whether a value is this object or contains it. `depth` ends a cycle."""
-    parts: list[PSValue] = []
+    parts: list[object] = []
     if isinstance(value, Hashtable | PSObject):
         parts = [part for _, part in (value.items if isinstance(value, Hashtable) else value.members).values()]
     elif isinstance(value, list):
