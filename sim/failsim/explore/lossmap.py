@@ -134,7 +134,8 @@ class LossMap(Frozen, kw_only=True):
     summed: bool
     schedules: int
     left: tuple[str, ...]
-    failure_lines: tuple[str, ...] = ()
+    failures: tuple[str, ...] = ()
+    recorded_lines: tuple[str, ...] = ()
     interrupted: bool = False
     unresolved: tuple[Entry, ...] = ()
     run_warnings: tuple[ScenarioNote, ...] = ()
@@ -143,9 +144,9 @@ class LossMap(Frozen, kw_only=True):
     deciding: tuple[ScenarioNote, ...] = ()  # the assumed settings that change the result of a sample of timings
 
     @property
-    def failures(self) -> tuple[str, ...]:
-        """A line for each way in which an expectation fails. `failure_lines` also has their records."""
-        return tuple(map(str, self.failure_lines))
+    def failure_lines(self) -> tuple[str, ...]:
+        """`failures` with their records (`recorded_lines`), unless a program has replaced them."""
+        return self.recorded_lines if self.recorded_lines == self.failures else self.failures
 
     @property
     def complete(self) -> bool:
@@ -165,7 +166,8 @@ class LossMap(Frozen, kw_only=True):
     def as_strict(self) -> Self:
         """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
         added = fail_warnings(self.all_warnings)
-        return replace(self, failure_lines=tuple(dict.fromkeys((*self.failure_lines, *added))), strict_failures=added)
+        lines = tuple(dict.fromkeys((*self.failure_lines, *added)))
+        return replace(self, failures=tuple(map(str, lines)), recorded_lines=lines, strict_failures=added)
 
     def __bool__(self) -> bool:
         return warn_of_truth_test(self)
@@ -286,6 +288,7 @@ def loss_map(
     default = run_scenario(scenario, policy=policy, until=until).verdict()
     sampled = replace(scenario, failure_rates=())
     examples = (make_choice_source(sampled, seed) for seed in (None, 0, 1, 2))
+    lines = tuple(filter(uncertainty.is_certain, drawing.failing))
     return LossMap(
         scenario=scenario,
         windows=tuple(zip(names, drawing.bounds, strict=False)),
@@ -293,7 +296,8 @@ def loss_map(
         summed=drawing.summed,
         schedules=drawing.schedules,
         left=(*unfinished, *map(describe_unresolved, unresolved)),
-        failure_lines=tuple(filter(uncertainty.is_certain, drawing.failing)),
+        failures=tuple(map(str, lines)),
+        recorded_lines=lines,
         interrupted=interrupted,
         unresolved=unresolved,
         assumed_settings=select_assumptions(*default.scenario_notes, *drawing.accounts.assumed_settings),

@@ -216,7 +216,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
     `unlabeled`: the changes of steps without a label that do not survive.
     `run_warnings`: the failed steps of all runs, and the other warnings of the default run.
     `loss_windows`: as for a check, if the scenario has `tolerate`.
-    `failed`: the runs that have each failure, without the tolerated losses.
+    `failing`: the runs that have each failure, without the tolerated losses. `failed`: the same by record.
     """
 
     scenario: Scenario
@@ -224,7 +224,8 @@ class Sweep(Frozen, kw_only=True, dict=True):
     guided: bool = False
     writes: dict[str, SweptWrites]
     anomalies: dict[str, Share]
-    failed: dict[Failure, Share]
+    failing: dict[str, Share]
+    failed: dict[Failure, Share] = {}
     left: tuple[str, ...] = ()
     unresolved: tuple[Entry, ...] = ()
     availability: SweptAvailability = SweptAvailability(0, {}, {})
@@ -250,16 +251,11 @@ class Sweep(Frozen, kw_only=True, dict=True):
         fates = (share.replay for writes in self.writes.values() for share in writes.fates.values())
         roles = self.availability.roles
         worst = (roles[name].worst_replay for name in rank_roles(self.scenario, roles))
-        tokens = (*(share.replay for share in self.failed.values()), *worst, *fates)
+        tokens = (*(share.replay for share in self.failing.values()), *worst, *fates)
         seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
         examples: list[Timing] = [*read_examples(self.scenario, tokens), *seeded]
         used = self.assumed_settings if self.passed else ()
         return find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs", used=used)
-
-    @property
-    def failing(self) -> dict[str, Share]:
-        """`failed`, by the text of each failure."""
-        return {word_line(failure): share for failure, share in self.failed.items()}
 
     @property
     def failures(self) -> tuple[str, ...]:
@@ -269,8 +265,11 @@ class Sweep(Frozen, kw_only=True, dict=True):
     @property
     def failure_lines(self) -> tuple[str, ...]:
         """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+        failed = self.failed
+        if _by_text(failed) != self.failing:  # a user's program has set only the released field
+            failed = _by_record(self.failing)
         lines = []
-        for failure, share in self.failed.items():
+        for failure, share in failed.items():
             runs = f" (in {share.count:,} of {share.runs:,} runs, first with seed {share.first_seed})"
             lines.append(str(replace(failure, condition=runs)))
         return *lines, *self.strict_failures
@@ -356,6 +355,14 @@ class Sweep(Frozen, kw_only=True, dict=True):
         return {str(name): share.to_json(estimated=not self.guided) for name, share in shares.items()}
 
 
+def _by_text(failed: dict[Failure, Share]) -> dict[str, Share]:
+    return {word_line(failure): share for failure, share in failed.items()}
+
+
+def _by_record(failing: dict[str, Share]) -> dict[Failure, Share]:
+    return {get_failure(line): share for line, share in failing.items()}
+
+
 def sweep(
     scenario: Scenario,
     *,
@@ -426,7 +433,7 @@ def _without_tolerated(swept: Sweep) -> Sweep:
 
     tolerated = list_accepted_failures(checked.loss_windows)
     failed = {failure: share for failure, share in swept.failed.items() if str(failure) not in tolerated}
-    return replace(swept, failed=failed, loss_windows=checked.loss_windows)
+    return replace(swept, failing=_by_text(failed), failed=failed, loss_windows=checked.loss_windows)
 
 
 def _make_header(work: SweepJob, first_history: Sequence[AnyEvent]) -> JournalHeader:
@@ -553,6 +560,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
     labels = dict.fromkeys(label for outcome in outcomes for label, _, _ in outcome.writes)
     entries = _collect_entries(work, batches, seeds)
     unresolved = {entry: seed for entry, seed in entries.items() if entry.status is Status.UNRESOLVED}
+    failed = _by_record(count_by(lambda outcome: outcome.failures))
     return Sweep(
         scenario=work.scenario,
         seeds=seeds,
@@ -562,7 +570,8 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
             for label in labels
         },
         anomalies=count_by(lambda outcome: outcome.anomalies),
-        failed={get_failure(line): share for line, share in count_by(lambda outcome: outcome.failures).items()},
+        failing=_by_text(failed),
+        failed=failed,
         left=tuple(f"{describe_unresolved(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
         unresolved=tuple(unresolved),
         assumptions=tuple(entry for entry in entries if entry not in unresolved),
