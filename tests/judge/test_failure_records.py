@@ -10,7 +10,7 @@ import failsim
 from failsim.gate.known_failures import find_excuse
 from failsim.history.fates import Cause, Fate
 from failsim.judge import failure_wording
-from failsim.judge.failure import Failure, Subject
+from failsim.judge.failure import Failure, FailureLine, Subject
 from failsim.judge.failure_wording import Found, Wanted
 from failsim.judge.loss_window import may_be_unavoidable
 from failsim.judge.stored_failures import get_failure, name_failure
@@ -33,8 +33,27 @@ def test_stored_forms(kind):
     assert list(map(name_failure, result.failures)) == names
     assert tuple(str(get_failure(line)) for line in result.failures) == result.failures
 
-    cases = AllCases(count=2, complete=True, questions=(), answers={}, account=(), more_failed=result.failed)
-    assert msgspec.json.decode(msgspec.json.encode(cases), type=AllCases) == cases
+    cases = AllCases(count=2, complete=True, questions=(), answers={}, account=(), more_failures=())
+    cases = replace(cases, more_failures=result.failure_lines)
+    assert msgspec.json.decode(msgspec.json.encode(cases, enc_hook=str), type=AllCases) == cases
+
+    # A saved history has the failures of other cases as text, and they must count as the same expectations.
+    assert [get_failure(line).key for line in result.failures] == [line.key for line in result.failure_lines]
+
+
+@pytest.mark.parametrize("kind", FAILING)
+def test_the_released_arguments_give_the_same_line_and_key(kind):
+    for failure in FAILING[kind][0].run().failed:
+        released = Failure(*msgspec.structs.astuple(failure)[:7])
+        assert (str(released), released.key) == (str(failure), failure.key)
+        assert name_failure(str(released)) == name_failure(str(failure))
+        assert str(replace(released, name="other")) != str(failure)
+
+
+def test_a_line_can_be_made_from_text():
+    line = FailureLine("quorum: lost")
+    line.key = "quorum"
+    assert (line, line.key) == ("quorum: lost", "quorum")
 
 
 @pytest.mark.parametrize(("cause", "expected"), [(Cause.UNSAVED, True), (Cause.WRONG_NODE, False)])

@@ -41,6 +41,7 @@ FAILING = {
     "state of a role": (_STOP.expect(roles={"Shop": {"state": "Online"}}), ["resources: Web"]),
     "quorum and node": (_CRASH.expect(quorum="lost", nodes={"A": "Up"}), ["nodes: A", "quorum"]),
     "registry": (SHOP.steps(EDIT).expect(registry={"A": {KEY: {"Port": 2}}}), [rf"registry: A: {KEY}\Port"]),
+    "registry text": (SHOP.expect(registry={"A": {KEY: {"Port": "a: expected b"}}}), [rf"registry: A: {KEY}\Port"]),
     "events and anomalies": (_CRASH.expect(events=[], anomalies=["torn-save"]), ["events", "anomalies"]),
     "in a step": (
         _STOP.steps({"expect": {"roles": {"Shop": {"state": "Online", "node": "B"}}}, "within": "3min"}),
@@ -52,6 +53,7 @@ FAILING = {
         [f"step 1 (wait) {_UNFINISHED}", f"step 2 (wait) {_UNFINISHED}"],
     ),
     "problem": (SHOP.having(problems=["the role Mail is missing"]).expect(quorum="kept"), ["the role Mail is missing"]),
+    "problem with figures": (SHOP.having(problems=["Mail: expected 3, got 4"]).expect(quorum="kept"), ["Mail"]),
     "warning": (SHOP.steps("Resume-ClusterNode B").expect(quorum="kept"), ["warning (rejected)"]),
     "warning and failure": (
         SHOP.steps("Resume-ClusterNode B").expect(quorum="lost"),

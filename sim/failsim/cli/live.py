@@ -81,8 +81,8 @@ def live(
         simulated = api.run(loaded, **settings)
         uncertainty = simulated.uncertainty
         if uncertainty.cases:  # the case that the simulator shows need not be the one that ran
-            failed = *simulated.failed, *uncertainty.cases.more_failed
-            uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failed=failed))
+            failed = *map(str, simulated.failed), *uncertainty.cases.more_failures
+            uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failures=failed))
     verdict = Verdict(done.history, file=loaded.file, uncertainty=uncertainty)
     if history is not None:
         write_history(history, verdict)

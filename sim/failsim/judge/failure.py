@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
+from functools import cached_property
 from typing import Self
 
 from msgspec.structs import replace
@@ -71,7 +72,13 @@ class Failure(Frozen, omit_defaults=True):
         """Return a copy with other facts, and with the words for them."""
         changed = replace(self, **facts)
         expectation, why = failure_wording.word_reason(changed)
-        return replace(changed, expectation=expectation, why=why)
+        has_none = changed.subject is Subject.WRITES or changed.kind is Wanted.COMPLETION  # as released
+        return replace(changed, expectation="" if has_none else expectation, why=why)
+
+    @property
+    def is_message(self) -> bool:
+        """Whether it has only its words, like one that is made with the released arguments."""
+        return self.kind is Wanted.OTHER and self.finding is Found.NOTHING
 
     @property
     def heading(self) -> tuple[str, ...]:
@@ -88,10 +95,7 @@ class Failure(Frozen, omit_defaults=True):
         """Identifies the expectation in every run that fails it, such as `writes: line 7`. It is not for display."""
         if self.name and self.subject in (Subject.WRITES, Subject.COMMANDS, Subject.SETTINGS):
             return ": ".join(self.heading)
-        if self.kind is Wanted.OTHER and self.finding is Found.NOTHING:  # it has only a message
-            return ": ".join((*self.heading, self.expectation or self.why))
-        facts = (self.finding, self.found, self.detail) if self.kind is Wanted.OTHER else self.expected
-        return ": ".join((*self.heading, *self.target, self.kind, *facts))
+        return ": ".join((*self.heading, failure_wording.word_key(self) or self.expectation or self.why))
 
     @property
     def untimed(self) -> str:
@@ -110,14 +114,16 @@ class Failure(Frozen, omit_defaults=True):
 
 
 class FailureLine(str):
-    """A failure in a released field that holds text. Two of these are equal only if their records are.
+    """A failure in a released field that holds text. Two that have facts are equal only if those are.
 
     The record lacks the write and its location, which differ between the runs that fail in the same way.
     """
 
     failure: Failure
 
-    def __new__(cls, failure: Failure) -> Self:
+    def __new__(cls, failure: Failure | str) -> Self:
+        if isinstance(failure, str):  # the released argument
+            failure = Failure(Subject.STEPS, "", failure)
         line = super().__new__(cls, failure_wording.word_line(failure))
         line.failure = replace(failure, location=None, write=None)
         return line
@@ -126,14 +132,18 @@ class FailureLine(str):
         return FailureLine, (self.failure,)
 
     def __eq__(self, other: object) -> bool:
-        return self.failure == other.failure if isinstance(other, FailureLine) else super().__eq__(other)
+        if not isinstance(other, FailureLine):
+            return super().__eq__(other)
+        if self.failure.is_message or other.failure.is_message:
+            return super().__eq__(other) and self.failure.why == other.failure.why
+        return self.failure == other.failure
 
     def __ne__(self, other: object) -> bool:
         return not self == other
 
     __hash__ = str.__hash__  # so that users can still look it up by its text
 
-    @property
+    @cached_property
     def key(self) -> str:
         return self.failure.key
 

@@ -86,6 +86,17 @@ _FOUND = {
 
 def word_reason(failure: Failure) -> tuple[str, str]:
     """Return a failure's `expectation` and `why`."""
+    expectation = _word_expectation(failure)
+    return expectation, expectation + _word_finding(failure)
+
+
+def word_key(failure: Failure) -> str:
+    """Return the released end of `Failure.key`. Keys are only compared, so any distinct phrases would do."""
+    is_unstated = failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING)
+    return _word_expectation(failure) + (_word_finding(failure) if is_unstated else "")
+
+
+def _word_expectation(failure: Failure) -> str:
     wanted = _WANTED[failure.kind].format(
         failure,
         expected=" or ".join(failure.expected),
@@ -93,22 +104,23 @@ def word_reason(failure: Failure) -> tuple[str, str]:
         max_failovers=format_count(failure.limit, "failover"),
     )
     within = f" within {format_seconds(failure.within)}" if failure.within else ""
-    expectation = ": ".join((*failure.target, wanted + within))
+    return ": ".join((*failure.target, wanted + within))
 
-    found = _FOUND[failure.finding].format(
+
+def _word_finding(failure: Failure) -> str:
+    return _FOUND[failure.finding].format(
         failure,
         downtime=format_seconds(failure.amount / 1e6),
         later_steps=format_count(failure.amount, "later step"),
         cause=f" ({failure.cause})" if failure.cause else "",
-        separator="; " if wanted else "",
+        separator="" if failure.kind is Wanted.OTHER else "; ",
     )
-    return expectation, expectation + found
 
 
 def word_line(failure: Failure) -> str:
     """Return the line under which results list a failure."""
     others = "".join(f" or on {other.found}{_word_occasion(other)}" for other in failure.other_owners)
-    return ": ".join((*failure.heading, failure.why)) + _word_occasion(failure) + others
+    return ": ".join(filter(None, (*failure.heading, failure.why))) + _word_occasion(failure) + others
 
 
 def _word_occasion(failure: Failure) -> str:

@@ -33,7 +33,9 @@ def name_failure(line: str) -> str:
     if failure.kind is Wanted.NO_WARNING:
         return f"warning ({failure.expected[0]})"
     if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_ANOMALY):
-        return ": ".join((*failure.topic, _NAMES[failure.finding].format(failure)))
+        name = ": ".join((*failure.topic, _NAMES[failure.finding].format(failure)))
+        # A user's message or command can read like an expectation, and stored names end before that.
+        return re.sub(r"^(?:step \d+: )?(.*?): expected (?s:.*)", r"\1", name)
     return ": ".join(failure.topic)
 
 
@@ -44,7 +46,7 @@ def get_failure(line: str) -> Failure:
 
 def read_mismatch(unmet: Mismatch, step: int = 0) -> Failure:
     """Return the failure for what a step, or else the end of the run, has found."""
-    *target, wanted = re.split(": (?=expected )", unmet.expectation, maxsplit=1)
+    *target, wanted = filter(None, re.split("(?:^|: )(?=expected )", unmet.expectation, maxsplit=1))
     kind, expected = Wanted.VALUE, [wanted.removeprefix("expected ")]
     if wanted.startswith("expected on "):
         kind, expected = Wanted.OWNER, wanted.removeprefix("expected on ").split(" or ")

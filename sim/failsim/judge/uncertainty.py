@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from failsim.history.account import DISPUTED, GUESSED, Entry, Location, Statement, Status
 from failsim.history.questions import Question
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failure import Failure, Subject
+from failsim.judge.failure import Subject
 from failsim.judge.result import Result
 from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import join_with_and
@@ -111,7 +111,7 @@ class AllCases(Frozen, kw_only=True):
     """The results that the other cases of a procedure add to the one that is shown.
 
     `count`: the cases that differ in the answers to the `questions`. `answers`: those of the shown case, apart from the
-    defaults. `account`: the entries of all cases, which replace its own. `more_failed`: the failures of other cases.
+    defaults. `account`: the entries of all cases, which replace its own. `more_failures`: those of other cases.
     `conditions`: when each failing line runs, unless it always does. `unfinished`: what a reported error leaves.
     """
 
@@ -120,14 +120,10 @@ class AllCases(Frozen, kw_only=True):
     questions: tuple[Question, ...]
     answers: dict[str, str]
     account: tuple[Entry, ...]
-    more_failed: tuple[Failure, ...] = ()
+    more_failures: tuple[str, ...] = ()
     conditions: tuple[tuple[Location, str], ...] = ()
     rollback: Rollback | None = None
     unfinished: tuple[UnfinishedWork, ...] = ()
-
-    @property
-    def more_failures(self) -> tuple[str, ...]:
-        return tuple(map(str, self.more_failed))
 
     def to_json(self) -> JsonObject:
         questions = [

@@ -54,7 +54,7 @@ Document = Mapping[str, Any]
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
 _TIMERS = "durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
 _TIMERS_BRIEF = "default durations, except for those that you set under 'timing:'."
-_STORED_RESTART = WORDINGS["assumed.restart"].rpartition("}")[2]  # in JSON, all such entries have the same code
+_RESTART = "assumed.restart"
 _ONLY_STEPS = "only the faults in the steps happen. Use 'may:' to add faults at any moment."
 
 
@@ -160,10 +160,14 @@ def is_specific(note: ScenarioNote) -> bool:
     return note.brief == note.text
 
 
-def _count_restart(note: ScenarioNote, why: str) -> ScenarioNote:
+def _count_restart(note: ScenarioNote, kind: str) -> ScenarioNote:
     """The length of a restart is only counted, because other lengths are tried."""
-    is_restart = get_kind(why) == "assumed.restart" or why.endswith(_STORED_RESTART)
-    return replace(note.counted, key="timing.node_boot") if is_restart else note
+    return replace(note.counted, key="timing.node_boot") if kind == _RESTART else note
+
+
+def _read_stored_kind(entry: Document) -> str:
+    """Read a stored format: in a JSON document, only its text tells a restart from the other assumptions."""
+    return _RESTART if entry["why"].endswith(WORDINGS[_RESTART].rpartition("}")[2]) else ""
 
 
 def _list_timer_notes(expect: Expect, recovering: Collection[str]) -> Iterator[ScenarioNote]:
@@ -186,7 +190,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         *(() if verdict.strict_failures else verdict.all_warnings),
         *explain_new_warnings(sole_reasons),
         *_list_timer_notes(expect, [name for name, role in roles.items() if role.outages and role.serves_clients]),
-        *(_count_restart(note, entry.why) for entry, note in note_assumptions(verdict.assumptions).items()),
+        *(_count_restart(note, get_kind(entry.why)) for entry, note in note_assumptions(verdict.assumptions).items()),
         *(
             make_assumption("choices", str(each), label=Label.NONE)
             for each in chances
@@ -306,7 +310,7 @@ def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[Sc
             location = Location(entry.get("called_line", entry["line"]), entry.get("called_file", ""))
             where = f"{location}: " if entry["line"] else ""
             note = make_assumption("steps", f"{where}{entry['text']} ({entry['why']})", label=label)
-            yield _count_restart(note, entry["why"])
+            yield _count_restart(note, _read_stored_kind(entry))
 
     # A check knows that a role has no downtime only if it has a bound.
     recovering = [

@@ -26,7 +26,6 @@ from failsim.history.notes import (
     make_assumption,
 )
 from failsim.judge.result import Result, decide
-from failsim.judge.stored_failures import get_failure
 from failsim.judge.uncertainty import AllCases, Uncertainty, get_failure_subject
 from failsim.judge.verdict import Verdict
 from failsim.results import Run
@@ -152,8 +151,8 @@ class Decision:
             complete=not self.searched.left,
             answers=dict(main.answers),
             account=account_for_backouts(tuple(filter(None, revised)), self.searched),
-            more_failed=tuple(
-                get_failure(line) for subject, line in other_failures.items() if subject not in main.failure_by_subject
+            more_failures=tuple(
+                line for subject, line in other_failures.items() if subject not in main.failure_by_subject
             ),
             conditions=conditions.explain_when_run(self.certain, self.cases),
             questions=conditions.list_questions(self.cases),

@@ -37,7 +37,7 @@ def run_all_cases(
     assert cases is not None
     cases = replace(
         cases,
-        more_failed=(*cases.more_failed, *_list_quorum_losses(decision)),
+        more_failures=(*cases.more_failures, *map(str, _list_quorum_losses(decision))),
         account=(*cases.account, *_list_script_errors(decision, warnings)),
     )
     shown.add_findings(uncertainty=replace(shown.uncertainty, cases=cases), case_warnings=warnings)
