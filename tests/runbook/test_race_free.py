@@ -90,7 +90,7 @@ def test_a_change_that_only_a_timeout_reaches_is_judged():
 
 @pytest.mark.slow
 def test_trials_need_no_search_once_a_pass_is_ruled_out(monkeypatch):
-    lines = f"try {{ {EDIT} -ea Stop }} catch {{ {STOP}; {EDIT}; {START} }}", f"{STOP} -Wait 10", START
+    lines = f"try {{ {EDIT} -ea Stop }} catch {{ {STOP} }}", EDIT, f"{STOP} -Wait 10", START
     decision, race_free = find_race_free(*lines)
     assert any(case.failure_by_subject for case in race_free)
     assert compare(lines, monkeypatch) == (decision.passed, True)
