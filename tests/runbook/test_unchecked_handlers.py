@@ -81,3 +81,30 @@ def test_the_error_code_of_a_failed_start_is_unknown(file, guard, code, passed):
     restart = "cluster.exe res App /off /wait", "cluster.exe res App /on /wait"
     text = "\n".join((f"{edit} 8080", "timeout 30", *restart, guard.format(code, f"{edit} 80")))
     assert failsim.check_procedure(file, cluster(), text=text).passed is passed
+
+
+FLAG = f"$ok = $true|{PROBE} catch {{ $ok = $false }}"
+EARLY_ERRORS = {
+    "error in a function": f"function Log {{ REPORT }}|{FLAG}|if (-not $ok) {{|Log|{UNDO}|}}",
+    "write in a function": f"function Undo {{ {UNDO} }}|{FLAG}|if (-not $ok) {{|REPORT|Undo|}}",
+    "else": f"{FLAG}|if ($ok) {{|'done'|}} else {{|REPORT|{UNDO}|}}",
+}
+
+
+@pytest.mark.parametrize("text", EARLY_ERRORS.values(), ids=EARLY_ERRORS)
+def test_an_error_ends_a_branch_before_its_rollback(text):
+    result = check(f"{STRICT}|{text}".replace("REPORT", "Write-Error x"))
+    assert (result.passed, [entry.code for entry in result.verdict.unresolved]) == (None, ["unchecked-handler"])
+    assert check(f"{STRICT}|{text}".replace("REPORT", "Write-Warning x")).passed is True
+
+
+def test_a_failed_start_does_not_make_the_other_branch_a_handler():
+    assert check(f"{STRICT}|$mode = 'Apply'|if ($mode -eq 'Apply') {{|{STOP}|{START}|}} else {{|{UNDO}|}}").passed
+
+
+@pytest.mark.parametrize(("report", "passed", "skipped"), [("Write-Error", None, [UNDO]), ("Write-Warning", True, [])])
+def test_an_error_ends_a_called_rollback_script(tmp_path, report, passed, skipped):
+    (tmp_path / "undo.ps1").write_text(f"{report} x\n{UNDO}")
+    (tmp_path / "a.ps1").write_text(f"{STRICT}\n{EDIT}\n{PROBE} catch {{ & $PSScriptRoot/undo.ps1 }}")
+    result = failsim.check_procedure(tmp_path / "a.ps1", cluster())
+    assert (result.passed, [entry.text for entry in result.verdict.unresolved]) == (passed, skipped)

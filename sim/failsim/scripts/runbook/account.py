@@ -42,7 +42,7 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
             unresolved.append(reason)
         else:
             unchecked = {entry: doubt for entry in not_reached if (doubt := _doubt_handler(entry, searched.tried))}
-            unresolved += unchecked.values()
+            unresolved += (*unchecked.values(), *_doubt_called_handlers(cases))
             not_reached = [entry for entry in not_reached if entry not in unchecked]
 
     # A start that is needless only after a failure does not suggest that the script expects a stopped resource.
@@ -174,7 +174,7 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
     if is_accepted or not account.may_write_registry(write):
         return None
 
-    doubt, test = None, get_argument(write.why, "where")
+    doubt = None
     # The handler's first run decides. With more forced failures, one of them may be what stops it.
     for case in sorted(cases, key=lambda case: len(case.forced_failures)):
         failed = {asked.location.statement for asked in case.questions if asked.name in case.forced_failures}
@@ -188,18 +188,34 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
                 doubt = write.to_unresolved(
                     Reason.of("unchecked-handler.has-stop" if has_stop else account.UNCHECKED_HANDLER)
                 )
-            elif is_entered or _gets_past_test(failed, test, stop, write.location):
+            elif is_entered or _gets_past_test(failed, write, stop, get_argument(entry.why, "passed_tests")):
                 if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_statements - failed):
                     return write.to_unresolved(Reason.of("unchecked-handler.stops", cause=entry.why, where=stop))
                 return None  # the handler decides against the write
     return doubt
 
 
-def _gets_past_test(failed: set[Statement], test: object, stop: object, write: Location) -> bool:
+def _doubt_called_handlers(cases: Sequence[CheckedCase]) -> Iterator[Entry]:
+    """Yield each write of a called file that an error always skips. A case that omits the call lists only that."""
+
+    def skips(case: CheckedCase, write: Entry) -> bool:
+        idle, call = (*case.unresolved, *case.outcome.not_reached), Location(write.location.called_at)
+        is_listed = any(each.command == write.command or each.location == call for each in idle)
+        return is_listed and write.statement not in case.change_statements
+
+    unreached = {entry.command for case in cases for entry in case.outcome.not_reached}
+    stopped = [entry for case in cases for entry in case.unresolved if get_argument(entry.why, "unplanned")]
+    for write in filter(account.may_write_registry, _first_for_each_command(stopped)):
+        if write.location.file and write.command not in unreached and all(skips(case, write) for case in cases):
+            yield write
+
+
+def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed_tests: list[int] | None) -> bool:
     """Whether a failure takes the script past the test that usually skips a write, so that its branch is a handler.
 
     In `if ($apply) { Set-X; exit }`, a failure of `Set-X` that stops the script has not passed the `exit`.
     """
+    write, test = idle.location, get_argument(idle.why, "where")
     if not (failed and isinstance(test, Location) and isinstance(stop, Location)):
         return False
 
@@ -211,6 +227,12 @@ def _gets_past_test(failed: set[Statement], test: object, stop: object, write: L
     own = (each.location for each in failed if each.script in (0, write.script))
     failures = [place(at) for at in own if write.file in ("", at.file)]
     stops_itself = place(stop) in failures and place(stop) != place(write)
+    if passed_tests is not None and get_kind(idle.why) == "branch-not-taken":
+        # The order of lines misleads if there are functions, or if the script stops in the branch above an `else`.
+        if test.line in passed_tests:
+            return not stops_itself
+        if get_argument(idle.why, "outcome") == "true":
+            return False
     return not stops_itself and max(failures, default=(0, 0)) <= place(test) <= place(stop) <= place(write)
 
 

@@ -15,12 +15,12 @@ from failsim.history.account import STOPPED, Entry, Status
 from failsim.scripts.ledger import Finding, site_numbers
 from failsim.scripts.powershell.library.analysis import side_effects
 from failsim.scripts.powershell.library.sql_server import smo_objects
-from failsim.scripts.powershell.runtime.command_sites import BODY, COMMAND, strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import BODY, COMMAND, list_statements, strip_scope_prefix
 from failsim.scripts.powershell.runtime.coverage import SourceCoverage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSValue
 from failsim.syntax.powershell import nodes as ast
-from failsim.syntax.reason import Reason, with_arguments
+from failsim.syntax.reason import Reason, get_argument, with_arguments
 
 _NO_EVIDENCE = Finding(Status.UNRESOLVED, SourceCoverage.NO_EVIDENCE)
 _NEVER_RUN = Finding(Status.UNRESOLVED, Reason("the script block that contains it was never run", code="block-not-run"))
@@ -178,8 +178,19 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
             ran = (inventory.points[each] for each in site_numbers(inventory.within(body) & evidence.executed))
             names = (side_effects.get_called_name(each.node) for each in ran if each.kind == COMMAND)
             return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
+    if get_argument(why, "unplanned"):
+        why = with_arguments(why, passed_tests=list(_list_passed_tests(evidence, number)))
     owner = inventory.points[number].owner
     return with_arguments(why, entered=owner and evidence.executed >> owner & 1)
+
+
+def _list_passed_tests(evidence: SourceCoverage, number: int) -> Iterator[int]:
+    """Yield the lines of the conditions of each `if` whose branch around a point has started."""
+    inventory = evidence.source.inventory
+    for node in (point.node for point in inventory.points[:number] if isinstance(point.node, ast.If)):
+        branches = map(inventory.within, list_statements(node))
+        if any(sites >> number & 1 and sites & evidence.executed for sites in branches):
+            yield from (evidence.source.location(condition.at).line for condition, _ in node.branches)
 
 
 def _find_idle_block(evidence: SourceCoverage, number: int) -> int | None:
