@@ -30,6 +30,7 @@ COMMANDS = {
     },
     "cmd": {
         "EDIT": r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 81 /f",
+        "UNDO": r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 80 /f",
         "STOP": "cluster res App /off /wait",
         "START": "cluster res App /on /wait",
         "WAIT": "timeout 30",
@@ -50,6 +51,12 @@ SCRIPTS = {
     "handler fails": ("ps1", "STRICT~EDIT~WAIT~try {~PROBE~} catch {~Stop-ClusterResource Typo~UNDO~}", HANDLER),
     "harmless handler": ("ps1", "SAVED~try {~PROBE~} catch {~throw [Exception]::new($_)~}", PASS),
     "null method": ("ps1", "STRICT~SAVED~try {~PROBE~} catch {~$null.Foo()~UNDO~}", HANDLER),
+    "piped error": (
+        "ps1",
+        r"function F($n) {~Invoke-Command $n {~'start'~Set-ItemProperty HKLM:\SOFTWARE\Logs Dir y~}~}~"
+        "foreach ($n in 'A', 'B') {~F $n 2>&1 | Write-Host~}",
+        PASS,
+    ),
     "empty loop": ("ps1", "SAVED~MAYBE {~foreach ($i in @()) {~EDIT~}~}", EMPTY),
     "equal edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~STOP~EDIT~START~}", LOST),
     "equal safe edits": ("ps1", "MAYBE {~EDIT~WAIT~} else {~EDIT~WAIT~STOP~START~}", PASS),
@@ -107,6 +114,41 @@ def test_dividing_a_script_changes_no_verdict(tmp_path, first, second, expected)
     assert summarize(as_steps(f"{first}~{second}").having(cases="all").run()) == expected
     assert summarize(as_steps(first, second).having(cases="all").run()) == expected
     assert check(tmp_path, "ps1", main=calls, first=first, second=second) == expected
+
+
+HEALTH_CHECKS = {
+    "ping": ("ps1", "Test-Connection B -Quiet"),
+    "remote block": ("ps1", "Invoke-Command B { 1 } -ea SilentlyContinue"),
+    "cluster query": ("ps1", "cluster.exe res App /status | Out-Null; $LASTEXITCODE -eq 0"),
+    "nested cmd": ("ps1", r'cmd /c "reg query \\B\HKLM\SOFTWARE\Logs" | Out-Null; $LASTEXITCODE -eq 0'),
+    "batch cluster query": ("cmd", "cluster res App /status"),
+    "batch remote query": ("cmd", r"reg query \\B\HKLM\SOFTWARE\Logs"),
+    "nested PowerShell": ("cmd", 'powershell -Command "if (-not (Test-Connection B -Quiet)) { exit 1 }"'),
+}
+CHECKED_TWICE = {
+    "ps1": (
+        "function Test-App { CHECK }~if (-not (Test-App)) { exit 1 }~EDIT~WAIT~if (-not (Test-App)) { BACK }",
+        "if (-not $(CHECK)) { exit 1 }; EDIT; WAIT; if (-not $(CHECK)) { BACK }",
+    ),
+    "cmd": (
+        "call :test || exit /b 1~EDIT~WAIT~call :test || (~BACK~)~exit /b 0~:test~CHECK~exit /b %errorlevel%",
+        "(CHECK || exit /b 1) & EDIT & WAIT & CHECK || (~BACK~)",
+    ),
+}
+
+
+@pytest.mark.parametrize(("shell", "command"), HEALTH_CHECKS.values(), ids=HEALTH_CHECKS)
+def test_a_check_that_works_before_a_change_can_fail_after_it(tmp_path, shell, command):
+    for template in CHECKED_TWICE[shell]:
+        text = template.replace("CHECK", command)
+        assert check(tmp_path, shell, main=text.replace("BACK", "STOP~UNDO~START")) == LOST
+        assert check(tmp_path, shell, main=text.replace("BACK", "UNDO~WAIT")) == PASS
+
+
+def test_a_monitor_has_the_released_tables_of_calls():
+    monitor = as_steps("function F { EDIT }~F~F~UNDO").run().monitor
+    assert list(monitor.callers.values()) == [(2,), (3,)]
+    assert len(set(monitor.positions.values())) == 3
 
 
 def test_a_report_lists_equal_commands_on_one_line_once():

@@ -246,7 +246,14 @@ class Monitor(Ledger):
         rejected = self.excused | {rejection.command for rejection in self.facts.rejections}
         return {location.statement for command, location in self.locations.items() if command in rejected}
 
-    rejected_locations = property(lambda self: {each.location for each in self.rejected_statements})  # a released name
+    # Released names.
+    rejected_locations = property(lambda self: {each.location for each in self.rejected_statements})
+    positions = property(lambda self: {number: at.position for number, at in self.statements.items() if at.position})
+
+    @property
+    def callers(self) -> dict[int, tuple[int, ...]]:
+        called = ((number, at.callers) for number, at in self.statements.items() if at.callers)
+        return {number: tuple(call.calling_line for call in calls) for number, calls in called}
 
     def entries(self, status: Status) -> tuple[Entry, ...]:
         """The entries with this status, except for unresolved ones that are suppressed."""

@@ -45,6 +45,7 @@ class _Running(NamedTuple):
 
 
 _CURRENT: ContextVar[_Running | None] = ContextVar("running script", default=None)
+_OUTER_CALLS: ContextVar[object] = ContextVar("outer calls", default=())
 
 
 @contextmanager
@@ -57,6 +58,16 @@ def inquiring(
         yield
     finally:
         _CURRENT.reset(token)
+
+
+@contextmanager
+def called_from(*place: object) -> Iterator[None]:
+    """Run a nested shell, which does not know where it was started."""
+    token = _OUTER_CALLS.set((_OUTER_CALLS.get(), place))
+    try:
+        yield
+    finally:
+        _OUTER_CALLS.reset(token)
 
 
 def has_asked() -> bool:
@@ -160,9 +171,12 @@ def _list_failing(kind: QuestionKind) -> list[str]:
     return sorted({name.partition("/")[2].rpartition("/")[0] for name in names})
 
 
-def ask_access_failure(location: Location, text: str, node: str | None) -> bool:
-    """Return whether a command fails to reach a node or file. Once it has worked, it does in each round of a loop."""
-    identity = f"reaches/{location}/{node}/{text}"
+def ask_access_failure(location: Location, text: str, node: str | None, callers: object = ()) -> bool:
+    """Return whether a command fails to reach a node or file. Once it has worked, it does in each round of a loop.
+
+    `callers` tells the calls of a function apart: a check that works before a change can fail after it.
+    """
+    identity = f"reaches/{_OUTER_CALLS.get()}/{location!r}/{callers}/{node}/{text}"
     fails = not recall_condition(identity) and bool(ask_failure(location, text, is_trial=True))
     remember_condition(identity, not fails)
     return fails
@@ -170,7 +184,7 @@ def ask_access_failure(location: Location, text: str, node: str | None) -> bool:
 
 def ask_query_failure(location: Location, text: str, callers: object = ()) -> bool:
     """Return whether a query of the cluster fails, as a last resort. In a loop, only its first round can."""
-    current, identity = _CURRENT.get(), f"queried/{location}/{callers}/{text}"
+    current, identity = _CURRENT.get(), f"queried/{_OUTER_CALLS.get()}/{location!r}/{callers}/{text}"
     if current is None or current.inquiry.case is None or recall_condition(identity):
         return False
     remember_condition(identity, True)

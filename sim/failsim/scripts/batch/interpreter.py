@@ -418,8 +418,9 @@ class BatchInterpreter(BatchState):
         """Resume a nested shell. All its requests are attributed to the line that started it."""
         rollbacks.excuse_undo(self)
         machine.disks = self.disks
-        request = self._add_file_name(machine.resume(self.answer), machine)
-        request = relocate_request(request, self.location(self.inner_line))
+        location = self.location(self.inner_line)
+        with questions.called_from(location, self.callers):
+            request = relocate_request(self._add_file_name(machine.resume(self.answer), machine), location)
         if isinstance(request, Execute):
             request = replace(request, callers=self.callers + request.callers)
         self.disks = machine.disks

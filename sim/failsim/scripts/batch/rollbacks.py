@@ -55,9 +55,9 @@ def decide_failure(shell: BatchState, text: str, line: int, *, is_access: bool =
     def ask() -> bool | None:
         with shell.asking_at(location):
             if is_query:
-                return questions.ask_query_failure(location, text)
+                return questions.ask_query_failure(location, text, shell.callers)
             if is_access:  # it only connects or reads
-                return questions.ask_access_failure(location, text, shell.node)
+                return questions.ask_access_failure(location, text, shell.node, shell.callers)
             return questions.ask_failure(location, text, is_trial=True)
 
     fails = conditions.ask_in_loop(shell, location, text, ask) if is_retry else ask()

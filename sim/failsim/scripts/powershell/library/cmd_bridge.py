@@ -28,6 +28,7 @@ from failsim.scripts.powershell.library.external import (
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import Assumed, ScriptBlock, Unknown, to_ps_string
+from failsim.scripts.questions import called_from
 from failsim.syntax import lazy_re as re
 
 # Up to six lines that are not blank, starting with the rest of the current one.
@@ -78,7 +79,8 @@ def resume(shell: PSState, stage: PipelineStage, machine: BatchInterpreter, begu
     `begun`: it has sent a request before, which `shell.answer` answers.
     """
     machine.disks = shell.disks
-    request = machine.resume(shell.answer if begun else None)
+    with called_from(shell.call_path()):
+        request = machine.resume(shell.answer if begun else None)
     shell.disks = machine.disks
     if isinstance(request, ScriptEnd):
         if request.accounted:

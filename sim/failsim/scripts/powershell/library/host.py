@@ -76,6 +76,8 @@ def _begin_host(shell: PSState, stage: PipelineStage) -> None:
 def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge_stream(shell, stage)
     report_logged(stage.text)
+    if values.has_member(item, values.UNKNOWN_DETAILS):  # `2>&1 | Write-Host` shows the error
+        report_logged(item.text or "")
     # A message that only a failure leads to shows that the script has noticed it.
     report_handler(at=shell.location())
     if shell.result is not None:

@@ -245,7 +245,7 @@ def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) ->
     """Return whether a cmdlet fails to connect to another node, or to open any session. Raises Unwind."""
     if node == shell.here and stage.command_name != "New-PSSession":
         return False
-    if not questions.ask_access_failure(shell.location(), stage.text, node):
+    if not questions.ask_access_failure(shell.location(), stage.text, node, shell.call_path()):
         report_if_seen(shell)
         return False
     _report_silent_skip(shell, stage.text, stage.error_action)
@@ -345,7 +345,7 @@ def decide_query(shell: PSState, stage: PipelineStage) -> bool:
     else:
         is_tested = shell.location() in map(shell.source.location, _find_tested_commands(shell.source.inventory))
         is_expected = action not in _STOPS and (action in _SILENT or is_seen or is_tested or _tests_status(shell))
-        fails = is_expected and questions.ask_query_failure(shell.location(), stage.text, [each.at for each in frames])
+        fails = is_expected and questions.ask_query_failure(shell.location(), stage.text, shell.call_path())
     if fails:
         _fail(shell, stage, action)
     return fails

@@ -300,7 +300,7 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None:
     is_reachable = shell.answer is None or not shell.answer.error
     if is_reachable and node != shell.here:
-        is_reachable = not ask_access_failure(shell.location(), stage.text, node)
+        is_reachable = not ask_access_failure(shell.location(), stage.text, node, shell.call_path())
         outcomes.report_if_seen(shell)
     if is_reachable and stage.get_text("Port") not in _OPEN_PORTS:
         why = f"depends on whether port {stage.get_text('Port')} is open on {node}, which is unknown"

@@ -65,7 +65,7 @@ def _query_fails(shell: PSState, stage: PipelineStage, command: Command) -> bool
     is_filtered = type(stage.out) is PipelineStage and not stage.out.command_name.startswith("Out-")
     is_tested = not (is_filtered or shell.source.inventory.uses.keys().isdisjoint(("$?", "$lastexitcode")))
     is_query = command.shell is Shell.CLUSTER and is_read_only(command)
-    return is_query and is_tested and ask_query_failure(shell.location(), command.text)
+    return is_query and is_tested and ask_query_failure(shell.location(), command.text, shell.call_path())
 
 
 def _fails(shell: PSState, stage: PipelineStage | None, command: Command) -> bool:
