@@ -7,7 +7,6 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.history.account import STOPPED, Location
-from failsim.history.jsonl import digest
 from failsim.scripts.markers import find_harmless_markers
 from failsim.scripts.powershell.vm import account, interpreter
 from tests.support.short_scripts import CLUSTER, SHORT, expanded, port, run, run_stored
@@ -224,13 +223,13 @@ def test_an_error_of_powershell_in_a_pasted_session_is_no_command():
     assert verdict.passed is None
 
 
-def test_the_account_is_not_in_the_history(monkeypatch):
+def test_the_account_changes_no_event(monkeypatch):
     text = "if ($false) { STOP }\nforeach ($x in @()) { STOP }\nEDIT"
     verdict = run(text)
     assert verdict.unresolved
     assert verdict.not_reached
     monkeypatch.setattr(account, "entries", lambda _: [])
-    assert digest(run(text).history) == digest(verdict.history)
+    assert run(text).history == verdict.history
 
 
 def test_commands_of_a_called_file_have_its_lines(tmp_path):

@@ -296,6 +296,7 @@ def _configure(world: World, scenario: Scenario) -> None:
         step_count=len(scenario.steps),
         step_expectations={number: step.expect for number, step in enumerate(scenario.steps, 1) if step.expect},
         scripts={number: first_steps[script.text] for number, script in scripts.items()},
+        script_texts={number: script.text for number, script in scripts.items()},
         script_lines=scenario.script_lines,
         outside_hosts={number: each.node for number, each in scripts.items() if each.node not in scenario.machines},
         suppressions=scenario.suppressions,

@@ -21,7 +21,7 @@ from failsim.syntax.reason import Reason
 T = TypeVar("T")
 
 UNSAVED: dict[type, set[str]] = {
-    RunSetup: {"paths"},  # they depend on the working directory
+    RunSetup: {"paths", "script_texts"},  # these depend on the working directory, or can have passwords
     RunFacts: {
         *("rejections", "started_with", "backup_keys", "shadow_data"),  # the driver's own state
         *("handlers", "messages", "risky_commands"),  # only the script checker reads them, in runs of its own

@@ -297,9 +297,11 @@ class Ledger:
         self.annotate(Excused(command))
 
     def locate(
-        self, command: int, location: Location, callers: tuple[Statement, ...] = (), position: tuple[int, ...] = ()
+        self, command: int, location: Location, callers: Iterable[Statement | int] = (), position: tuple[int, ...] = ()
     ) -> None:
-        self.annotate(Located(command, location, callers, position))
+        """Until 0.8.0, a caller was a line number."""
+        calls = tuple(Location(each).statement if isinstance(each, int) else each for each in callers)
+        self.annotate(Located(command, location, calls, position))
 
     def add_key_copy(self, copy: KeyCopy) -> None:
         self.annotate(Copied(copy))

@@ -38,6 +38,9 @@ class RunSetup(Frozen, kw_only=True):
     scripts: Mapping[int, int] = {}
     """For each step with a script, the first step that has the same script."""
 
+    script_texts: Mapping[int, str] = {}
+    """The text of each script, by its step. Only programs written for earlier releases read it."""
+
     script_lines: Mapping[int, tuple[int, int | None]] = {}
     """See `Scenario.script_lines`."""
 
