@@ -84,10 +84,17 @@ def test_the_error_code_of_a_failed_start_is_unknown(file, guard, code, passed):
 
 
 FLAG = f"$ok = $true|{PROBE} catch {{ $ok = $false }}"
+BACK = f"function Back {{ {UNDO} }}|{FLAG}"
 EARLY_ERRORS = {
     "error in a function": f"function Log {{ REPORT }}|{FLAG}|if (-not $ok) {{|Log|{UNDO}|}}",
     "write in a function": f"function Undo {{ {UNDO} }}|{FLAG}|if (-not $ok) {{|REPORT|Undo|}}",
     "else": f"{FLAG}|if ($ok) {{|'done'|}} else {{|REPORT|{UNDO}|}}",
+    "after an exit": BACK + "|if ($ok) { exit 0 }; REPORT; Back",
+    "exit in else": BACK + "|if (-not $ok) { REPORT }|else { exit 0 }|Back",
+    "switch": BACK + "|switch ($ok) {|$true { 'done' }|$false { REPORT; Back } }",
+    "switch with break": BACK + "|switch ($ok) {|$true { break }|$false { REPORT; Back } }",
+    "default": BACK + "|switch ($ok) {|$true { 'done' }|default { REPORT; Back } }",
+    "second call": BACK + "|if ($false) { Back; exit }|if (-not $ok) { REPORT; Back }",
 }
 
 
@@ -96,6 +103,28 @@ def test_an_error_ends_a_branch_before_its_rollback(text):
     result = check(f"{STRICT}|{text}".replace("REPORT", "Write-Error x"))
     assert (result.passed, [entry.code for entry in result.verdict.unresolved]) == (None, ["unchecked-handler"])
     assert check(f"{STRICT}|{text}".replace("REPORT", "Write-Warning x")).passed is True
+
+
+OTHER_MODES = {
+    "exit in a function": "function Done { exit 0 }|if ($true) {|if (-not $ok) { Write-Error x }|Done }|Back",
+    "error before the exit": "if ($true) {|if (-not $ok) { Write-Error x }|exit 0 }|Back",
+    "exit after the error": "if ($true) {|if ($ok) { exit 0 }|Write-Error x|exit 1 }|Back",
+    "default": "switch (1) {|1 { if (-not $ok) { Write-Error x } }|default { Back } }",
+}
+
+
+@pytest.mark.parametrize("text", OTHER_MODES.values(), ids=OTHER_MODES)
+def test_an_error_does_not_make_another_mode_a_handler(text):
+    assert check(f"{STRICT}|{BACK}|{text}").passed is True
+
+
+@pytest.mark.parametrize("test", ["if (-not (Test-Connection B -Quiet))", "cluster.exe res App|if ($LASTEXITCODE)"])
+def test_a_check_can_fail_in_the_second_round(test):
+    loop = f"$done = $false|foreach ($i in 1, 2) {{|{test} {{|if ($done) {{ BACK }}|exit 1 }}|$done = $true }}"
+    result = check(loop.replace("BACK", f"{STOP}|{UNDO}|{START}"))
+    assert result.passed is False
+    assert "lost (offline-edit)" in shown(result)
+    assert check(loop.replace("BACK", f"{UNDO}|Start-Sleep 30")).passed is True
 
 
 def test_a_failed_start_does_not_make_the_other_branch_a_handler():

@@ -23,6 +23,7 @@ from failsim.scenario.script_protocol import CallListener, TracedCall
 from failsim.syntax.reason import Reason, get_argument
 
 _LENGTHS = {ONE: 1, NONE: 0, TWO: 2}
+_REPEATED = "(repeated) "  # a text of its own does not renumber the questions in stored tokens
 
 UNKNOWN_DURATION = "depends on how long the script waits, which is unknown"
 
@@ -172,19 +173,27 @@ def _list_failing(kind: QuestionKind) -> list[str]:
 
 
 def ask_access_failure(location: Location, text: str, node: str | None, callers: object = ()) -> bool:
-    """Return whether a command fails to reach a node or file. Once it has worked, it does in each round of a loop.
+    """Return whether a command fails to reach a node or file. Once it has worked in a loop, that is a last resort.
 
     `callers` tells the calls of a function apart: a check that works before a change can fail after it.
     """
     identity = f"reaches/{_OUTER_CALLS.get()}/{location!r}/{callers}/{node}/{text}"
-    fails = not recall_condition(identity) and bool(ask_failure(location, text, is_trial=True))
+    if recall_condition(identity):
+        fails = _ask_once(location, _REPEATED + text, identity)
+    else:
+        fails = bool(ask_failure(location, text, is_trial=True))
     remember_condition(identity, not fails)
     return fails
 
 
 def ask_query_failure(location: Location, text: str, callers: object = ()) -> bool:
-    """Return whether a query of the cluster fails, as a last resort. In a loop, only its first round can."""
-    current, identity = _CURRENT.get(), f"queried/{_OUTER_CALLS.get()}/{location!r}/{callers}/{text}"
+    """Return whether a query of the cluster fails, as a last resort. In a loop, only its first two rounds can."""
+    place = f"{_OUTER_CALLS.get()}/{location!r}/{callers}"
+    return _ask_once(location, _REPEATED + text if recall_condition(f"{place}/{text}") else text, place)
+
+
+def _ask_once(location: Location, text: str, place: str) -> bool:
+    current, identity = _CURRENT.get(), f"{place}/{text}"
     if current is None or current.inquiry.case is None or recall_condition(identity):
         return False
     remember_condition(identity, True)

@@ -210,7 +210,7 @@ def _doubt_called_handlers(cases: Sequence[CheckedCase]) -> Iterator[Entry]:
             yield write
 
 
-def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed_tests: list[int] | None) -> bool:
+def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed: set[tuple[bool, int]] | None) -> bool:
     """Whether a failure takes the script past the test that usually skips a write, so that its branch is a handler.
 
     In `if ($apply) { Set-X; exit }`, a failure of `Set-X` that stops the script has not passed the `exit`.
@@ -227,10 +227,11 @@ def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed_te
     own = (each.location for each in failed if each.script in (0, write.script))
     failures = [place(at) for at in own if write.file in ("", at.file)]
     stops_itself = place(stop) in failures and place(stop) != place(write)
-    if passed_tests is not None and get_kind(idle.why) == "branch-not-taken":
+    if passed is not None:
         # The order of lines misleads if there are functions, or if the script stops in the branch above an `else`.
-        if test.line in passed_tests:
-            return not stops_itself
+        for why in get_argument(idle.why, "uses") or [idle.why]:  # each call of a function has its own test
+            if isinstance(at := get_argument(why, "where"), Location) and (get_kind(why) == "jump", at.line) in passed:
+                return not stops_itself
         if get_argument(idle.why, "outcome") == "true":
             return False
     return not stops_itself and max(failures, default=(0, 0)) <= place(test) <= place(stop) <= place(write)

@@ -15,7 +15,13 @@ from failsim.history.account import STOPPED, Entry, Status
 from failsim.scripts.ledger import Finding, site_numbers
 from failsim.scripts.powershell.library.analysis import side_effects
 from failsim.scripts.powershell.library.sql_server import smo_objects
-from failsim.scripts.powershell.runtime.command_sites import BODY, COMMAND, list_statements, strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import (
+    BODY,
+    COMMAND,
+    STATEMENT,
+    list_statements,
+    strip_scope_prefix,
+)
 from failsim.scripts.powershell.runtime.coverage import SourceCoverage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSValue
@@ -26,6 +32,7 @@ _NO_EVIDENCE = Finding(Status.UNRESOLVED, SourceCoverage.NO_EVIDENCE)
 _NEVER_RUN = Finding(Status.UNRESOLVED, Reason("the script block that contains it was never run", code="block-not-run"))
 ONLY_FUNCTIONS = Reason.of("only-functions")
 _MAX_CALL_DEPTH = 30
+_JUMPS = ast.Exit, ast.Return, ast.Break, ast.Continue, ast.Throw
 _SETTLED = "get-", "test-", "write-", "out-null", "select", "where", "foreach", "start-sleep"
 """The commands for which the script and the cluster file decide whether they fail, unless a question does."""
 _PER_CALL = ("_", "psitem", "args", "input", "matches")
@@ -136,7 +143,8 @@ class _ReportBuilder:
         for finding in findings:
             if finding is not None and finding.status is Status.UNRESOLVED:
                 return finding
-        return None if None in findings else findings[0]
+        uses = [why for each in findings if each for why in get_argument(each.why, "uses") or [each.why]]
+        return None if None in findings else Finding(Status.NOT_REACHED, with_arguments(uses[0], uses=uses))
 
     def _explain_use(self, evidence: SourceCoverage, use: int, seen: frozenset[str]) -> Finding | None:
         finding = self._find_status(evidence, use, seen)
@@ -179,18 +187,30 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
             names = (side_effects.get_called_name(each.node) for each in ran if each.kind == COMMAND)
             return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
     if get_argument(why, "unplanned"):
-        why = with_arguments(why, passed_tests=list(_list_passed_tests(evidence, number)))
+        why = with_arguments(why, passed_tests=_list_passed_tests(evidence, number))
     owner = inventory.points[number].owner
     return with_arguments(why, entered=owner and evidence.executed >> owner & 1)
 
 
-def _list_passed_tests(evidence: SourceCoverage, number: int) -> Iterator[int]:
-    """Yield the lines of the conditions of each `if` whose branch around a point has started."""
+def _list_passed_tests(evidence: SourceCoverage, number: int) -> set[tuple[bool, int]]:
+    """Return each test or jump that the script was past when an error skipped a point, as (is a jump, line)."""
     inventory = evidence.source.inventory
-    for node in (point.node for point in inventory.points[:number] if isinstance(point.node, ast.If)):
-        branches = map(inventory.within, list_statements(node))
-        if any(sites >> number & 1 and sites & evidence.executed for sites in branches):
-            yield from (evidence.source.location(condition.at).line for condition, _ in node.branches)
+    earlier = inventory.owned[inventory.points[number].owner or 0] & (1 << number) - 1  # in the same body
+    passed: list[ast.Node] = []
+    for _, node, *_ in inventory.points[:number]:
+        clauses = node.branches if isinstance(node, ast.If) else node.clauses if isinstance(node, ast.Switch) else ()
+        started = [block for block in list_statements(node) if inventory.within(block) & evidence.executed]
+        for block in filter(None, list_statements(node)):
+            sites, last = inventory.within(block), block[-1]
+            if sites >> number & 1 and block in started:
+                passed += (test or node for test, _ in clauses)
+            elif isinstance(last, _JUMPS) and (jump := inventory.point(STATEMENT, last.at) & earlier):
+                is_ahead = evidence.find(min(site_numbers(jump))) == evidence.find(number)
+                if not is_ahead or (clauses and started and block not in started):
+                    passed.append(last)
+                elif block in started and not isinstance(last, ast.Break):
+                    return set()  # without the error, this jump would skip the point
+    return {(isinstance(node, _JUMPS), evidence.source.location(node.at).line) for node in passed}
 
 
 def _find_idle_block(evidence: SourceCoverage, number: int) -> int | None:

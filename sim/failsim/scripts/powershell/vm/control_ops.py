@@ -48,7 +48,7 @@ from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.questions import report_handled, report_handler, report_logged, report_result_check
 from failsim.syntax import lazy_re as re
-from failsim.syntax.reason import Reason, unsupported
+from failsim.syntax.reason import Reason, unsupported, with_arguments
 
 
 def _jump(shell: PSState, frame: CallFrame, op: ops.JumpOp) -> None:
@@ -309,7 +309,8 @@ def _matches(frame: CallFrame, op: ops.CaseOp, item: values.PSValue, test: value
 
 def _default_case(shell: PSState, frame: CallFrame, op: ops.DefaultCaseOp) -> None:
     if frame.top.matched:
-        shell.skip(frame, op.end, "another case of the switch matches")
+        why = with_arguments("another case of the switch matches", where=shell.location(), outcome="true")
+        shell.skip(frame, op.end, why)
 
 
 def _define_function(_: PSState, frame: CallFrame, op: ops.FunctionOp) -> None:
