@@ -71,8 +71,9 @@ def test_another_target_is_a_reaction():
 
 
 @pytest.mark.slow
-def test_the_cluster_may_revert_a_change_whose_rollback_fails():
-    edit = f"foreach ($node in 'B', 'A') {{ Invoke-Command $node {{ {EDIT} }} }}"
+@pytest.mark.parametrize("space", [" ", "\n"], ids=["one line", "two lines"])
+def test_the_cluster_may_revert_a_change_whose_rollback_fails(space):
+    edit = f"foreach ($node in 'B', 'A') {{ Invoke-Command $node {{{space}{EDIT} }} }}"
     handlers = f"catch {{ {edit.replace('81', '80')}; throw }}", f"finally {{ {ADD} }}"
     start = "$ErrorActionPreference = 'Stop'; Stop-ClusterGroup Role"
     assert check(start, REMOVE, f"try {{ {edit}; Start-ClusterGroup Role }}", *handlers).passed is True

@@ -114,18 +114,15 @@ def is_only_rolled_back(action: Action, sites: Collection[Statement], cases: Seq
             if not write.fails or _is_undone(verdict, write, sites):
                 continue
             # The case in which the rollback works then shows whether it sets this value back.
-            controls = _list_cases_with_working_rollback(case, sites, cases)
+            controls = _list_cases_with_one_error_less(case, cases)
             if not (write.fate in _REVERTED and case.stopped and any(other.fails(action) for other in controls)):
                 return False
     return is_kept
 
 
-def _list_cases_with_working_rollback(
-    case: CheckedCase, sites: Iterable[Statement], cases: Sequence[CheckedCase]
-) -> list[CheckedCase]:
-    """The other cases that differ only in that a failed command of the rollback works."""
-    written = {site.location.statement for site in sites}
-    failed = {asked.name for asked in case.questions if asked.location.statement in written} & case.forced_errors
+def _list_cases_with_one_error_less(case: CheckedCase, cases: Sequence[CheckedCase]) -> list[CheckedCase]:
+    """The other cases that differ only in that a failed command works, such as the rollback's write or connection."""
+    failed = case.forced_errors
     controls = [{name: answer for name, answer in case.answers.items() if name != left_out} for left_out in failed]
     return [other for other in cases if other.answers in controls]
 
