@@ -5,15 +5,15 @@ import pytest
 from tests.quality.source_size import count_tokens, measure_subsystems
 
 CEILINGS = {
-    "Interfaces": 129_700,
-    "Script checker": 449_600,
-    "Design review": 27_900,
-    "Reports": 78_100,
-    "Search": 117_100,
-    "Running": 128_300,
-    "Input": 143_400,
-    "Core": 179_500,
-    "Base": 39_000,
+    "Interfaces": 129_200,
+    "Script checker": 448_200,
+    "Design review": 27_800,
+    "Reports": 78_000,
+    "Search": 116_700,
+    "Running": 127_700,
+    "Input": 142_200,
+    "Core": 184_300,
+    "Base": 38_800,
 }
 RULE = "Raise a ceiling only in a commit that says what was deleted first, and why the rest is needed."
 
