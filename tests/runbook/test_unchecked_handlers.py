@@ -94,6 +94,9 @@ EARLY_ERRORS = {
     "switch": BACK + "|switch ($ok) {|$true { 'done' }|$false { REPORT; Back } }",
     "switch with break": BACK + "|switch ($ok) {|$true { break }|$false { REPORT; Back } }",
     "default": BACK + "|switch ($ok) {|$true { 'done' }|default { REPORT; Back } }",
+    "catch in Main": BACK + "|function Main {|if ($false) { Back }|" + PROBE + " catch { REPORT; Back } }|Main",
+    "call in Main": f"function Back {{ REPORT|{UNDO} }}|function Main {{|{FLAG}|if (-not $ok) {{ Back }} }}|Main",
+    "caller exits": BACK + "|function Main { Work; exit 0 }|function Work {|if (-not $ok) { REPORT; Back } }|Main",
     "second call": BACK + "|if ($false) { Back; exit }|if (-not $ok) { REPORT; Back }",
 }
 
@@ -107,6 +110,9 @@ def test_an_error_ends_a_branch_before_its_rollback(text):
 
 OTHER_MODES = {
     "exit in a function": "function Done { exit 0 }|if ($true) {|if (-not $ok) { Write-Error x }|Done }|Back",
+    "error and exit in a function": "function Fail { Write-Error x; exit 1 }|if ($ok) { exit 0 }|else { Fail }|Back",
+    "rollback is off": f"function Main {{|if ($no) {{ Back }}|{PROBE} catch {{|{STOP}|{START}|"
+    "if ($no) { Back } } }|Main",
     "error before the exit": "if ($true) {|if (-not $ok) { Write-Error x }|exit 0 }|Back",
     "exit after the error": "if ($true) {|if ($ok) { exit 0 }|Write-Error x|exit 1 }|Back",
     "default": "switch (1) {|1 { if (-not $ok) { Write-Error x } }|default { Back } }",

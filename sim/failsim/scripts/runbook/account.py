@@ -183,6 +183,7 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
                 continue
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
             is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
+            is_entered = is_entered or (len(case.forced_failures) == 1 and _stops_in_new_scope(failed, entry, write))
             if get_argument(entry.why, "guards"):
                 has_stop = any(_ERROR_ACTION_STOP.search(script.code) for script in case.scenario.scripts)
                 doubt = write.to_unresolved(
@@ -193,6 +194,17 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
                     return write.to_unresolved(Reason.of("unchecked-handler.stops", cause=entry.why, where=stop))
                 return None  # the handler decides against the write
     return doubt
+
+
+def _stops_in_new_scope(failed: set[Statement], entry: Entry, idle: Entry) -> bool:
+    """Whether a failure enters a handler or function that does not usually run, and another error then ends it."""
+    own, usual = get_argument(entry.why, "scope"), get_argument(idle.why, "scope")
+    if not (own and usual and get_argument(entry.why, "unplanned")):
+        return False
+    (file, sites, ran), (usual_file, _, usually_ran) = own, usual
+    is_new = file == usual_file and sites & ran and not sites & usually_ran
+    stop = replace(get_argument(entry.why, "where").statement, script=entry.location.script)
+    return bool(is_new) and stop not in failed
 
 
 def _doubt_called_handlers(cases: Sequence[CheckedCase]) -> Iterator[Entry]:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from failsim.history.account import STOPPED, Entry, Status
+from failsim.history.account import STOPPED, Entry, Statement, Status
 from failsim.scripts.ledger import Finding, site_numbers
 from failsim.scripts.powershell.library.analysis import side_effects
 from failsim.scripts.powershell.library.sql_server import smo_objects
@@ -170,8 +170,9 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
     """Add to a reason whether the `catch`, `trap` or function around its point was `entered`.
 
     For a handler that was not, add whether it `guards` a command that ran and can fail.
+    For one that was, `scope` has its file, its points, and all points that ran in that file.
     """
-    inventory = evidence.source.inventory
+    inventory, file = evidence.source.inventory, evidence.source.file
     for point in reversed(inventory.points[:number]):  # the innermost handler first
         match point.node:
             case ast.Try(body=body, catches=catches):
@@ -182,17 +183,19 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
                 continue
         if (sites := inventory.within(handler)) >> number & 1:
             if sites & evidence.executed:
-                return with_arguments(why, entered=True)
+                return with_arguments(why, entered=True, scope=(file, sites, evidence.executed))
             ran = (inventory.points[each] for each in site_numbers(inventory.within(body) & evidence.executed))
             names = (side_effects.get_called_name(each.node) for each in ran if each.kind == COMMAND)
             return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
     if get_argument(why, "unplanned"):
-        why = with_arguments(why, passed_tests=_list_passed_tests(evidence, number))
+        stop = get_argument(why, "where").statement
+        why = with_arguments(why, passed_tests=_list_passed_tests(evidence, number, stop))
     owner = inventory.points[number].owner
-    return with_arguments(why, entered=owner and evidence.executed >> owner & 1)
+    scope = file, 1 << (owner or 0), evidence.executed
+    return with_arguments(why, entered=owner and evidence.executed >> owner & 1, scope=scope)
 
 
-def _list_passed_tests(evidence: SourceCoverage, number: int) -> set[tuple[bool, int]]:
+def _list_passed_tests(evidence: SourceCoverage, number: int, stop: Statement) -> set[tuple[bool, int]]:
     """Return each test or jump that the script was past when an error skipped a point, as (is a jump, line)."""
     inventory = evidence.source.inventory
     earlier = inventory.owned[inventory.points[number].owner or 0] & (1 << number) - 1  # in the same body
@@ -210,6 +213,8 @@ def _list_passed_tests(evidence: SourceCoverage, number: int) -> set[tuple[bool,
                     passed.append(last)
                 elif block in started and not isinstance(last, ast.Break):
                     return set()  # without the error, this jump would skip the point
+            elif isinstance(last, ast.Exit) and block[1:] and evidence.source.location(block[-2].at).statement == stop:
+                return set()  # a function reports the error, and would then exit anyway
     return {(isinstance(node, _JUMPS), evidence.source.location(node.at).line) for node in passed}
 
 
