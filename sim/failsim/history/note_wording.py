@@ -14,7 +14,7 @@ class Label(StrEnum):
 
 
 class NoteParts(NamedTuple):
-    """What a note says. As a tuple, it lets `json` encode every field of a note. Files store it in this order."""
+    """The parts of a note. It is a tuple so that `json` can encode it. Files store the fields in this order."""
 
     label: Label
     statement: str

@@ -1,4 +1,4 @@
-"""What the judge reads besides the events: what is constant in a run, and what the driver learns during it.
+"""The judge's input besides the events: a run's constants, and the facts that the driver learns during it.
 
     RunSetup      constant                      `Ledger.configure`
     RunFacts      only its final value counts   `Ledger.learn`
@@ -73,7 +73,7 @@ class RunSetup(Frozen, kw_only=True):
 
 
 class RunFacts(Frozen, kw_only=True):
-    """What the driver has learned so far, and no event records. No field is ever changed in place."""
+    """The facts that the driver has learned so far, and that no event records. No field is ever changed in place."""
 
     # --- the cluster
 
@@ -130,7 +130,7 @@ class RunFacts(Frozen, kw_only=True):
     """The statements at which a script has noticed a failure, each with any caught error."""
 
     messages: frozenset[str] = frozenset()
-    """What the scripts have printed or logged."""
+    """The messages that the scripts have printed or logged."""
 
     rejections: tuple[Rejection, ...] = ()
     """The rejected commands that a running script may still make up for."""

@@ -87,7 +87,7 @@ class Failure(Frozen, omit_defaults=True):
 
     @property
     def topic(self) -> tuple[str, ...]:
-        """What is checked, whether by a step or at the end, such as `("roles", "Shop")`."""
+        """The object that is checked, whether by a step or at the end, such as `("roles", "Shop")`."""
         return self.target if self.step and self.target else self.heading + self.target
 
     @property

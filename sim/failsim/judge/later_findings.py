@@ -1,4 +1,4 @@
-"""What is found out about a run after its end, mostly from other runs. Its history keeps that too."""
+"""The findings about a run that are made after its end, mostly from other runs. Its history keeps them too."""
 
 from collections.abc import Iterator, Sequence
 

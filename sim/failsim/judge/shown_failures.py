@@ -76,6 +76,6 @@ def _merge(first: Failure, *later: Failure) -> Failure:
 
 
 def name_expectation(failure: str) -> str:
-    """What is the same for every way in which a line's expectation can fail. All anomalies or events count as one."""
+    """Identify a line's expectation, however it fails. All anomalies or events count as one."""
     record = get_failure(failure)
     return record.subject if record.subject in (Subject.ANOMALIES, Subject.EVENTS) else record.key

@@ -24,7 +24,7 @@ _NAMES = {
     Found.UNFINISHED: "{0.expected[0]} " + NEVER_COMPLETED,
     Found.MESSAGE: "unexpected {0.expected[0]}: {0.detail}",
 }
-"""What a name in `roles.csv` has after the topic, unless the failure is that of a stated expectation."""
+"""The part of a name in `roles.csv` after the topic, unless the failure is that of a stated expectation."""
 
 
 def name_failure(line: str) -> str:
