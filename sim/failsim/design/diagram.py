@@ -89,7 +89,7 @@ def _run_example(scenario: Scenario, roles: tuple[str, ...], seed: int) -> tuple
     votes = world.cluster.votes  # those in force at the last failure
     while run.step() and len(world.done) < len(scenario.steps):
         votes = world.cluster.votes
-    service = ServiceState(world.recorder.ledger.begin)
+    service = ServiceState(world.ledger.begin)
     for event in run.finish():
         service.take(event, ())
 

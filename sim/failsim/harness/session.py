@@ -194,9 +194,7 @@ class Session:
             self.authors[index] = loaded.act.resource, loaded.act.node
         self.steps.append(step)
         world.steps += (loaded,)
-        world.recorder.ledger.configure(
-            step_count=len(world.steps)
-        )  # a step beyond this count is taken for one under `may:`
+        world.ledger.configure(step_count=len(world.steps))  # a step beyond this count is taken for one under `may:`
 
         # A step first waits for its time. That is now, so cancel the timer and complete the wait directly.
         before, operation = world.recorder.last, RunStep(None, index)

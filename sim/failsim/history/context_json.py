@@ -38,7 +38,8 @@ def encode_context(context: RunContext) -> object:
     if not any(key.startswith(STATED_ANSWER) for key, _ in context.setup.stated_settings):
         needed = tuple((after, each) for after, each in context.annotations if not isinstance(each, Asked))
         context = msgspec.structs.replace(context, annotations=needed)
-    parts = {name: _encode(part, context.setup.paths) for name, part in _list_saved_fields(context)}
+    file_names = {f"{path}:": f"{PureWindowsPath(path).name}:" for path in context.setup.paths if path}
+    parts = {name: _encode(part, file_names) for name, part in _list_saved_fields(context)}
     return {name: part for name, part in parts.items() if part}  # one may have only `UNSAVED` fields
 
 
@@ -52,7 +53,7 @@ def convert_record(data: object, kind: type[T]) -> T:
     return msgspec.convert(data, kind, str_keys=True, dec_hook=lambda _, text: KeyPath.parse(text))
 
 
-def _encode(value: object, paths: tuple[str, ...]) -> object:
+def _encode(value: object, file_names: Mapping[str, str]) -> object:
     match value:
         case Enum():
             return value.value
@@ -60,22 +61,22 @@ def _encode(value: object, paths: tuple[str, ...]) -> object:
             # A verdict words a reason again, and reads none of its other data.
             shown = {name: str(each) if isinstance(each, Location) else each for name, each in value.arguments.items()}
             arguments = {name: each for name, each in shown.items() if isinstance(each, str | int)}
-            return {_REASON: _encode((str(value), value.remedy, value.code, value.kind, arguments), paths)}
+            return {_REASON: _encode((str(value), value.remedy, value.code, value.kind, arguments), file_names)}
         case str() | KeyPath():
             text = str(value)
-            for path in filter(None, paths):
-                text = text.replace(f"{path}:", f"{PureWindowsPath(path).name}:")
+            for path, file_name in file_names.items():
+                text = text.replace(path, file_name)
             return text
         case int() if not isinstance(value, bool):
             return int(value)  # the shells have integer types of their own, which msgspec rejects
         case msgspec.Struct():
-            return {name: _encode(item, paths) for name, item in _list_saved_fields(value)}
+            return {name: _encode(item, file_names) for name, item in _list_saved_fields(value)}
         case Mapping():
-            return {str(key): _encode(item, paths) for key, item in value.items()}
+            return {str(key): _encode(item, file_names) for key, item in value.items()}
         case frozenset():
-            return sorted((_encode(item, paths) for item in value), key=repr)
+            return sorted((_encode(item, file_names) for item in value), key=repr)
         case tuple() | list():
-            return [_encode(item, paths) for item in value]
+            return [_encode(item, file_names) for item in value]
     return msgspec.to_builtins(value)
 
 

@@ -9,9 +9,9 @@ from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
 from failsim.history.context_json import convert_record
 from failsim.history.events import AnyEvent, Attachment
 from failsim.history.expect import Invariant
-from failsim.history.ledger import HistoryError, Ledger, get_context
+from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, get_context
 from failsim.history.notes import ScenarioNote
-from failsim.history.run_facts import Annotation, Noted, RunContext
+from failsim.history.run_facts import Annotation, Noted
 from failsim.json_types import Frozen
 from failsim.judge.uncertainty import CERTAIN, Uncertainty
 
@@ -34,7 +34,7 @@ NO_FINDINGS = LaterFindings()
 
 def attach_findings(history: Sequence[AnyEvent], findings: LaterFindings) -> tuple[AnyEvent, ...]:
     """Return the history with these findings in its `end` event."""
-    context = replace(get_context(history) or RunContext(), findings=None if findings == NO_FINDINGS else findings)
+    context = replace(get_context(history) or NO_CONTEXT, findings=None if findings == NO_FINDINGS else findings)
     if findings.uncertainty.cases is not None:
         annotations = tuple((after, _hide_unreached_command(each)) for after, each in context.annotations)
         context = replace(context, annotations=annotations)

@@ -6,7 +6,7 @@
     monitor.copy()                  # an independent copy
     state_key(monitor)              # equal for monitors that will judge alike (`failsim.judge.state_key`)
 
-Passing it as a run's ledger (`ledger=Monitor`) avoids a second pass: it is then `run.world.recorder.ledger`, and is
+Passing it as a run's ledger (`ledger=Monitor`) avoids a second pass: it is then `run.world.ledger`, and is
 copied with the run. For an existing history, use `monitor_history`.
 
 `take` lets the ledger move the data first, and then calls the method that `_READERS` lists for the event. These methods

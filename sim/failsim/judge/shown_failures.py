@@ -38,11 +38,9 @@ def word_failure(verdict: Verdict, line: str) -> str:
     """As `name_misplaced_role`. Also, a role that runs nowhere is not "found on" the node that owns it."""
     failure = next((get_failure(own) for own in verdict.failure_lines if own == line), None) or get_failure(line)
     role_of = {name: resource.group for name, resource in verdict.begin.resources.items()}
-    if (
-        expect := verdict.monitor.run_setup.step_expectations.get(failure.step)
-        if failure.step
-        else verdict.begin.expect
-    ):
+    of_steps = verdict.monitor.run_setup.step_expectations
+    expect = of_steps.get(failure.step) if failure.step else verdict.begin.expect
+    if expect:
         failure = _name_role(failure, expect, role_of)
 
     if failure.finding is Found.OWNER and failure.topic[0] == Subject.ROLES and line in map(str, verdict.failed):

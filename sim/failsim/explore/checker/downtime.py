@@ -137,7 +137,7 @@ def as_outages(downtime: int) -> tuple[Outage, ...]:
 
 
 def get_monitor(world: World) -> AvailabilityMonitor:
-    monitor = world.recorder.ledger
+    monitor = world.ledger
     assert isinstance(monitor, AvailabilityMonitor)
     return monitor
 

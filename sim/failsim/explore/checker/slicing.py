@@ -225,7 +225,7 @@ class SliceState(Frozen):
     def _settle_time(self, world: World) -> int:
         """Return a time within which every group that is adrift is online and flushed, even one resource at a time."""
         plan = world.plan
-        kept = [name for name, _ in world.recorder.ledger.newest if plan.resources[name].group not in self.of.removed]
+        kept = [name for name, _ in world.ledger.newest if plan.resources[name].group not in self.of.removed]
         transfer = max(longest(plan.timing[timer]) for timer in TRANSFERS)
         # A kept checkpoint queues at most a save and a restore at once.
         time_per_restore = self._queue_time(plan) + 2 * (len(kept) + len(world.claims)) * transfer

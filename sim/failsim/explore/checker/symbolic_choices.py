@@ -152,7 +152,7 @@ class SymbolicChoices(Choices):
         return node
 
     def note_step(self, index: int, world: World) -> None:
-        if index >= (world.recorder.ledger.run_setup.step_count or 0):
+        if index >= (world.ledger.run_setup.step_count or 0):
             self._mark(Mark(FAULT, find_period(world), world.cluster, dict(self.path.region.picks)))
 
     def _mark(self, mark: Mark) -> None:

@@ -80,7 +80,7 @@ class AimedChoices(Choices):
                 self.lines[index] = script.machine.reached
 
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
-        count = world.recorder.ledger.run_setup.step_count
+        count = world.ledger.run_setup.step_count
         is_fault = [isinstance(flight.effect, AwaitStep) and flight.effect.index == count for flight in tied]
         if self.aim is not None and any(is_fault) and len(tied) > 1:
             name = f"{subject}/{self._counts.get(subject, 0) + 1}"

@@ -126,7 +126,7 @@ def collect_result(
 
 
 def get_run_monitor(world: World) -> Monitor:
-    monitor = world.recorder.ledger
+    monitor = world.ledger
     assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
     return monitor
 

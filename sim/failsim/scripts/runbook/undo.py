@@ -345,7 +345,7 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
         resources[name] = replace(resources[name], checkpoints=tuple(checkpoint.key for checkpoint in listed))
 
     database = KeyPath.parse("Cluster")
-    registry = {node: world.recorder.ledger.nodes[node].tree.without_key(database) for node in plan.nodes}
+    registry = {node: world.ledger.nodes[node].tree.without_key(database) for node in plan.nodes}
     # A change that is lost has its own finding. Once that is fixed, the undo has this data to replace.
     for write in change.verdict.writes:
         event = change.run.monitor.courses[write.id].event
@@ -353,6 +353,6 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
             registry = {node: tree.with_value(event.key, event.value, event.data) for node, tree in registry.items()}
 
     changed = replace(cluster.cluster, resources=resources)
-    cluster = replace(cluster, shadow_data=world.recorder.ledger.facts.shadow_data)
-    backups = dict(world.recorder.ledger.facts.backup_keys)
+    cluster = replace(cluster, shadow_data=world.ledger.facts.shadow_data)
+    backups = dict(world.ledger.facts.backup_keys)
     return replace(cluster, cluster=changed, registry=registry, written_files=world.files, backup_keys=backups, text="")

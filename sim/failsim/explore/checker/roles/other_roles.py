@@ -360,7 +360,7 @@ def _has_failed_member(cluster: ClusterState) -> bool:
 
 def _only_awaits_faults(world: World) -> bool:
     """Return whether the run could end now, although a `may:` fault or a failback has not occurred yet."""
-    flights, steps = world.clock.flights, world.recorder.ledger.run_setup.step_count or 0
+    flights, steps = world.clock.flights, world.ledger.run_setup.step_count or 0
     waiting = [pending.effect.index for pending in flights.under(AwaitStep)]
     return min(waiting, default=steps if flights.under(AwaitHour) else -1) >= steps and is_quiescent(world)
 
