@@ -12,7 +12,7 @@ from zlib import crc32
 
 ROOT = Path(__file__).parents[2]
 RESULTS = "reports/figures.json"
-PAGE = "sim/docs/reference/figures.md"
+PAGE = "reports/evidence/figures.md"
 
 
 class SetupError(Exception):

@@ -21,7 +21,7 @@ from rich.console import Console
 from failsim.json_types import Frozen
 from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph
 
-FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/reference/facts.md`."
+FACTS = "The numbered facts are listed in failsim's documentation, in `reports/evidence/facts.md`."
 
 
 class SourceStrength(StrEnum):
