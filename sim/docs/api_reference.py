@@ -24,38 +24,47 @@ SECTIONS = {
     "Programs and crashes": "Program SharedFolder crashes Stopping",
     "Hypothesis": "strategies.runs strategies.schedules strategies.scenarios strategies.ClusterMachine",
     "The pytest fixture": "pytest_plugin.hooks.Failsim",
-    "Results of one run": """Run Verdict judge.verdict.WriteGroup judge.verdict.WriteVerdict Fate Cause AnomalyKind
+    "Results": "Run Verdict judge.verdict.WriteGroup Check Sweep Survival ProcedureResult",
+}
+"""The names in each section, relative to the package `failsim`."""
+
+ONLY_NAMED = {
+    "Parts of a run's result": """judge.verdict.WriteVerdict Fate Cause AnomalyKind
         judge.lost_settings.LostSetting history.account.Entry history.account.Location
         judge.conditions.OwnerCondition judge.conditions.OtherOwner report.moment.Moment""",
-    "Results of many runs": """Check explore.check.CheckedWrites explore.check.Shown
-        explore.checker.availability.CheckedAvailability explore.checker.availability.Guarantee
-        Sweep explore.sweep.SweptWrites explore.sweep.SweptAvailability explore.sweep.SweptRole explore.sweep.Share
-        Survival design.results.Cell design.results.Answer design.results.Survives
-        LossMap Shrunk explore.blame.Cure""",
-    "Results of scripts and audits": "ProcedureResult scripts.runbook.result.Correction Audit",
-    "Errors": "ScenarioError ClusterError TokenError SimulationError MapError",
+    "Parts of a check": """explore.check.CheckedWrites explore.check.Shown
+        explore.checker.availability.CheckedAvailability explore.checker.availability.Guarantee""",
+    "Parts of a sweep": """explore.sweep.SweptWrites explore.sweep.SweptAvailability explore.sweep.SweptRole
+        explore.sweep.Share""",
+    "Parts of a design review": "design.results.Cell design.results.Answer design.results.Survives",
+    "Other results": "LossMap Shrunk explore.blame.Cure scripts.runbook.result.Correction Audit",
+    "[Errors](python.md#errors)": "ScenarioError ClusterError TokenError SimulationError MapError",
     "Helpers of the command line": """api.as_scenario api.run_and_blame api.load_designs api.scenario_imported
         api.write_imported""",
 }
-"""The names in each section, relative to the package `failsim`."""
+"""The public names that the page lists without a description."""
+
+DETAILS = "\n\nDetails:\n"
+"""Begins the part of a docstring that only `help()` shows."""
 
 CREATED_BY_USERS = {"Simulation", "Program", "SharedFolder"}
 """The classes whose constructor is shown. failsim creates the instances of the others."""
 
 ONLY_MEMBERS = {
     "ClusterMachine": "cluster applications editable settling_time new_value seeds shared",
-    "LostSetting": "text why",
-    "ProcedureResult": "passed reasons findings notes to_json to_html show",
-    "Shrunk": "steps",
-    **dict.fromkeys(("Audit", "CheckedAvailability", "Correction", "Cure", "Entry", "Location"), ""),
-    **dict.fromkeys(("ScenarioError", "SharedFolder"), ""),
+    "Run": "reasons chances deciding at plot",
+    "Verdict": "passed failures writes outages resources replay all_warnings unresolved as_strict to_json",
+    "Check": "passed complete reasons counterexample writes availability all_warnings as_strict to_json",
+    "Sweep": "passed reasons writes availability all_warnings as_strict to_json",
+    "Survival": "passed summary cells risks find_cell to_json",
+    "ProcedureResult": "passed reasons verdict check fix findings to_json to_html",
+    "SharedFolder": "",
 }
-"""The public methods and properties of classes that also have internal ones."""
+"""The members that are shown, for classes that also have internal or rarely used ones."""
 
 SEE_ALSO = {
     "Scenario": "See the [scenario keys](language.md).",
     "Failsim": "A test gets it through an argument named `failsim`.",
-    **dict.fromkeys(("Fate", "Cause"), "See [fates and causes](fates.md)."),
 }
 
 Definition = ast.FunctionDef | ast.ClassDef
@@ -118,7 +127,7 @@ def _read_attribute_docstring(following: ast.stmt | None) -> str:
 
 def _format_docstring(text: str) -> Iterator[str]:
     """Yield Markdown paragraphs. An indented paragraph is code, and a line that describes an argument starts one."""
-    for paragraph in re.split(r"\n\n|(?<=\.)\n(?=`\w+`:)", text):
+    for paragraph in re.split(r"\n\n|(?<=\.)\n(?=`\w+`:)", text.partition(DETAILS)[0]):
         yield paragraph if paragraph.startswith("    ") else escape(paragraph)
 
 
@@ -183,27 +192,24 @@ def _describe_class(name: str, module: str, definition: ast.ClassDef) -> Iterato
         yield "It also has the attributes and methods of [`Verdict`](#verdict)."
 
     only = ONLY_MEMBERS.get(definition.name)
-    is_enum = any(ast.unparse(base).endswith("Enum") for base in definition.bases)
     attributes: list[tuple[str, str, str]] = []
     methods: list[str] = []
     for member, (node, docstring) in members.items():
-        if member.startswith("_"):
+        if member.startswith("_") or (only is not None and member not in only.split()):
             continue
-        is_public = bool(docstring) if only is None else member in only.split()
+        is_public = bool(docstring) or only is not None
         match node:
             case ast.AnnAssign() if docstring or definition.name not in CREATED_BY_USERS:
                 default = f"Default: `{ast.unparse(node.value)}`." if node.value else ""
                 is_setting = ast.unparse(node.annotation).startswith("ClassVar")
                 description = f"{escape(docstring)} {default if is_setting else ''}"
                 attributes.append((f"`{member}`", f"`{ast.unparse(node.annotation)}`", description))
-            case ast.Assign() if is_enum:
-                attributes.append((f"`{member}`", f"`{ast.unparse(node.value)}`", escape(docstring)))
             case ast.FunctionDef(returns=ast.expr() as returns) if is_public and _is_property(node):
                 attributes.append((f"`{member}`", f"`{ast.unparse(returns)}`", escape(docstring)))
             case ast.FunctionDef() if is_public:
                 methods += [f"#### {definition.name}.{member}", *_describe_function(member, node, docstring)]
     if attributes:
-        header = ("Member", "Value", "Description") if is_enum else ("Attribute", "Type", "Description")
+        header = ("Attribute", "Type", "Description")
         columns = 3 if any(description.strip() for _, _, description in attributes) else 2
         yield table(header[:columns], (row[:columns] for row in attributes))
     yield from methods
@@ -213,10 +219,22 @@ def _is_property(function: ast.FunctionDef) -> bool:
     return any(ast.unparse(decorator).endswith("property") for decorator in function.decorator_list)
 
 
-def _describe(name: str) -> Iterator[str]:
+def _require(name: str) -> tuple[str, Definition]:
     if not (found := _find(name)):
-        raise ValueError(f"{name} is not a function or class; correct SECTIONS in sim/docs/api_reference.py")
-    module, definition = found
+        raise ValueError(f"{name} is not a function or class; correct the names in sim/docs/api_reference.py")
+    return found
+
+
+def _list_other_names() -> Iterator[tuple[str, str]]:
+    for subject, text in ONLY_NAMED.items():
+        names = [f"failsim.{name}" for name in text.split()]
+        for name in names:
+            _require(name)
+        yield subject, ", ".join(f"`{name}`" for name in names)
+
+
+def _describe(name: str) -> Iterator[str]:
+    module, definition = _require(name)
     if isinstance(definition, ast.FunctionDef):
         yield f"### {name}"
         yield from _describe_function(name, definition, ast.get_docstring(definition) or "")
@@ -228,7 +246,7 @@ def _describe(name: str) -> Iterator[str]:
 
 
 def page() -> str:
-    """Return a table of contents, followed by every function and class."""
+    """Return a table of contents, followed by the entry points and their results."""
     contents, blocks = [], []
     for section, names in SECTIONS.items():
         blocks.append(f"## {section}")
@@ -239,11 +257,13 @@ def page() -> str:
             anchor = re.sub(r"\W", "", heading.lower())
             links.append(f"[`{name.rpartition('.')[2]}`](#{anchor})")
         contents.append((section, ", ".join(links)))
+    blocks += ["## Other public names", table(("Subject", "Names"), _list_other_names())]
     api = _parse("failsim.api")
     assert api is not None
     introduction = [
         "# Python API reference",
-        "This page lists signatures and docstrings. For examples and explanations, see [Python API](python.md).",
+        "This page lists the entry points and the main attributes of their results. Python's `help()` shows the rest, "
+        "as in `help(failsim.Verdict)`. For examples and explanations, see [Python API](python.md).",
         *_format_docstring((ast.get_docstring(api) or "").partition("\n\n")[2]),
         table(("Subject", "Functions and classes"), contents),
     ]

@@ -3,6 +3,7 @@
 The pages are Markdown that reads as well without it. The training notebooks are fetched from where trainers find them.
 """
 
+import posixpath
 import re
 from pathlib import Path
 from shutil import copytree, ignore_patterns
@@ -25,13 +26,26 @@ html_theme_options: dict[str, Any] = {
 }
 linkcheck_ignore = [r"https?://.*"]
 
+PARENT_LINK = re.compile(r"(?<!!)\[(?P<text>[^][]+)\]\((?P<path>\.\./[^)#]*)[^)]*\)")
+
 
 def fit(_app: Any, page: str, text: list[str]) -> None:
     """Let links lead to where things are in the site, and make anchors that are HTML known to it."""
-    text[0] = re.sub(r'(?m)^<a id="([\w-]+)"></a>', r"(\1)=\n", text[0])
-    text[0] = re.sub(r"\]\((\.\./)+notebooks/", f"]({'../' * page.count('/')}notebooks/", text[0])
+    text[0] = re.sub(r'(?m)^- <a id="([\w-]+)"></a>', r"- (\1)=\n  ", text[0])
+    text[0] = re.sub(r"\]\((\.\./)+notebooks/(?=[\w-]+\.ipynb)", f"]({'../' * page.count('/')}notebooks/", text[0])
+    text[0] = PARENT_LINK.sub(lambda link: name_outside_file(link, page), text[0])
     if page == "index":
         text[0] = add_contents(text[0])
+
+
+def name_outside_file(link: re.Match[str], page: str) -> str:
+    """Replace a link to a file that is not part of the site, such as the evidence, with its path."""
+    path = posixpath.normpath(posixpath.join("sim/docs", posixpath.dirname(page), link["path"]))
+    if path.startswith("sim/docs/"):
+        return link[0]
+    if link["text"].strip("`/") == path:
+        return f"`{path}` in the repository"
+    return f"{link['text']} (`{path}` in the repository)"
 
 
 def add_contents(index: str) -> str:
@@ -43,8 +57,7 @@ def add_contents(index: str) -> str:
         listed.update(pages)
         caption = section.partition("\n")[0]
         index += "\n".join(["", "```{toctree}", ":hidden:", f":caption: {caption}", "", *pages, "```", ""])
-    # The READMEs of other folders are not part of the site.
-    return re.sub(r"\[([^]]+)\]\(\.\./\.\./([\w/]+/README\.md)\)", r"\1 (`\2` in the repository)", index)
+    return index
 
 
 def fetch(app: Any) -> None:

@@ -28,15 +28,18 @@ from failsim.history import events
 from failsim.judge import rule_ids
 from failsim.report import fidelity
 from failsim.report.console import profile
-from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, LEVELS, RISKS, RULES
+from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, LEVELS, RISKS, RULES, WARNINGS
 from failsim.scenario import schema
 from failsim.scenario.times import TIME_PATTERN
+from markdown_text import code_block, escape, join_page
 
 REFERENCE = Path(__file__).parent / "reference"
+EVIDENCE = Path(__file__).parents[2] / "reports" / "evidence"
 
 
 def pages() -> dict[Path, str]:
     """Every generated page as it should be."""
+    ledger = fidelity.load_ledger()
     made = {
         "commands": command_reference.page(),
         "api": api_reference.page(),
@@ -47,11 +50,14 @@ def pages() -> dict[Path, str]:
         "rules": rules() + reason_codes(),
         "history": history(),
         "numbers": numbers_of(),
-        "fidelity": fidelity.markdown(fidelity.load_ledger(), "facts.md"),
-        "measurements": runpy.run_path(str(REFERENCE.parent / "measured.py"))["page"](),
+        "assumptions": assumptions(ledger),
     }
-    index = {scenario_index.FOLDER / "README.md": scenario_index.page()}
-    return {REFERENCE / f"{name}.md": text for name, text in made.items()} | index
+    outside_manual = {
+        EVIDENCE / "fidelity.md": fidelity.markdown(ledger, "facts.md"),
+        EVIDENCE / "measurements.md": runpy.run_path(str(REFERENCE.parent / "measured.py"))["page"](),
+        scenario_index.FOLDER / "README.md": scenario_index.page(),
+    }
+    return {REFERENCE / f"{name}.md": text for name, text in made.items()} | outside_manual
 
 
 # --- the scenario language ------------------------------------------------------------------------------------
@@ -82,7 +88,7 @@ def language() -> str:
         "`10s`, `2min`, `1h`, `3d` or `1min30s`. Other clear spellings also work, such as `8 hours`, `1 year` "
         "(365 days), `Windows Server 2022`, and keywords in any letter case. A common property can be written outside "
         "`properties`, and take a time or a word: `restart_period: 15min`, `priority: High`, `failback: true`. "
-        "Under `expect`, the name `all` stands for every role, resource or node.",
+        "Under `expect`, the name `all` stands for every role, resource or node. `groups` is a synonym of `roles`.",
         "",
         "The table is generated from the JSON Schema that failsim validates scenarios with. "
         "`failsim schema` prints it, for "
@@ -99,7 +105,9 @@ def language() -> str:
 
 
 def _keys() -> Iterator[tuple[str, dict[str, Any]]]:
-    yield from _below("", schema.SCENARIO)
+    """Each key as the manual spells it. The schema keeps the older spelling `groups`."""
+    for key, found in _below("", schema.SCENARIO):
+        yield re.sub(r"^cluster\.groups\b", "cluster.roles", key), found
 
 
 def _below(path: str, found: dict[str, Any]) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -315,37 +323,46 @@ def harmless() -> str:
 # --- rules ----------------------------------------------------------------------------------------------------
 
 
+RISK_TITLES = {
+    "broken-standby": "Shows what happens if a role cannot start on its standby node.",
+    "stall-margin": "Shows how long the owner node can stall before the cluster reacts.",
+}
+"""Summaries of the findings whose first sentence does not stand alone."""
+
+
 def rules() -> str:
-    """Every rule, with the text that `failsim explain` prints."""
-    fates = _listed(FATES_WITH_CAUSES)
-    lines = [
+    """One line for each rule, warning and finding. `failsim explain` prints the rest."""
+    blocks = [
         "# Rules",
-        "",
-        "Every finding of `failsim runbook` has a stable id. In `lost (offline-edit)`, the id is `offline-edit`. "
-        "`failsim explain ID` prints the same text as this page.",
-        "",
-        f"The id of a change that does not survive is its [cause](fates.md), or its fate if it has no cause. The fates "
-        f"{fates} always have a cause.",
-        "",
-        "Most examples are PowerShell scripts. An example that needs a fault or an exact time is part of a scenario: "
-        "append it to its [cluster file](#example-clusters), and check it with `failsim run`.",
+        "Every finding has a stable id. In `lost (offline-edit)`, the id is `offline-edit`. Run `failsim explain ID` "
+        "for the full explanation. For a finding of `failsim runbook`, it also shows a wrong and a right example.",
+        "The id of a change that does not survive is its [cause](fates.md), or its fate if it has no cause. The fates "
+        f"{_listed(FATES_WITH_CAUSES)} always have a cause.",
     ]
     for level, (heading, effect) in LEVELS.items():
-        found = [rule for rule in RULES.values() if rule.level == level]
-        lines += ["", f"## {heading}", "", effect, "", "| Id | Meaning |", "| --- | --- |"]
-        lines += [f"| [`{rule.id}`](#{rule.id}) | {rule.title} |" for rule in found]
-        for rule in found:
-            lines += ["", f"### {rule.id}", "", f"**{rule.title}.**", "", rule.markdown()]
-    lines += ["", "## Findings of survive and audit"]
-    for name, paragraphs in RISKS.items():
-        lines += ["", f"### {name}", "", "\n\n".join(paragraphs)]
-    lines += ["", "## Example clusters"]
+        titles = {rule.id: f"{rule.title}." for rule in RULES.values() if rule.level == level}
+        blocks += [f"## {heading}", effect, _list_ids(titles)]
+    blocks += [
+        "## Warnings about scenarios and clusters",
+        _list_ids({code: _first_sentence(texts[0]) for code, texts in WARNINGS.items() if code not in RULES}),
+        "## Findings of survive and audit",
+        _list_ids({name: RISK_TITLES.get(name) or _first_sentence(texts[0]) for name, texts in RISKS.items()}),
+        "## Example clusters",
+        "The examples of `failsim explain` use these cluster files. If an example is part of a scenario, append it to "
+        "its cluster file, and check it with `failsim run`.",
+    ]
     for name, cluster in CLUSTERS.items():
-        lines += ["", f"`{name}.yaml`: {_escaped(cluster.summary)}", "", "```yaml", cluster.yaml, "```"]
-    return "\n".join(lines) + "\n"
+        blocks += [f"`{name}.yaml`: {escape(cluster.summary)}", code_block(cluster.yaml, "yaml")]
+    return join_page("rules/catalog.toml", blocks)
 
 
-# --- the history ----------------------------------------------------------------------------------------------
+def _list_ids(summaries: dict[str, str]) -> str:
+    """Return a list in which other pages can link to each id."""
+    return "\n".join(f'- <a id="{name}"></a>`{name}`: {escape(text)}' for name, text in summaries.items())
+
+
+def _first_sentence(text: str) -> str:
+    return re.split(r"(?<=\.)\s", text)[0]
 
 
 def reason_codes() -> str:
@@ -357,6 +374,9 @@ def reason_codes() -> str:
     rows = (f"| `{rule}` | {', '.join(f'`{code}`' for code in own)} |" for rule, own in sorted(codes.items()))
     intro = "In JSON, the `code` of a command's reason is stable, and finer than its rule."
     return "\n".join(("", "## Reason codes", "", intro, "", "| Rule | Codes |", "| --- | --- |", *rows, ""))
+
+
+# --- the history ----------------------------------------------------------------------------------------------
 
 
 def history() -> str:
@@ -386,6 +406,31 @@ def _plain_doc(kind: type) -> str:
     return inspect.cleandoc(kind.__doc__ or "")
 
 
+# --- assumptions ----------------------------------------------------------------------------------------------
+
+
+def assumptions(ledger: fidelity.FidelityLedger) -> str:
+    """One line for each assumed behavior of the ledger, with its setting."""
+    blocks = [
+        "# Assumed behavior",
+        "Where no source documents what Windows does, failsim assumes the behavior on this page. The "
+        "[fidelity ledger](../../../reports/evidence/fidelity.md), which `failsim fidelity` prints, adds the "
+        "documented behavior and its sources. See also [How far to trust a result](../explanation/trust.md).",
+        "If you can change an assumption, its setting follows in parentheses. Write `timing`, `engine`, `quorum` and "
+        "`defaults` under `cluster:`; [Default settings](numbers.md) has the numbers. A setting that begins with "
+        "`scenario` is another [key of a scenario](language.md), or a command in a step.",
+    ]
+    for chapter in ledger.chapters:
+        lines = [
+            f"- {escape(clause.statement)}" + (f" (`{clause.set}`)" if clause.set else "")
+            for clause in chapter.clauses
+            if clause.strength is fidelity.SourceStrength.ASSUMED
+        ]
+        if lines:
+            blocks += [f"## {chapter.title}", "\n".join(lines)]
+    return join_page("fidelity.yaml", blocks)
+
+
 # --- numbers ---------------------------------------------------------------------------------------------------
 
 
@@ -399,7 +444,8 @@ def _duration_ranges() -> Iterator[str]:
     yield from ("", "## Start and stop times", "")
     yield "A time that you do not state under `timing:` is a range. Runs and searches use its low end, and one more run"
     yield "estimates the downtime at its slow end. The slow ends are chosen from a few"
-    yield "[published times](facts.md#start-stop-and-migration-times), and a large or busy system can exceed them."
+    yield "[published times](../../../reports/evidence/facts.md#start-stop-and-migration-times),"
+    yield "and a large or busy system can exceed them."
     yield ""
     yield "| Resource type | `resource_online` | Basis | `resource_offline` | Basis |"
     yield "| --- | --- | --- | --- | --- |"
@@ -429,7 +475,7 @@ def numbers_of() -> str:
         "| --- | --- |",
         "| `timing:` | Times and counts. A time can be a range: `{between: [1s, 5s]}`. |",
         "| `quorum:` | How votes are counted. |",
-        "| `defaults:` | Properties of resources and groups. |",
+        "| `defaults:` | Properties of resources and roles. |",
         "",
         "The tables show the default version of each [profile](../explanation/generations.md). For another version,",
         "run `failsim profile NAME --release RELEASE`.",

@@ -109,7 +109,7 @@ def page() -> str:
         blocks += [f"## {subject}", table(("Scenario", "What it shows", "Windows version"), rows)]
     blocks += [
         "## Scripts and other files",
-        "Check a `.ps1` or `.txt` file with [`failsim runbook`](../sim/docs/reference/commands.md#failsim-runbook).",
+        "Check a `.ps1` or `.txt` file with [`failsim runbook`](../sim/docs/how-to/change-procedure.md).",
         table(("File", "Description"), ((_link(name), titles[name]) for name in names if name not in scenarios)),
     ]
     return join_page("the examples' titles and sim/docs/scenario_index.py", blocks)

@@ -52,20 +52,20 @@ def test_special_characters_survive_in_a_table():
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_every_option_is_in_its_commands_section(name):
-    section = read("reference/commands.md").split(f"\n## failsim {name}\n")[1].split("\n## ")[0]
-    shown = set(re.findall(r"--[\w-]+", " ".join(re.findall(r"(?m)^\| `(.*?)` \|", section))))
+def test_every_command_is_listed_and_its_help_has_every_option(name):
+    assert f"\n| `{name}` | " in read("reference/commands.md")
     command = main.commands[name]
-    commands = command.commands.values() if isinstance(command, click.Group) else [command]
-    options = [option for each in commands for option in each.params if isinstance(option, click.Option)]
-    assert shown == {
-        flag for option in options if not option.hidden for flag in option.opts + option.secondary_opts if "--" in flag
-    }
+    subcommands = command.commands if isinstance(command, click.Group) else {"": command}
+    for word, each in subcommands.items():
+        shown = set(re.findall(r"-[\w-]+", CliRunner().invoke(main, f"{name} {word} --help").stdout))
+        options = [option for option in each.params if isinstance(option, click.Option) and not option.hidden]
+        assert {flag for option in options for flag in option.opts + option.secondary_opts} <= shown
 
 
 def test_every_public_name_is_in_the_api_reference():
-    headings = set(re.findall(r"(?m)^### (?:failsim\.)?(\w+)$", read("reference/api.md")))
-    assert set(failsim.__all__) - headings - {"__version__", "strategies", "winreg"} == set()
+    described, _, others = read("reference/api.md").partition("## Other public names")
+    names = re.findall(r"(?m)^### (?:failsim\.)?(\w+)$", described) + re.findall(r"`failsim\.(\w+)`", others)
+    assert set(failsim.__all__) - set(names) - {"__version__", "strategies", "winreg"} == set()
 
 
 def test_the_index_links_exactly_the_examples():

@@ -413,7 +413,7 @@ CLUSTER: Schema = _object(
         "clocks": _map(NODE_CLOCK, "inaccurate clocks, by node name"),
         "sql_server": {
             "anyOf": [SQL_SERVER, _list(SQL_SERVER, minItems=1, maxItems=50)],
-            "description": "one or more SQL Server failover cluster instances; 'groups' and 'registry' override them",
+            "description": "one or more SQL Server failover cluster instances; 'roles' and 'registry' override them",
         },
         "groups": _map({"anyOf": [GROUP, {"type": "null"}]}, "the roles (resource groups), by name"),
         "networks": _map(NETWORK, "the cluster networks, by name (default: one network for all traffic)"),
