@@ -1,4 +1,4 @@
-"""Run the real failures of measured.yaml, and compare the results. The tests and the manual both use this module."""
+"""Run the real failures of measured.yaml, and compare the results. The tests and the evidence use this module."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -114,7 +114,7 @@ def _measure(verdict: Verdict, failure: Failure, role: str) -> int:
 
 
 def page() -> str:
-    """The manual's page, which shows each measurement beside failsim's answer."""
+    """The page in reports/evidence that shows each measurement beside failsim's answer."""
     data = load()
     answers = {name: simulate(each, data.sources[each.source]) for name, each in data.failures.items()}
     same = [name for name, answer in answers.items() if not answer.mismatches]
@@ -128,7 +128,8 @@ def page() -> str:
         f"{TOLERANCE_SECONDS} s. The low end alone agrees for {len(close)}, within {TOLERANCE_SECONDS} s or "
         f"{TOLERANCE_SHARE:.0%} of the middle of the real times.",
         "",
-        "Each scenario uses the default timers and [start and stop times](numbers.md#start-and-stop-times). "
+        "Each scenario uses the default timers and [start and stop times]"
+        "(../../sim/docs/reference/numbers.md#start-and-stop-times). "
         "Those were chosen with all of these sources in view, so this is not an independent test. For one, see "
         "[unseen failover times](figures.md#unseen-failover-times). To narrow a range, set your own times under "
         "`timing:`. The scenarios are in `sim/docs/measured.yaml`.",

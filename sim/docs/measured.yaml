@@ -1,5 +1,5 @@
 # Failures that people recorded on real clusters. tests/driver/test_measured.py runs each one, and
-# `python sim/docs/generated.py` writes reference/measurements.md from this file. measured.py describes the keys.
+# `python sim/docs/generated.py` writes reports/evidence/measurements.md from this file. measured.py describes the keys.
 #
 # Give a scenario only what its source states. Never set a timer to make a result agree: record a `difference`.
 # The key "on" needs its quotes here, because PyYAML would read it as a boolean.

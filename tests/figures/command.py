@@ -9,12 +9,13 @@ import traceback
 from collections.abc import Sequence
 from pathlib import Path
 
-from tests.figures.page import render_page
+from tests.figures.page import render_page, update_tables
 from tests.figures.parts import PARTS, Part
 from tests.figures.results import (
     PAGE,
     RESULTS,
     ROOT,
+    TRUST_PAGE,
     Result,
     SetupError,
     Table,
@@ -27,7 +28,8 @@ from tests.figures.results import (
 
 DESCRIPTION = f"""Measure the figures of the manual. Use an idle Linux or macOS machine.
 
-After each part, {RESULTS} and {PAGE} are updated.
+After each part, {RESULTS}, {PAGE} and
+the marked tables of {TRUST_PAGE} are updated.
 The exit code is 1 if a part fails, and 2 if nothing could be measured."""
 
 
@@ -42,7 +44,7 @@ def parse_arguments(arguments: Sequence[str]) -> argparse.Namespace:
     parser.add_argument("parts", nargs="*", metavar="PART", help="the parts to measure (default: all)")
     parser.add_argument("--resume", action="store_true", help="skip the parts that have passed at this commit")
     parser.add_argument("--dry-run", action="store_true", help="only list the parts that would be measured")
-    parser.add_argument("--page", action="store_true", help="only regenerate the page from the stored results")
+    parser.add_argument("--page", action="store_true", help="only regenerate the pages from the stored results")
     options, unknown = parser.parse_known_intermixed_args(arguments)
     if unknown:
         raise SetupError(f"unknown option {unknown[0]!r}; --help lists the options")
@@ -79,23 +81,25 @@ def measure(part: Part, root: Path) -> Result:
     return Result(part.arguments, source, describe_machine(), seconds, table.rows, table.failures)
 
 
-def write_page(root: Path) -> None:
-    write_atomically(root / PAGE, render_page(load_results(root)))
+def write_pages(root: Path) -> None:
+    results = load_results(root)
+    write_atomically(root / PAGE, render_page(results))
+    write_atomically(root / TRUST_PAGE, update_tables((root / TRUST_PAGE).read_text(encoding="utf-8"), results))
 
 
 def measure_parts(names: Sequence[str], root: Path) -> int:
-    write_page(root)  # some parts run tests that require a current page
+    write_pages(root)  # some parts run tests that require current pages
     failed = []
     for name in names:
         print(f"== {name}: {PARTS[name].title}", flush=True)
         result = measure(PARTS[name], root)
         results = load_results(root) | {name: result}
         save_results(root, {each: results[each] for each in PARTS if each in results})
-        write_page(root)
+        write_pages(root)
         print(*result.failures, f"{'FAILED' if result.failures else 'done'} in {result.seconds} s", sep="\n")
         if result.failures:
             failed.append(name)
-    print(f"Parts measured: {len(names)}. Failed: {', '.join(failed) or 'none'}. See {PAGE}.")
+    print(f"Parts measured: {len(names)}. Failed: {', '.join(failed) or 'none'}. See {PAGE} and {TRUST_PAGE}.")
     return 1 if failed else 0
 
 
@@ -103,7 +107,7 @@ def main(arguments: Sequence[str], root: Path = ROOT) -> int:
     try:
         options = parse_arguments(arguments)
         if options.page:
-            write_page(root)
+            write_pages(root)
             return 0
         names = select_parts(options.parts, root, resume=options.resume)
         if options.dry_run:

@@ -1,6 +1,7 @@
-"""Generate the manual's page from `page.md`, `trials.md` and the stored results.
+"""Generate the page of figures from `page.md`, `trials.md` and the stored results, and the manual's tables.
 
-In `page.md`, a line `{{ PART ... }}` becomes one table with the rows of those parts.
+In `page.md`, a line `{{ PART ... }}` becomes one table with the rows of those parts. The manual's page on trust is
+edited in place, so its tables go between the lines `<!-- figures: PART ... -->` and `<!-- end -->`.
 """
 
 import re
@@ -15,6 +16,7 @@ from tests.figures.results import Result
 TEMPLATE = Path(__file__).with_name("page.md")
 TRIALS = Path(__file__).with_name("trials.md")
 PLACEHOLDER = re.compile(r"^\{\{ (.+) \}\}$", re.MULTILINE)
+MARKED_TABLE = re.compile(r"^<!-- figures: (.+) -->\n(?:(?!<!--).*\n)*<!-- end -->$", re.MULTILINE)
 NOTICE = "<!-- Generated. Edit page.md or trials.md in tests/figures/, and run `.ci/figures --page`. -->\n"
 MAX_FAILURES_SHOWN = 5
 
@@ -23,6 +25,13 @@ def render_page(results: dict[str, Result]) -> str:
     template = TEMPLATE.read_text(encoding="utf-8")
     figures = PLACEHOLDER.sub(lambda match: render_parts(match[1].split(), results), template)
     return "\n".join([NOTICE, figures, render_origins(results) + "\n", TRIALS.read_text(encoding="utf-8")])
+
+
+def update_tables(text: str, results: dict[str, Result]) -> str:
+    def render(match: re.Match[str]) -> str:
+        return f"<!-- figures: {match[1]} -->\n\n{render_parts(match[1].split(), results)}\n\n<!-- end -->"
+
+    return MARKED_TABLE.sub(render, text)
 
 
 def render_parts(names: Sequence[str], results: dict[str, Result]) -> str:

@@ -1,4 +1,4 @@
-"""Every repeatable figure, with its function, seeds and counts. Each part also has a place in `page.md`."""
+"""Every repeatable figure, with its function, seeds and counts. Each has one place in `page.md` or the manual."""
 
 from typing import Any, NamedTuple
 

@@ -13,6 +13,7 @@ from zlib import crc32
 ROOT = Path(__file__).parents[2]
 RESULTS = "reports/figures.json"
 PAGE = "reports/evidence/figures.md"
+TRUST_PAGE = "sim/docs/explanation/trust.md"
 
 
 class SetupError(Exception):
@@ -63,9 +64,9 @@ def write_atomically(path: Path, text: str) -> None:
 
 
 def describe_source(root: Path) -> dict[str, Any]:
-    """The results and the page do not count as modifications, because every part changes them."""
+    """The results and the pages do not count as modifications, because measuring changes them."""
     package = (ROOT / "sim/failsim/__init__.py").read_text(encoding="utf-8")
-    paths = "--", ".", f":!{RESULTS}", f":!{PAGE}"
+    paths = "--", ".", f":!{RESULTS}", f":!{PAGE}", f":!{TRUST_PAGE}"
     status = _git(root, "status", "--porcelain", *paths)
     return {
         "version": re.findall(r'__version__.* = "(.+)"', package)[0],

@@ -1,4 +1,4 @@
-"""`.ci/figures` keeps every result, shows every failure, and generates the manual's page."""
+"""`.ci/figures` keeps every result, shows every failure, and generates its pages."""
 
 import inspect
 import pkgutil
@@ -10,9 +10,9 @@ from collections import Counter
 import pytest
 
 from tests.bulk.searches import SEARCHES, Search
-from tests.figures import command, page, samples, suite
+from tests.figures import accuracy, command, page, samples, suite
 from tests.figures.parts import PARTS
-from tests.figures.results import PAGE, RESULTS, ROOT, Table, describe_source, load_results
+from tests.figures.results import PAGE, RESULTS, ROOT, TRUST_PAGE, Table, describe_source, load_results
 
 SOURCE = {"version": "1.2.3", "commit": "abcdef0123456789", "modified": False}
 
@@ -20,13 +20,16 @@ SOURCE = {"version": "1.2.3", "commit": "abcdef0123456789", "modified": False}
 def read_current_page(root):
     text = (root / PAGE).read_text(encoding="utf-8")
     assert text == page.render_page(load_results(root)), "run .ci/figures --page"
+    trust = (root / TRUST_PAGE).read_text(encoding="utf-8")
+    assert trust == page.update_tables(trust, load_results(root)), "run .ci/figures --page"
     return text
 
 
 @pytest.fixture
 def root(tmp_path, monkeypatch):
-    for file in (PAGE, RESULTS):
+    for file in (PAGE, TRUST_PAGE):
         (tmp_path / file).parent.mkdir(parents=True)
+    shutil.copy(ROOT / TRUST_PAGE, tmp_path / TRUST_PAGE)
     monkeypatch.setattr(command, "describe_source", lambda _: SOURCE)
     return tmp_path
 
@@ -51,10 +54,20 @@ def test_the_page_is_current():
     assert "{{ " not in read_current_page(ROOT)
 
 
-def test_the_page_shows_each_part_once():
-    placed = " ".join(page.PLACEHOLDER.findall(page.TEMPLATE.read_text(encoding="utf-8"))).split()
+def test_the_pages_show_each_part_once():
+    template, trust = (file.read_text(encoding="utf-8") for file in (page.TEMPLATE, ROOT / TRUST_PAGE))
+    placed = " ".join(page.PLACEHOLDER.findall(template) + page.MARKED_TABLE.findall(trust)).split()
     assert sorted(placed) == sorted(PARTS)
-    assert page.render_page({}).count("not measured") == len(PARTS)
+    assert (page.render_page({}) + page.update_tables(trust, {})).count("): not measured.") == len(PARTS)
+
+
+def test_a_measurement_replaces_only_its_table_in_the_manual(root, monkeypatch):
+    text = "<!-- figures: survey -->\nNo end marker\n<!-- figures: classifier -->\n\n{}\n\n<!-- end -->\nAfter\n"
+    (root / TRUST_PAGE).write_text(text.format("| Old |"), encoding="utf-8")
+    monkeypatch.setattr(accuracy, "classifier", lambda: Table([{"New": 7}]))
+    assert command.main(["classifier"], root) == 0
+    assert (root / TRUST_PAGE).read_text(encoding="utf-8") == text.format("| New |\n| ---: |\n| 7 |")
+    assert "| New |" not in read_current_page(root)
 
 
 def test_each_function_takes_its_arguments():
@@ -118,7 +131,7 @@ def test_only_other_files_count_as_modifications(root):
     settings = "-c user.name=Test -c user.email=test@example.com -c commit.gpgsign=false"
     for arguments in ("init -q", f"{settings} commit -q --allow-empty -m Start"):
         subprocess.run(["git", *arguments.split()], cwd=root, check=True)
-    for file, expected in ((PAGE, False), (RESULTS, False), ("sim/new.py", True)):
+    for file, expected in ((PAGE, False), (TRUST_PAGE, False), (RESULTS, False), ("sim/new.py", True)):
         (root / file).touch()
         assert describe_source(root)["modified"] is expected
 

@@ -13,7 +13,7 @@ import pytest
 from tests.library import ROOT
 from tests.quality.citations import facts, resolves
 
-PAGE = ROOT / "sim" / "docs" / "reference" / "facts.md"
+PAGE = ROOT / "reports" / "evidence" / "facts.md"
 FACT = re.compile(r'^<a id="fact-(\d+)"></a>\*\*(\d+)\.\*\* (.*?)(?=^<a id=|^#)', re.DOTALL | re.MULTILINE)
 STRENGTH = re.compile(r"\((documented|reported|inferred|no source|our default)\b")
 WRITTEN = (".py", ".md", ".yaml", ".pml", ".ipynb", ".toml", ".js", ".c")
