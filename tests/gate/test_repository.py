@@ -21,7 +21,7 @@ from tests.environment import QUIET
 from tests.gate import sample_repository as sample
 from tests.library import ROOT
 from tests.pytest_plugin.conftest import Project, project  # noqa: F401 - the fixture
-from tests.snapshots.ci_files import SCRIPT_PAGE, SCRIPT_SERVICES, Service, shown_file
+from tests.snapshots.ci_files import PAGE, SCRIPT_SERVICES, Service, shown_file
 
 pytestmark = pytest.mark.slow
 
@@ -145,7 +145,7 @@ def test_installed_from_git_with_real_pre_commit(tmp_path: Path) -> None:
     commit = git("-C", str(ROOT), "rev-parse", "HEAD")
     prepare(sys.executable, "-m", "venv", venv)
     prepare(programs / "pip", "install", *QUIET, f"git+{ROOT.as_uri()}@{commit}", "pytest", "pre-commit")
-    config = shown_file(SCRIPT_PAGE, ".pre-commit-config.yaml") + "      - id: failsim-changed\n"
+    config = shown_file(PAGE, ".pre-commit-config.yaml") + "      - id: failsim-changed\n"
     config = config.replace("https://git.example.com/tools/failsim.git", ROOT.as_uri()).replace("COMMIT", commit)
     (folder / ".pre-commit-config.yaml").write_text(config, encoding="utf-8")
     git("init")

@@ -9,7 +9,7 @@ import failsim
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError, parse_to_data
 
-PAGE = Path(__file__).parents[2] / "sim/docs/how-to/acceptance-tests.md"
+PAGE = Path(__file__).parents[2] / "sim/docs/reference/faults.md"
 ROWS = dict(re.findall(r"(?m)^\| (.+?) \| `(\{fault: .+?\})`", PAGE.read_text("utf-8")))
 CLUSTER = """cluster:
   release: 2022

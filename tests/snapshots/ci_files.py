@@ -1,4 +1,4 @@
-"""The CI configuration files on the how-to pages: their names and the commands that they run."""
+"""The CI configuration files on the how-to page: their names and the commands that they run."""
 
 from __future__ import annotations
 
@@ -10,8 +10,7 @@ import yaml
 
 from tests.library import ROOT
 
-PAGE = (ROOT / "sim" / "docs" / "how-to" / "scenario-tests.md").read_text(encoding="utf-8")
-SCRIPT_PAGE = (ROOT / "sim" / "docs" / "how-to" / "ci.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "sim" / "docs" / "how-to" / "ci.md").read_text(encoding="utf-8")
 
 
 def shown_file(page: str, name: str) -> str:
@@ -27,12 +26,11 @@ class Service(NamedTuple):
     file: str
     schema: tuple[str, ...]
     commands: Callable[[Any], list[str]]
-    page: str = SCRIPT_PAGE
 
     @property
     def text(self) -> str:
         """The file as the page shows it."""
-        return shown_file(self.page, self.file)
+        return shown_file(PAGE, self.file)
 
     def typed(self) -> list[str]:
         """The commands that the service runs, in order."""
@@ -57,4 +55,4 @@ SCRIPT_SERVICES = [
     ),
 ]
 
-SCENARIO_JOB = SCRIPT_SERVICES[0]._replace(file=".github/workflows/scenarios.yml", page=PAGE)
+SCENARIO_JOB = SCRIPT_SERVICES[0]._replace(file=".github/workflows/scenarios.yml")

@@ -1,4 +1,7 @@
-"""Recognizes a renamed role by the resources that a suite's table records for it."""
+"""Recognizes a renamed role by the resources that a suite's table records for it.
+
+Exactly one new role must have more than half of them. Otherwise, the role counts as removed.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace

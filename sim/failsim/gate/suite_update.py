@@ -1,5 +1,10 @@
 """Compares a suite's stored table with the one that its cluster would get now, and applies the differences.
 
+For a role that already has rows, a new limit above the `default` is a difference. A limit that has only lost some of
+its margin stays. A lost prerequisite, such as a second site, leaves an `untested` row until the test fits again. A
+changed row gets a comment such as `failsim [from 17s to 29s, ...]`, which the next change replaces unless the user has
+added text outside the brackets.
+
 Holds:   a row that still fits is not changed. An objective changes only with the name of its role.
          After all differences are applied, there are none, and only what `list_failing` yields fails.
 """

@@ -1,4 +1,8 @@
-"""Turns a game on the user's own cluster into a regression test, which expects what holds in every timing."""
+"""Turns a game on the user's own cluster into a regression test, which expects what holds in every timing.
+
+The test allows any owner that the cluster may choose, and accepts only the game's warning codes. Each limit is at most
+30 seconds above the slowest timing. If a tie-breaker decides whether a role survives, `choices:` keeps the game's.
+"""
 
 import re
 from collections.abc import Iterator, Sequence

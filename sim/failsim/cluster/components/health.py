@@ -1,6 +1,8 @@
 """SQL Server's health check and lease: the settings that decide when the cluster notices a stall (fact 223).
 
 Units:   milliseconds for settings, and microseconds for windows.
+
+A clustered SQL Server instance ignores stalls at FailureConditionLevel 1, and every failure at level 0.
 """
 
 from failsim.cluster.generation import MILLISECOND
