@@ -48,7 +48,7 @@ def test_the_examples_in_the_manual_work() -> None:
 
 
 def test_every_option_has_a_documented_key() -> None:
-    rows = dict(re.findall(r"^\| `([\w-]+)` \|.*\| `(.*)` \|$", MANUAL, re.MULTILINE))
+    rows = dict(re.findall(r"^\| `([\w-]+)` \| `(.*)` \|$", MANUAL, re.MULTILINE))
     seed = rows.pop("seed")
     (checked,) = targets("\n".join(f"{key} = {value}" for key, value in rows.items()))
     (seeded,) = targets(f"seed = {seed}")

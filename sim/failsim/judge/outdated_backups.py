@@ -3,6 +3,9 @@
 Nobody has asked for that data. So it is no loss if a restore reverts it, and it is a lost setting if it reaches the
 service (`failsim.judge.lost_settings`).
 
+To find data that a script derives from an outdated value, the script also runs as if every read had returned the
+current data, and the changes on the owner node are compared.
+
 Never:    a fix that makes such a command take effect. The backup itself is wrong.
 """
 

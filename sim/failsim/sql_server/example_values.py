@@ -1,5 +1,8 @@
 """Which values of the generated registry are only examples, and which follow from the cluster file.
 
+Names and display names are known. So are the ports of `IPAll` if the file sets `port`. `SQLDataRoot` and `SQLArg0` to
+`SQLArg2` are known if it sets `data_root` to anything but the root of a drive from `S:` to `Z:`.
+
 Assumed:  the version of 2017 and later stays that of the first release, because they have no service packs.
 """
 

@@ -1,4 +1,8 @@
-"""Completes a result for a gate: reports unused suppressions, and applies `--strict`."""
+"""Completes a result for a gate: reports unused suppressions, and applies `--strict`.
+
+A suppression counts as used if it matches a finding with any set of arguments in `failsim.toml`, or in any of the first
+200 timings of `--check`. Comments in called files are not reported, because other scripts may need them.
+"""
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress

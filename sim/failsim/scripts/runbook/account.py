@@ -2,6 +2,9 @@
 
 A run's *account* has an `Entry` for each command that failsim could not resolve or did not reach, and for each
 assumption. This module merges the accounts of the cases: a command that one case skips is no gap if another runs it.
+
+An error handler's write that no case reaches prevents a pass if another error stops the handler first. So does one in a
+`catch` or `trap` that is never entered, unless it guards only queries and messages.
 """
 
 from collections import Counter

@@ -2,6 +2,10 @@
 
 Each assignment of owners gets its own search over cases, which may touch more roles. The procedure still runs on the
 same node. A script that stops before its first change is safe with those owners: that is what a guard does.
+
+A procedure touches a role if it writes the role's checkpointed keys, or starts, stops, moves or queries its resources.
+A new owner has the keys that it would have after a failover. If the script writes nothing with the stated owners, the
+result shows an assignment with which it does write.
 """
 
 from collections import deque

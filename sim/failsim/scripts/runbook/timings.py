@@ -1,4 +1,9 @@
-"""Which cases need a search over timings, and which timings it varies, so that a result claims no more than that."""
+"""Which cases need a search over timings, and which timings it varies, so that a result claims no more than that.
+
+A script that limits a wait also gets a slow start or stop (at least 20 s), and one that outlasts the wait. A command on
+a busy role, a failback, and a drain without `-Wait` can each be 60 s late. After a direct stop of a clustered service,
+the health check can come at any time within 5 s.
+"""
 
 from collections.abc import Iterator
 

@@ -2,6 +2,9 @@ r"""Builds a guessed cluster from clues. `failsim.scripts.runbook.infer` gathers
 
 Where the clues leave a choice, the guess is the one with which the procedure works, so that a loss is the procedure's.
 
+The owner is the node that the procedure calls active, or else the node of the first change. The target of the first
+move is passive. Keys and values exist if a command needs them, and data that the procedure does not write is unknown.
+
 Assumed:  a program's checkpoint is its key `SOFTWARE\Vendor\Product`, or a subkey of its service's key. Keys of Windows
           and client aliases are not checkpointed. An instance without an id in the procedure is SQL Server 2019.
 """

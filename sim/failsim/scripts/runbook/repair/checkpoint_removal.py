@@ -4,6 +4,10 @@ A role that fails to start can move, and the checkpoint is then added from anoth
 *copies* its values to every node, as the cluster would have done. That does not update the rest of an outdated copy, so
 a resource that the cluster is still restarting is stopped first. The script's own statements stay as they are.
 
+Only the edited key's checkpoint is removed, and only once around a loop, unless the loop tests a switch such as
+`$DryRun`. If the removal fails, the script skips the edit and continues, so that it still starts the role. A rollback
+runs even then. Data from a passive node is not copied, because it may be outdated or specific to that node.
+
 Sources:  KB 912397 (remove the checkpoint, edit, add it again).
 """
 

@@ -5,6 +5,9 @@ None of them knows about checkpoints. A node's name leads to that node, whether 
 `_CHANGES` describes each command. `_change` finds its instances, and `_change_then` connects to one, gets the edits
 from a function in `dbatools_edits`, and sends them, followed by any restart.
 
+The routes, changes and restarts were compared with commit ad86b331 of dbatools. `-RestartService` does nothing if the
+cluster file shows that the settings are already as wanted.
+
 Sources:  the source of dbatools 2.8.3; the reference pages of Set-SqlErrorLog and Enable-SqlAlwaysOn.
 Assumed:  Enable- and Disable-SqlAlwaysOn connect to the engine, and restart its service directly.
 """

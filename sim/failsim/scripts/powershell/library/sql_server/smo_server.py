@@ -1,5 +1,7 @@
 """SMO's `Server`, with `Settings`, `JobServer` and `Configuration`. It changes settings through the running engine.
 
+The properties of `Server`, `Settings` and `JobServer` were compared with commit 4e06045e of SMO.
+
 Sources:  the published source of SMO (`serverbase.cs`, `JobServerBase.cs`).
 Assumed:  sp_set_sqlagent_properties writes the Agent's registry values,
           and sp_configure options are not in the registry.
