@@ -151,6 +151,8 @@ def test_the_collector_reads_single_values_but_no_identity(tmp_path, options):
     result, manifest = failsim.audit(tmp_path), (tmp_path / "cluster.json").read_text()
     assert (result.exit_code, sorted(texts(result))) == (0, ["blocked-service", "nodes-differ"])
     assert failsim.audit(tmp_path, strict=True, accept=list(texts(result))).reasons == ()
+    with pytest.raises(ValueError, match="node-not-upp"):
+        failsim.audit(tmp_path, accept="node-not-upp")
     assert read_cluster(tmp_path).nodes[0].current_weight == 1
     assert "Hostname" not in manifest
     assert (".example" in manifest) == ("MaskAll" not in options)

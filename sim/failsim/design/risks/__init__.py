@@ -27,7 +27,7 @@ FINDERS: tuple[Callable[[Scenario], Iterable[Risk]], ...] = (
 
 def find_risks(scenario: Scenario) -> list[Risk]:
     """Return the risks that need no table of failures. The scenario's steps are ignored."""
-    return rank_risks(risk for find in FINDERS for risk in find(scenario))
+    return [risk for find in FINDERS for risk in find(scenario)]
 
 
 def with_risks(survival: Survival, accepted: Collection[str] = (), *, only_failures: bool = False) -> Survival:
