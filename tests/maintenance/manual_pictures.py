@@ -52,6 +52,13 @@ steps:
 """
 """Runs on the README's cluster."""
 
+CRASH = """
+scenario: The owner crashes
+cluster: cluster.yaml
+steps: [{at: 1s, fault: crash, node: APP1}]
+"""
+"""Runs on the README's cluster."""
+
 BANDS = {
     "compat": "Interfaces",
     "scripts": "Script checker",
@@ -172,9 +179,15 @@ def capture_review() -> bytes:
 
 
 def capture_lost_edit() -> bytes:
-    """Return the README's picture. A page opens at the first loss, so it shows both values."""
+    """Return the index's picture. A page opens at the first loss, so it shows both values."""
     files = {"cluster.yaml": read_example("../../README.md", "cluster.yaml"), "edit.yaml": LOST_EDIT}
     return capture(["run", "edit.yaml"], files, ".cluster-panel", width=800)
+
+
+def capture_outage() -> bytes:
+    """Return the README's outage bar."""
+    files = {"cluster.yaml": read_example("../../README.md", "cluster.yaml"), "crash.yaml": CRASH}
+    return capture(["run", "crash.yaml"], files, ".outage-bars", width=800)
 
 
 def main() -> None:
@@ -183,6 +196,7 @@ def main() -> None:
         "layers.svg": draw_layers(),
         "design-review.png": capture_review(),
         "lost-edit.png": capture_lost_edit(),
+        "outage-bar.png": capture_outage(),
     }
     PICTURES.mkdir(exist_ok=True)
     for name, data in pictures.items():

@@ -11,10 +11,11 @@ from pathlib import Path
 import failsim
 from failsim.history.fates import Cause, Fate
 from failsim.registry import KeyPath, KeyTree, Value, write_hive, write_reg
+from failsim.report.outage_bars import list_outage_bars
 from failsim.report.picture import find_opening, picture_at
 from failsim.scenario.loader import loads
 from tests.library import ROOT
-from tests.maintenance.manual_pictures import LOST_EDIT
+from tests.maintenance.manual_pictures import CRASH, DOCS, LOST_EDIT
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 
@@ -25,7 +26,7 @@ def blocks(language: str, page: str = README) -> list[str]:
 
 def test_a_hive_differs_from_a_reg_file_as_the_page_on_hives_shows(tmp_path: Path) -> None:
     """What it shows for two .reg files, a hive in the place of one shows as well."""
-    page = (ROOT / "sim" / "docs" / "how-to" / "hives.md").read_text(encoding="utf-8")
+    page = (ROOT / "sim" / "docs" / "reference" / "files.md").read_text(encoding="utf-8")
     key = KeyPath.parse(r"SOFTWARE\Contoso")
     before = KeyTree.built([("Port", Value.dword(80))])
     after = before.with_value((), "Port", Value.dword(8080)).with_value(("Queues",), "", Value.sz("fast"))
@@ -62,4 +63,13 @@ def test_the_pictures_run_shows_the_old_and_the_lost_value(tmp_path: Path) -> No
     verdict = failsim.run(loads(LOST_EDIT, folder=tmp_path))
     node = picture_at(verdict, find_opening(verdict).position).nodes[0]
     value, lost = node.registry.value, node.registry.lost
-    assert f"On {node.name}, the edit Port = {lost} is lost: the cluster has restored Port = {value} " in README
+    index = (DOCS / "index.md").read_text(encoding="utf-8")
+    assert f"On {node.name}, the edit Port = {lost} is lost: the cluster has restored Port = {value} " in index
+
+
+def test_the_outage_bars_text_matches_its_run(tmp_path: Path) -> None:
+    (tmp_path / "cluster.yaml").write_text(blocks("yaml")[0], encoding="utf-8")
+    verdict = failsim.run(loads(CRASH, folder=tmp_path))
+    (bar,) = list_outage_bars(verdict, verdict.estimate)
+    phases = ", ".join(f"{phase} {length}" for phase, length in bar.totals)
+    assert f"![{bar.label}: {bar.text} ({phases}); {bar.estimate} with unmeasured times.]" in README

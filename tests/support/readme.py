@@ -15,10 +15,11 @@ def follow_readme(folder: Path) -> Iterator[tuple[str, str]]:
     (cluster,) = (block.text for block in blocks(page) if block.name == "cluster.yaml")
     (init,) = re.findall(r"Run `(failsim init [^`]+)`", text)
     ((key, harmful),) = re.findall(r"Replace the `(\w+)` line with `([^`]+)`", text)
-    passing, failing = re.findall(r"(?s)```console\n\$ (.*?)\n(.*?)```", text)
+    review, passing, failing = re.findall(r"(?s)```console\n\$ (.*?)\n(.*?)```", text)
 
     file = folder / "cluster.yaml"
     file.write_text(cluster, encoding="utf-8")
+    yield review
     yield init, "...\n"
     yield passing
     file.write_text(re.sub(rf"{key}:.*", harmful, cluster), encoding="utf-8")

@@ -142,7 +142,7 @@ def test_readme_commands(windows: System) -> None:
         result = system.run(*shlex.split(command)[1:])
         codes.append(result.code)
         assert shown.rpartition("...\n")[2] in result.out + result.err, result
-    assert codes == [0, 0, 1]
+    assert codes == [0, 0, 0, 1]
 
 
 def test_python_drives_a_simulation(windows: System, linux: System, unpacked: Path) -> None:

@@ -2,6 +2,10 @@
 
 Holds:    every suggestion passes `--baseline` against the design, because the same comparison decides.
 Checked:  `tests/design/test_suggestions.py`.
+
+The candidates are a witness (in the cloud, from Server 2016 on), dynamic quorum, votes and storage replication, and two
+of these if one is not enough. A disaster recovery node gets no vote, and a site without automatic failover may lose its
+votes. Only the low ends of downtimes are compared.
 """
 
 from collections.abc import Callable, Iterator

@@ -5,6 +5,9 @@ operator issues one command as soon as one can help. The commands are recorded a
 
 Assumed:  the operator sees the whole cluster, even across a partition, makes no mistakes, and moves no role back.
 Facts:    203, 226 to 230.
+
+A forced failover suspends the other replicas, and the operator resumes them after another response time. The operator
+does not wait for a node that is starting, and starts no role with `Priority: 0`.
 """
 
 from failsim.checkpoint.effects import Op

@@ -2,6 +2,11 @@
 
 Mappings are merged, any other value replaces the file's, and null removes it. Overrides keep their own positions, so
 their errors point at the scenario.
+
+A new resource needs a `type`, and a new role a `type`, a `service` or new resources. Any other new name is an error.
+A new share or disk witness keeps the old one's place in `sites` and `storage`, with a warning. A cloud witness keeps
+only a site without nodes. A key such as `without_vote` also replaces the property for the same setting, and an override
+replaces the key of the same name in the file's `matrix`.
 """
 
 from collections.abc import Iterable
