@@ -59,12 +59,23 @@ def test_unreached_edits_are_not_reported_as_no_edits():
     [
         ("sc config Spooler start= auto", 3),
         ("cluster res Quotes /priv Level=1", 3),
+        ("cluster res Quotes /priv Level /usedefault", 3),
+        ("cluster res Quotes /prop RestartAction=0", 3),
+        ("cluster res Quotes /prop", 0),
         ("sc stop Spooler", 0),
         ("cluster res Quotes /offline", 0),
     ],
 )
 def test_an_unreached_setting_counts_as_an_unreached_edit(command, exit_code):
     assert runbook("a.cmd", f"goto end\n{command}\n:end\n").exit_code == exit_code
+
+
+@pytest.mark.parametrize(("written", "exit_code"), [("5", 0), ("6", 3), ("05", 3)])
+def test_a_node_that_skips_a_string_because_it_has_that_number_has_the_change(written, exit_code):
+    key = r"HKLM:\SYSTEM\CurrentControlSet\Services\Tcpip\Parameters"
+    edit = f"if ((Get-ItemProperty {key}).P -ne 5) {{ Set-ItemProperty {key} P '{written}' }}"
+    result = runbook("a.ps1", f"Invoke-Command (Get-ClusterNode).Name {{ {edit} }}")
+    assert (result.exit_code, "conditional-loss" in result.output) == (exit_code, bool(exit_code))
 
 
 @pytest.mark.slow

@@ -120,6 +120,12 @@ def test_the_resources_of_an_offline_role_start_offline(state):
     assert not plan.unsimulated
 
 
+@pytest.mark.parametrize(("state", "is_assumed"), [("Online", False), ("Offline", False), ("Failed", True)])
+def test_an_address_in_another_subnet_does_not_explain_the_state_of_its_role(state, is_assumed):
+    role = f"service: S, address: [10.1.0.9, 10.2.0.9], properties: {{State: {state}}}"
+    assert bool(list_shown(load(f"roles: {{R: {{{role}}}}}", nodes="A, B"), "properties.State")) == is_assumed
+
+
 def test_a_virtual_machine_can_be_on_several_volumes_of_one_storage():
     def load_on(second):
         volumes = (

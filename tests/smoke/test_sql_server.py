@@ -42,6 +42,23 @@ WRONG_PASSES = {
             },
         ),
     ),
+    "an offline edit of an instance whose role lists only the checkpoint of Integration Services": Script(
+        "Stop-ClusterGroup App; icm A, B { sp '<sql key>' LoginMode 2 }; Start-ClusterGroup App",
+        FAIL,
+        "offline-edit",
+        cluster=cluster(
+            groups=app(
+                Engine={"type": "SQL Server", "properties": {"InstanceName": "PAY"}},
+                SSIS={"checkpoints": [r"SOFTWARE\Microsoft\Microsoft SQL Server\150\SSIS"]},
+            ),
+            registry={
+                "all": {
+                    r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer": {"LoginMode": 1},
+                    r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\150\SSIS": {"A": 1},
+                }
+            },
+        ),
+    ),
     "a setting on one replica of an availability group": Script(
         "Set-DbaStartupParameter -SqlInstance A -TraceFlag 3226 -Confirm:$false",
         FAIL,

@@ -16,6 +16,7 @@ def load(**others):
         "SQL Server (CRM)": {"type": "SQL Server", "depends_on": ["CRMSQL"]},
     }
     keys = {rf"HKLM\{ROOT}\MSSQLServer": {"LoginMode": 1}, r"HKLM\SOFTWARE\Backup": {"Port": 1}}
+    keys |= {rf"HKLM\{key}": {"Port": 1} for other in others.values() for key in other.get("checkpoints", ())}
     cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"CRM": {"resources": others | own}}}
     return failsim.loads(json.dumps({"cluster": cluster, "registry": {"all": keys}}))
 
@@ -25,10 +26,23 @@ def test_the_network_name_is_the_one_that_the_engine_depends_on():
     assert [each.server_name for each in find_instances(scenario.cluster, scenario.registry["A"])] == [r"CRMSQL\CRM"]
 
 
-@pytest.mark.parametrize(("key", "is_assumed"), [(r"SOFTWARE\Backup", True), (rf"{ROOT}\MSSQLServer", False)])
-def test_only_a_checkpoint_of_sql_server_replaces_the_standard_ones(key, is_assumed):
+@pytest.mark.parametrize("holder", ["Generic Service", "Network Name"])
+@pytest.mark.parametrize(
+    ("key", "is_assumed"),
+    [
+        (r"SOFTWARE\Backup", True),
+        (r"SOFTWARE\Microsoft\Microsoft SQL Server\150\SSIS\ServiceConfigFile", True),
+        (r"SOFTWARE\Microsoft\Microsoft SQL Server\MSAS15.CRM\CPE", True),
+        (r"SOFTWARE\Microsoft\MSSQLServer\Client\ConnectTo", True),
+        (rf"{ROOT}\MSSQLServer", False),
+        (r"SOFTWARE\Microsoft\MSSQLServer\MSSQLServer", False),
+        (r"SOFTWARE\Wow6432Node\Microsoft\Microsoft SQL Server\MSSQL10.CRM\MSSQLServer", False),
+    ],
+)
+def test_only_a_checkpoint_of_sql_server_replaces_the_standard_ones(holder, key, is_assumed):
     alone, shared = (
-        each.cluster.resources["SQL Server (CRM)"] for each in (load(), load(Backup={"checkpoints": [key]}))
+        each.cluster.resources["SQL Server (CRM)"]
+        for each in (load(), load(Backup={"type": holder, "checkpoints": [key]}))
     )
     assert alone.checkpoints
     assert shared.checkpoints == (alone.checkpoints if is_assumed else ())

@@ -329,7 +329,8 @@ def _stores_setting(command: str) -> bool:
     words = split_commands(command)[0]
     if words[0] == "sc":
         return not get_subcommand(words).startswith(("start", "stop", "pause", "continue", "q"))
-    return words[0] == "cluster" and has_verb(command, "/priv") and "=" in command
+    is_change = "=" in command or has_verb(command, "/usedefault")
+    return words[0] == "cluster" and has_verb(command, "/priv", "/prop") and is_change
 
 
 def may_write_registry(entry: Entry) -> bool:

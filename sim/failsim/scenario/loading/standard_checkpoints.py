@@ -19,6 +19,7 @@ from failsim.scenario.loading.sql_server import Declared
 from failsim.scenario.model import AssumedCheckpoint, UnknownCheckpoints
 from failsim.sql_server.instance import PRODUCT_KEY, SqlInstance, find_instances, has_always_on
 from failsim.sql_server.template import CHECKPOINTS, Holder
+from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 # How the user can state the holder, and how to state the keys.
@@ -27,8 +28,9 @@ _SETTLE_DECLARED = (
     "list the checkpointed keys under 'sql_server' in the cluster file, as in 'checkpoints: [MSSQLServer, CPE]'",
 )
 
-_OF_INSTANCE = (ResourceType.SQL_SERVER, ResourceType.SQL_SERVER_AGENT, ResourceType.NETWORK_NAME)
-_PRODUCT_KEYS = (PRODUCT_KEY, KeyPath.parse(r"SOFTWARE\Microsoft\MSSQLServer"))
+# Integration Services (below a version such as 150), Analysis Services, Reporting Services and client aliases have
+# their keys beside those of the database engine.
+_ENGINE_KEY = re.compile(r"(?i)\\Microsoft\\(Microsoft SQL Server|MSSQLServer)\\(?!(\d+|Client)\\|MS[AR]S\d)")
 
 
 class StandardCheckpoints:
@@ -73,9 +75,9 @@ class StandardCheckpoints:
 
         A collection has all of a role's checkpoints or none. An author may list only those of another program.
         """
-        if self.plan.collected or member.type in _OF_INSTANCE:
+        if self.plan.collected:
             return bool(member.checkpoints)
-        return any(overlap(key, product) for key in member.checkpoints for product in _PRODUCT_KEYS)
+        return any(key.covers(PRODUCT_KEY) or _ENGINE_KEY.search(f"{key}\\") for key in member.checkpoints)
 
     def _find_instance(self, engine: ResourcePlan) -> SqlInstance:
         """Return the resource's instance from the first registry that has its id, starting with the owner node's."""

@@ -119,7 +119,9 @@ def _list_properties(cluster: YamlNode, plan: ClusterPlan) -> Iterator[Unsimulat
 def _is_described(name: str, scope: tuple[str, ...], plan: ClusterPlan) -> bool:
     """Whether a property only reports what the file states with other keys."""
     if name in ("State", "Status", "PersistentState"):
-        return not all(plan.resources[each].online for each in scope)
+        # A role is online although its address in another subnet is not.
+        needed = [each for each in scope if each not in plan.alternatives] or scope
+        return not all(plan.resources[each].online for each in needed)
     if name == "S2DEnabled":
         return any(storage.pool for storage in plan.storage.values())
     return name == "FaultDomain" and bool(plan.sites) and not scope
