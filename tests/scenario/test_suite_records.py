@@ -162,3 +162,24 @@ def test_an_unknown_release_is_rejected_with_its_line():
     table.add(Row("Shop", Kind.RELEASE, "defaults", "2018", line=7))
     with pytest.raises(failsim.ScenarioError, match="csv:7:1: unknown release '2018'"):
         list_differences(read(SHOP), "Shop", table)
+
+
+WITNESS_SITES = {
+    "replaced": ("A | B witness", "A | C witness", None),
+    "moved": ("A | B witness", "A witness | B", "A"),
+    "replaced and moved": ("A | B witness", "A witness | C", "A"),
+    "moved to a replaced node": ("A | B witness", "C witness | B", "C"),
+    "all replaced": ("A | B witness", "C witness | D", "C"),
+    "first neighbor": ("A | B | witness", "A | B | C witness", "C"),
+}
+
+
+@pytest.mark.parametrize(("before", "after", "neighbor"), WITNESS_SITES.values(), ids=WITNESS_SITES)
+def test_a_replaced_node_does_not_move_the_witness(before, after, neighbor):
+    def place(layout):
+        sites = {f"Site{number}": site.split() for number, site in enumerate(layout.split("|"))}
+        cluster = nodes(*filter(str.isupper, layout), release=2019, sites=sites, quorum={"model": "CloudWitness"})
+        return read(cluster.resource("Shop", "Till", type="Generic Service"))
+
+    losses = [f"the witness now shares a site with {neighbor}, so they can fail together"] if neighbor else []
+    assert accept(place(after), record(place(before))) == losses

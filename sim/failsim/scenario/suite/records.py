@@ -138,7 +138,7 @@ def _compare_parts(plan: ClusterPlan, role: str, recorded: list[Row]) -> Iterato
             yield Difference(old, None, True, _describe_loss(old, added))
         else:
             new = next((row for row in current if row.key == old.key), None)
-            yield Difference(old, new, *_judge_change(plan, old, new))
+            yield Difference(old, new, *_judge_change(plan, old, new, recorded))
 
     replaced = {row.key for row in recorded if row.kind not in _REPEATED}
     for new in added:
@@ -158,7 +158,7 @@ def _describe_loss(old: Row, added: list[Row]) -> str:
     return _LOSSES[old.kind].format(item=old.item, value=old.value) + (f" (now: {'; '.join(values)})" if values else "")
 
 
-def _judge_change(plan: ClusterPlan, old: Row, new: Row | None) -> tuple[bool, str]:
+def _judge_change(plan: ClusterPlan, old: Row, new: Row | None, recorded: list[Row]) -> tuple[bool, str]:
     """Return whether the change of a row is a loss, and a sentence about it."""
     match old.kind:
         case Kind.RELEASE:
@@ -166,12 +166,26 @@ def _judge_change(plan: ClusterPlan, old: Row, new: Row | None) -> tuple[bool, s
         case Kind.NODES:
             return _judge_nodes(plan, old, new.nodes if new else [])
         case Kind.WITNESS if new and new.value != _NO_SITE:
+            if _are_neighbors_replaced(plan, old, new, recorded):
+                return False, f"the witness's site had {', '.join(old.nodes)}, and now has {', '.join(new.nodes)}"
             is_unknown = old.value == _NO_DOMAIN and not plan.fault_domains
             has_moved = not is_unknown and set(map(fold, new.nodes)).isdisjoint(map(fold, old.nodes))
             return has_moved, f"the witness now shares a site with {', '.join(new.nodes)}, so they can fail together"
         case Kind.WITNESS:
             return False, "no witness is in a site with only some of the nodes"
     return True, _describe_loss(old, [new] if new else [])
+
+
+def _are_neighbors_replaced(plan: ClusterPlan, old: Row, new: Row, recorded: list[Row]) -> bool:
+    """Return whether the witness has other neighbors only because new nodes have replaced all of the old ones.
+
+    Sites are not recorded, so the evidence is that every other recorded node is still outside the witness's site.
+    """
+    known = {fold(node) for row in recorded if row.kind is Kind.NODES for node in row.nodes}
+    outside = {fold(node) for node in plan.nodes if node not in new.nodes}
+    neighbors = set(map(fold, old.nodes))
+    are_gone = old.value not in (_NO_SITE, _NO_DOMAIN) and neighbors.isdisjoint(map(fold, plan.nodes))
+    return are_gone and known - neighbors <= outside
 
 
 def _judge_nodes(plan: ClusterPlan, old: Row, nodes: list[str]) -> tuple[bool, str]:
