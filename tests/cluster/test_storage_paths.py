@@ -155,7 +155,7 @@ def test_one_member_of_a_pool_pauses_nothing():
 def test_notes():
     assert "does not depend on the network" not in read_notes(lose(network="A"))
     assert "IP Address" not in read_notes(lose(network="LAN"), held=MACHINE)
-    invalid = MACHINE | {"parameters": {"AutomaticCriticalErrorActionTimeout": "5min"}}
+    invalid = MACHINE | {"parameters": {"AutomaticCriticalErrorActionTimeout": "90s"}}
     assert "whole number (its unit is 1min)" in read_notes(held=invalid)
 
 

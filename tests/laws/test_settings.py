@@ -137,7 +137,49 @@ def test_a_command_gets_the_warning_about_an_ignored_heartbeat_setting(name, mor
 def test_a_setting_of_a_resource_type_is_inconclusive(key):
     step = {key: 'Get-ClusterResourceType "Virtual Machine" | Set-ClusterParameter MoveTypeThreshold 3001'}
     expect = {"roles": {"Guest": {"max_downtime": "0s"}}}
-    assert failsim.run({"cluster": make_cluster(), "steps": [step, *DRAIN], "expect": expect}).passed is None
+    run = failsim.run({"cluster": make_cluster(), "steps": [step, *DRAIN], "expect": expect})
+    assert run.passed is None
+    assert "set MoveTypeThreshold under the cluster's 'defaults:'" in json.dumps(run.to_json())
+
+
+@pytest.mark.parametrize(
+    ("name", "time", "number"),
+    [
+        ("LeaseTimeout", "100000ms", 100_000),
+        ("healthchecktimeout", "1min", 60_000),
+        ("AutomaticCriticalErrorActionTimeout", "1h", 60),
+    ],
+)
+def test_a_parameter_can_be_a_time(name, time, number):
+    assert observe(make_cluster(name=name, value=time)) == observe(make_cluster(name=name, value=number))
+
+
+@pytest.mark.parametrize("form", [{}, {"shell": "cmd"}, {"shell": "powershell"}])
+@pytest.mark.parametrize(
+    ("command", "setter"),
+    [
+        ("cluster /prop dynamicquorum=0", "(Get-Cluster).DynamicQuorum = 0"),
+        ("cluster /prop LowerQuorumPriorityNodeID=2", "(Get-Cluster).LowerQuorumPriorityNodeID = 2"),
+        ("cluster.exe . node N2 /prop NodeWeight=0", "(Get-ClusterNode N2).NodeWeight = 0"),
+        ("cluster node N2 /prop:NodeWeight=0", "(Get-ClusterNode N2).NodeWeight = 0"),
+    ],
+)
+def test_cluster_exe_sets_votes_as_powershell_does(command, setter, form):
+    def read_writes(step):
+        run = failsim.run({"cluster": make_cluster("2012 R2"), "steps": [step]})
+        assert run.passed is True
+        return [(each["fate"], each["why"]) for each in run.to_json()["writes"]]
+
+    assert read_writes({"script" if form else "do": command, **form}) == read_writes({"do": setter}) != []
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    ["/prop DynamicQuorum=0 SameSubnetThreshold=9", "node /prop NodeWeight=0", "node N2 /prop NodeWeight=2"],
+)
+def test_cluster_exe_refuses_other_changes_of_votes(arguments):
+    with pytest.raises(failsim.ScenarioError):
+        failsim.run({"cluster": make_cluster(), "steps": [{"do": f"cluster {arguments}"}]})
 
 
 def test_a_misspelled_pause_setting_gets_a_warning():

@@ -176,7 +176,7 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     rest = list(words if parse_cluster_name(words) is None else words[1:])
     first = rest[0] if rest else Word("", 0)
     if first.text.startswith("/"):
-        if change := _parse_cluster_properties(rest):
+        if change := _parse_cluster_properties(rest, names):
             return change
         switches, operands = _parse_switches(rest, "cluster")
         if operands:
@@ -209,14 +209,43 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     return parse_object(name, switches, operands, wait, names)
 
 
-def _parse_cluster_properties(words: Sequence[Word]) -> Request | None:
+def _parse_cluster_properties(words: Sequence[Word], names: ClusterNames) -> Request | None:
     """Parse `/prop NAME=VALUE ...`, if it sets only simulated properties of the cluster. Raises CommandError."""
     switch, *operands = words
-    is_simulated = all("=" in word.text and find_name(word.text.partition("=")[0], CLUSTER_COMMON) for word in operands)
-    if not (operands and is_simulated and _match_switch(switch.text, ("/prop[erties]",))):
+    if not (operands and _match_switch(switch.text, ("/prop[erties]",))):
         return None
+    if not all("=" in word.text and find_name(word.text.partition("=")[0], CLUSTER_COMMON) for word in operands):
+        return _parse_vote_setting(None, operands, names)
     values = tuple(_parse_assignment(word, CLUSTER_COMMON, others=False) for word in operands)
     return Reconfigure(reconfiguration.SetClusterProperties(values))
+
+
+def _parse_vote_setting(node: str | None, operands: Sequence[Word], names: ClusterNames) -> Request | None:
+    """Parse a single `NAME=VALUE`, if it is a quorum setting of the node, or of the cluster. Raises CommandError."""
+    assignment = _ASSIGNMENT.match(operands[0].text) if len(operands) == 1 else None
+    known = ("NodeWeight",) if node else ("DynamicQuorum", "LowerQuorumPriorityNodeID")
+    if assignment is None or (prop := find_name(assignment[1], known)) is None:
+        return None
+    return parse_assignment(node, prop, Word(assignment[2], operands[0].offset + assignment.start(2)), names)
+
+
+def parse_assignment(node: str | None, prop: str, word: Word, names: ClusterNames) -> Request:
+    """Build the request that sets a node or cluster property. Raises CommandError."""
+    match prop:
+        case "NodeWeight":
+            assert node is not None
+            return Reconfigure(reconfiguration.SetNodeWeight(node, _parse_boolean(word, prop)))
+        case "DynamicQuorum":
+            return Reconfigure(reconfiguration.SetDynamicQuorum(_parse_boolean(word, prop)))
+        case "LowerQuorumPriorityNodeID":
+            node_id = parse_number(word, 0, len(names.nodes), "a node ID")
+            return Reconfigure(reconfiguration.SetLowerPriority(names.nodes[node_id - 1] if node_id else None))
+    raise word.error(f"{prop} is read-only and cannot be set")
+
+
+def _parse_boolean(word: Word, prop: str) -> bool:
+    """Parse 0, 1, or the text of a Boolean. Raises CommandError."""
+    return bool(SWITCH[word.text.lower()] if word.text.lower() in SWITCH else parse_number(word, 0, 1, prop))
 
 
 def parse_cluster_name(words: Sequence[Word]) -> str | None:
@@ -630,8 +659,11 @@ def _parse_node_command(
                 raise CommandError(f"missing node name{hint('', names.nodes)}", switch.offset)
             return Reconfigure(reconfiguration.EvictNode(node))
         case "/properties":
+            words = operands if switch.value is None else [switch.value, *operands]
+            if node and (change := _parse_vote_setting(node, words, names)):
+                return change
             if operands or (switch.value is not None and "=" in switch.value.text):
-                problem = refused("setting node properties", "; use /properties alone to list them")
+                problem = refused("setting node properties", "; only the NodeWeight of a named node can be set")
                 raise CommandError(problem, switch.offset)
             return OnNode(NodeVerb.COMMON, node)
         case "/listinterfaces":

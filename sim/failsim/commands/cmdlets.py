@@ -33,6 +33,7 @@ from failsim.commands.arguments import (
 )
 from failsim.commands.binding import Argument, bind
 from failsim.commands.cluster_exe import (
+    parse_assignment,
     parse_dependencies,
     parse_new_name,
     parse_property_value,
@@ -42,7 +43,6 @@ from failsim.commands.cluster_exe import (
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.net_exe import build_service_request, parse_start_mode
 from failsim.commands.requests import GroupVerb, Listing, NodeVerb, OnResource, Reconfigure, Request, ResourceVerb
-from failsim.declarations.settings import SWITCH
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.registry.values import Type
@@ -580,25 +580,6 @@ def parse_setter(kind: str, subject: Word, prop: str, words: Sequence[Word], nam
     if kind == "ClusterGroup":
         return Reconfigure(reconfiguration.SetGroupProperties(names.resolve_group(subject), ((prop, value),)))
     return Reconfigure(reconfiguration.SetClusterProperties(((prop, value),)))
-
-
-def parse_assignment(node: str | None, prop: str, word: Word, names: ClusterNames) -> Request:
-    """Build the request that sets a node or cluster property. Raises CommandError."""
-    match prop:
-        case "NodeWeight":
-            assert node is not None
-            return Reconfigure(reconfiguration.SetNodeWeight(node, _parse_switch(word, prop)))
-        case "DynamicQuorum":
-            return Reconfigure(reconfiguration.SetDynamicQuorum(_parse_switch(word, prop)))
-        case "LowerQuorumPriorityNodeID":
-            node_id = arguments.parse_number(word, 0, len(names.nodes), "a node ID")
-            return Reconfigure(reconfiguration.SetLowerPriority(names.nodes[node_id - 1] if node_id else None))
-    raise word.error(f"{prop} is read-only and cannot be set")
-
-
-def _parse_switch(word: Word, prop: str) -> bool:
-    """Parse 0, 1, or the text of a Boolean. Raises CommandError."""
-    return bool(SWITCH[word.text.lower()] if word.text.lower() in SWITCH else arguments.parse_number(word, 0, 1, prop))
 
 
 def _parse_table(calls: Sequence[_Call], names: ClusterNames) -> Request:

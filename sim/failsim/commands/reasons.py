@@ -22,6 +22,10 @@ MARK_HARMLESS = HarmlessOffer(
 )
 """The remedy for a command that no other option settles."""
 
+_STATE_MOVE_THRESHOLD = (
+    "changes to a resource type are not simulated; "
+    "set MoveTypeThreshold under the cluster's 'defaults:', and check a copy without this line"
+)
 REWRITE_EDIT = (
     "this command can change the registry, a service or the cluster; "
     "rewrite it in a supported form with known values, or review it manually"
@@ -174,7 +178,7 @@ def choose_last_remedy(text: str, offered: str = "") -> str:
     if _CHANGES_SETTINGS.match(text) or (effects == {CHANGES} and _SETTINGS_ONLY.match(text)):
         return DECLARE_KEY
     if CHANGES in effects or _KNOWN_CHANGE.search(text):
-        return REWRITE_EDIT
+        return _STATE_MOVE_THRESHOLD if "movetypethreshold" in text.lower() else REWRITE_EDIT
     return SHOW_CODE if RUNS_CODE in effects else offered or MARK_HARMLESS
 
 

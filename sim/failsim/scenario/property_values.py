@@ -7,7 +7,7 @@ from contextlib import suppress
 from copy import copy
 
 from failsim.cluster import database
-from failsim.declarations.settings import SETTINGS
+from failsim.declarations.settings import PRIVATE, SETTINGS, find_setting
 from failsim.scenario import ambiguities
 from failsim.scenario.synonyms import BOOLEANS, fold
 from failsim.scenario.times import UNITS, normalize_time, parse_time
@@ -48,6 +48,10 @@ def read_parameter(name: str, typed: YamlNode, kind: str | None) -> YamlNode:
     item = _read_powershell(typed, kind)
     if isinstance(item.value, bool) and kind != "text":
         item.value = _read_number(name, item.value) if kind else int(item.value)
+    elif isinstance(item.value, str) and not item.value.isdigit():
+        setting = find_setting(name)
+        if setting and SETTINGS[setting].holder is PRIVATE and SETTINGS[setting].unit:  # a time, such as `40s`
+            return read_property(setting, typed, "number")
     return item
 
 
