@@ -70,6 +70,12 @@ def test_bad_options_write_nothing(
     assert problem in err
 
 
+def test_a_script_in_place_of_the_file_gets_a_hint(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("change.ps1").write_text("Stop-ClusterResource Web", encoding="utf-8")
+    status, _, err = called(capsys, "init", "change.ps1")
+    assert (status, "pass the script with --from" in err) == (2, True)
+
+
 def test_existing_file_is_kept(capsys: pytest.CaptureFixture[str]) -> None:
     Path("cluster.yaml").write_text("mine", encoding="utf-8")
     status, _, err = called(capsys, "init", *SQL_SERVER)

@@ -337,7 +337,8 @@ def _guess_cluster_text(
 def _check_new(file: str) -> None:
     path = Path(file)
     if path.suffix.lower() not in SCENARIO_SUFFIXES:
-        fail(f"{file}: the file name must end in .yaml or .yml, such as cluster.yaml")
+        hint = "; to guess a cluster from a change script, pass the script with --from" if os.path.isfile(file) else ""
+        fail(f"{file}: the file name must end in .yaml or .yml, such as cluster.yaml{hint}")
     if os.path.lexists(file):
         fail(f"{file}: already exists; edit it, or give another name, as in 'failsim init other.yaml'")
 
