@@ -353,6 +353,33 @@ def crashes(
     `during` is a time, or a function that drives a simulation. `sample` tries that many random points, and `only` the
     point with that number. With the time `recovery`, each write of a restart gets a second crash, until that long after
     the role is back. Other keywords, such as `seed`, are those of `Simulation`.
+
+    Details:
+    - Each registry change by an application or its child process has three crash points: the process is killed, the
+      node loses power before the save (at the application's next write or wait), or it loses power after the checkpoint
+      is saved. The application is suspended until that save, for at most a minute.
+    - Each change to a shared file has the same points: a new file, folder or link, a truncation, a write that leaves
+      Python's buffers, a rename, a removal or a SQLite commit. While any data is unsynced, each power loss is tried
+      with it, without it, and without that of each single file.
+    - If a program reads `monotonic`, each line that writes gets one more power loss, with the nodes' uptimes in reverse
+      order.
+    - `sim.result()` also has the findings of the run without a crash. If the loop does not read it, errors that prevent
+      a pass are raised, and findings are Python warnings.
+    - A `during` function ends at the crash, although a command that it has started continues. Let a few seconds pass
+      after an operator's edit, or a power loss may also lose that edit, which fails the result.
+    - If the role is not back in time, failsim boots the nodes that are down, and then starts the role if it is stopped.
+      It waits again after each.
+    - You can drive each simulation until the loop continues. Its changes to files are then undone.
+    - `sim.crash_point` names the write, the fault, the data that each file lost, and the number for `only`. It is
+      printed if the loop ends early, also by `break`.
+    - `SimulationError` is raised if nothing is written, if the registry has more than 1,000 points without `sample`, or
+      if its writes differ between runs. To reset stand-ins before each run, pass a function that returns the
+      `applications`.
+    - If only the points in files exceed that limit, failsim tries a sample of at least 100 of them, and says so.
+    - `recovery="5s"` adds a second crash at each write of the restart, until 5 s after the role is back. It skips a
+      crash that leaves the same files and registry at the same time as another. `sample` and the limit apply to each
+      restart, and `only` takes a pair of numbers.
+    - One command, such as `reg import`, is never split. `to_yaml()` does not record that a child process was suspended.
     """
     only_first, only_second = only if isinstance(only, tuple) and len(only) == 2 else (only, None)
     if isinstance(recovery, bool) or (only_second and recovery is None):

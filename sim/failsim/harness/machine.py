@@ -67,6 +67,17 @@ class ClusterMachine(RuleBasedStateMachine):
     """A state machine that edits values, moves roles, kills processes, and drains, crashes and isolates nodes.
 
     Subclass it and set `cluster`. Your own rules and invariants use the `Simulation` in `self.sim`.
+
+    Details:
+    - The rule `edit` changes a value in `editable` on the owner node, and waits for the save. It does nothing if the
+      role is down, and never runs during a partition.
+    - `move` moves a role, `edit_and_move` does so after an edit, and `drain` drains a node.
+    - `kill` kills an application's process, `crash` crashes a node, and `partition` isolates one. Each then waits for
+      `settling_time`.
+    - `recover` heals the network, boots and resumes the nodes, and starts the roles. `wait` lets up to a minute pass.
+    - Each example takes one of `seeds`; a failure prints it, unless it is the first. An edit adds 1000 to a number, or
+      `x` to a string. Override `new_value(self, name, old)` for other data. Leave values that an application only
+      writes, such as a heartbeat, out of `editable`.
     """
 
     cluster: ClassVar[ScenarioOrPath]

@@ -77,6 +77,30 @@ class Simulation:
     `result`. The keywords are those of `failsim.run`. Times are strings such as `"5s"`, or microseconds.
     `applications` has a `Program` or a generator function for each resource whose process is Python code.
     `shared` lists the files and folders that are on shared storage in production, each a path or a `SharedFolder`.
+
+    Details:
+    - A generator's argument has `resource`, `node`, `now` and `sleep(time)`, whose result it yields. In generators and
+      `on()`, failsim warns if your code sleeps in real time, reads a real clock or changes its module's globals. Use a
+      `Program` for such code.
+    - When its resource is stopped or moved, the `yield` raises `failsim.Stopping`. The application can sleep again; the
+      resource goes offline when it returns, or fails after the pending timeout.
+    - With `Stop-Service`, a generator gets `Stopping`, and ends at its next `yield`. `Start-Service` runs it only on
+      the owner node.
+    - A generator ends when its node, Cluster service or process dies. Python still runs its `finally` blocks, but their
+      `winreg` calls fail. It pauses while its node is frozen or its process hangs.
+    - If it raises an exception, or returns before it is stopped, the resource fails. `result().tracebacks` maps
+      `(resource, traceback)` to its first time.
+    - Each write through `winreg` is judged, and is named by its file and line unless you pass `label=` to `on`. `do`
+      and `script` inside `on` run on that node too. `ConnectRegistry` reaches other nodes. Using a handle after its
+      node has crashed raises `SimulationError`.
+    - The scenario from `to_yaml()` has `recorded: true`. Save it beside any files that the cluster or the steps name.
+      It records an application's writes, failures and stop times, and lists its resource under `applications:`. A
+      recording cannot react to another timing, so `check` is inconclusive, as is a seeded run that changes a timing,
+      and fixes are not tested.
+    - Exports and replays do not repeat the warnings about an application, and a replay token omits `accept_warnings`.
+    - An application that writes outside the checkpoints gets the warning `unprotected-state`. If another owner lacks
+      the value, `result()` also fails. Write-only diagnostics are exempt: `Pid`, and keys named `Diagnostics`, `Debug`,
+      `Trace` or `Log`.
     """
 
     def __init__(

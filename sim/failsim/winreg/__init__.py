@@ -1,5 +1,10 @@
 """A replacement for the standard library's `winreg` that works on the nodes of a `failsim.Simulation`.
 
+The standard library never gets this module. Besides the differences in sim/docs/reference/python.md:
+- The code runs as a 64-bit administrator without the backup and restore privileges, so `SaveKey` and `LoadKey` fail.
+- Keys and values are enumerated by name, and the last write time from `QueryInfoKey` is 0.
+- Errors have the same class, `errno` and `winerror`, but their text can differ.
+
 Sources:  the Python documentation of `winreg`, and the behavior of the real module under Wine.
 Tested:   tests/winreg/test_winreg_against_windows.py compares the two, call by call.
 """

@@ -24,6 +24,42 @@ class Program:
     `allow`: the real programs, and each `host` or `host:port`, that it may reach.
     `environment`: additional environment variables.
     `private`: installed libraries that each start imports again, so that their state ends with the process.
+
+    Details:
+    - Each start gets fresh copies of your modules, and their platform checks see Windows. `os.pathsep` is `;`.
+      Libraries that pip has installed are shared, so their state outlives a crash, unless you list them in `private`,
+      as in `private=["loguru"]`. `schedule` is always private. A job that a library runs in another process gives a
+      warning.
+    - Your files, locks and SQLite connections close with the process. A crash loses text that was not flushed.
+    - Each process has its own environment, streams and logging, so `caplog` sees nothing, but `capsys` has an
+      application's output. Standard input is empty (for `breakpoint()`, use `pytest -s`), and the streams have no
+      `fileno()`. The process is an administrator.
+    - Time starts exactly at midnight on January 1, 2026, and passes only while the program waits. `monotonic` is ahead
+      on later nodes, or behind with the seeds 2, 4, 6 and so on. Shared files, and local files that a program writes,
+      have simulated times. freezegun overrides the clocks, with a warning.
+    - The host name, the process ID and `random` follow the node and the seed. `os.urandom` and `secrets` stay real.
+    - `ServiceFramework`, `win32event`, `servicemanager`, custom options, service control and `win32api.Reg*` work
+      without pywin32 installed, and check argument types and access rights as it does. The resource comes online
+      whatever status the service reports. `StartService` and `StopService` leave the service pending for a second.
+    - `reg`, `sc`, `net`, `cluster`, `cmd`, batch files and PowerShell run on the node, also from `on()` and generators.
+      Output arrives when the child ends.
+    - These prevent a pass: a refusal, even if the program catches it, an uncaught `assert`, `sys.exit("text")` during a
+      stop, and a deadlock.
+    - So does a service that is still in `SERVICE_START_PENDING`, or that needs time to stop when `Stop-Service`, `sc`
+      or pywin32 stops it directly.
+    - So does an exception that interrupts a stop, leaves the role down, ends a tool or a secondary thread, or is never
+      retrieved from a task.
+    - So does a simulated child that gets input, writes a file or is killed, or whose exit code or captured output is
+      unknown.
+    - Code that does not wait for 20 real seconds (`FAILSIM_BUSY_SECONDS`) is stopped, and its stack is shown.
+    - A child's stand-in is its output, an exit code, a `CompletedProcess`, or a function of the argument list that
+      returns one of these. For a child that keeps running, replace `subprocess.Popen`; for a prompt, `builtins.input`.
+      A simulated timeout can expire before a real server answers.
+    - A stand-in that returns `None` leaves a child process to failsim. For a service outside the cluster, use
+      `"sc.exe": lambda words: "STATE : 4 RUNNING" if "Spooler" in words else None`, which also serves pywin32.
+    - A process's finalizers, such as a shelf's, run at its normal exit, and change no file after its end. If a library
+      saves its own globals at exit, list it in `private`. failsim cannot hold back the finalizers of `multiprocessing`,
+      or of extension modules other than SQLite.
     """
 
     target: str | PathLike[str]

@@ -40,6 +40,47 @@ class SharedFolder:
     `path`: as the program names it, such as `S:\Queue`.
     `disk`: the resource that it is on. It is then available only on the node where that resource is online.
     `files`: its initial contents, as a folder to copy, or as the text or bytes for each relative path.
+
+    Details:
+    - With `disk`, the folder exists only on the node where that resource is online. Elsewhere, and through a file that
+      is still open, a call raises `OSError`. Omit `disk` for a Cluster Shared Volume or a file share, which every node
+      can reach.
+    - A folder with `files`, or a Windows path that this computer lacks, is a temporary folder.
+      `sim.path(r"S:\Queue\1.order")` returns the real path for your assertions. Any other folder is used in place, as
+      is a new name in an existing folder other than a drive's root, `ProgramData` or `Program Files`. A name with a dot
+      is taken for a file, unless it exists or has `disk` or `files`. Names in a shared folder ignore case, but the
+      patterns of `glob` do not.
+    - On other systems, `os.path` applies Windows' rules to such a path. `pathlib` shows it with forward slashes, and
+      `is_absolute()` is false.
+    - Your own code meets Windows' rules for every file. `os.rename` does not replace a file, an open file cannot be
+      removed, renamed or replaced, and `msvcrt.locking` excludes other handles. You cannot rename an open file's
+      folder, open a folder, use a name such as `a?` or `12:30:00`, remove a read-only file, or sync a file that is open
+      only for reading. Libraries keep this system's rules.
+    - A rename fails between two disks or drives, and between a local path and a folder that is temporary or has `disk`.
+      `shutil.move` then copies the file, which is not atomic. Without `disk`, a real folder that is used in place, or a
+      single shared file, counts as being on the local volume, but not on that of `tempfile`'s files.
+    - On other systems, a Windows path outside `shared` is a temporary local file. Its folder is assumed to exist when a
+      program creates the file.
+    - A power loss with `lose_unsynced` keeps a write or truncation that came before `os.fsync` or a graceful stop.
+      Otherwise, the file has its last synced contents, and a new file is empty.
+    - It loses a SQLite commit with `synchronous` `OFF`, or `NORMAL` in WAL mode, unless a synced commit follows
+      (https://sqlite.org/pragma.html#pragma_synchronous). With `NORMAL`, a checkpoint or the last `close()` also keeps
+      it.
+    - It keeps a rename, a removal, any other SQLite commit, a tool's write, and an initial file.
+    - In a shared database, failsim refuses a writable `blobopen` outside a transaction, and a connection that does not
+      come from `sqlite3.connect` (pass a subclass as `factory=`). It also refuses a change to a shared file through
+      `ATTACH`, `VACUUM INTO`, a Unix function such as `os.pwrite`, or a link that `shared` does not list, and any
+      change with `dir_fd`.
+    - A simulation's changes to shared folders and to other existing files are undone when another simulation needs
+      them, when a pytest test ends, or when Python exits, also after Ctrl+C. Until then, you can read them, even after
+      `close()`. A file that the test itself has since opened for writing is left alone. So is a database that the test
+      connects to and changes after the programs last ran. `close()` counts as a run of a service that is still running,
+      so an earlier change is undone.
+    - If another real process writes to a database meanwhile, open it with `mode=ro`, or its writes are undone too. If
+      the test has left a SQLite connection open that prevents this, failsim closes it. If a file cannot be restored,
+      failsim says so, and tries again until Python exits.
+    - New files outside shared folders stay, unless `crashes` or `ClusterMachine` ran the program; reading one in a
+      later simulation gives a warning.
     """
 
     path: str | PathLike[str]
