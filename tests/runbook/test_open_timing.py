@@ -61,6 +61,40 @@ def test_copies_of_a_block_race_over_a_role(text, races):
     assert {"on all nodes at once" in each.why for each in unresolved} == ({True} if races else set())
 
 
+STOP_ONCE = "if ((Get-ClusterResource Svc).State -eq 'Online') { Stop-ClusterResource Svc }"
+ON_N1 = "if ($env:COMPUTERNAME -eq 'N1')"
+MOVE = "Move-ClusterGroup App -Node N2"
+EDIT_BY_NAME = r"reg add \\APPNET\HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 8080 /f"
+NEW_KEY = r"New-Item HKLM:\SOFTWARE\Log"
+ADD = r"Add-ClusterCheckpoint -ResourceName Svc -RegistryCheckpoint SOFTWARE\Log"
+HIDDEN_RACES = {
+    "the first copy stops the role": (f"{EDIT}; {STOP_ONCE}", True),
+    "the same without an edit": (STOP_ONCE, False),
+    "only the owner stops it": (f"{EDIT}; {ON_OWNER} {{ Stop-ClusterResource Svc }}", False),
+    "a query after a restart": (f"{EDIT}; {ON_OWNER} {{ {RESTART} }}; Get-ClusterResource Svc", False),
+    "the first copy moves it": (f"if ((Get-ClusterGroup App).OwnerNode.Name -eq 'N1') {{ {EDIT}; {MOVE} }}", True),
+    "an edit through its name": (f"{ON_N1} {{ {EDIT_BY_NAME} }} else {{ {RESTART} }}", True),
+    "the same without a restart": (EDIT_BY_NAME, False),
+    "a move to a paused node": (f"Suspend-ClusterNode; {ON_N1} {{ {MOVE} }}; Resume-ClusterNode", True),
+    "the same without a move": (f"Suspend-ClusterNode; {EDIT}; Resume-ClusterNode", False),
+    "another copy adds a checkpoint": (f"{ON_N1} {{ {NEW_KEY} }} else {{ {ADD}; {RESTART} }}", True),
+    "the owner adds it": (f"{NEW_KEY}; {ON_OWNER} {{ {ADD}; {RESTART} }}", False),
+}
+
+
+@pytest.mark.parametrize(("block", "races"), HIDDEN_RACES.values(), ids=HIDDEN_RACES)
+def test_the_simulated_order_of_copies_hides_no_race(block, races):
+    resources = {"APPNET": {"type": "Network Name"}, "Svc": {"checkpoints": [r"SOFTWARE\App"]}}
+    cluster = {
+        "scenario": "A role with a network name",
+        "cluster": {"release": 2019, "nodes": ["N1", "N2"], "groups": {"App": {"resources": resources}}},
+        "registry": {"all": {r"HKLM\SOFTWARE\App": {"Port": 80}}},
+    }
+    text = f"Invoke-Command N1, N2 {{ {block} }}; Start-ClusterResource Svc"
+    unresolved = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).unresolved
+    assert {"on all nodes at once" in each.why for each in unresolved} == ({True} if races else set())
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["Physical Disk", "Network Name", "IP Address"])
 @pytest.mark.parametrize(("on_timeout", "passed"), [("Write-Warning 'slow'", False), ("throw 'slow'", True)])

@@ -164,8 +164,9 @@ class Query(Frozen):
     the other values, so that its cost does not grow with the key.
     `objects_only`: the script sees only the `things` of a successful answer, whose properties may be `Withheld`.
     `about`: the names of the only groups or resources of a listing that the script will see; None: all of them.
-    `selected`: the name of the only value of the key that the script will see, if there is just one.
+    `selected`: the name of the only registry value or property that the script will see, if there is just one.
     `is_internal`: a cmdlet needs the answer for its own change, and the script does not see it.
+    `parallel`: as in `Execute`, once the block has run a command.
     """
 
     command: Command
@@ -176,6 +177,7 @@ class Query(Frozen):
     objects_only: bool = False
     selected: str | None = None
     is_internal: bool = False
+    parallel: ParallelCopy | None = None
 
 
 class Pause(Frozen):

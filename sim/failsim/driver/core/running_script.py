@@ -24,6 +24,8 @@ class RoleAccess(NamedTuple):
     node: str
     action: str
     label: str
+    owner_before: str
+    started_before: tuple[str, ...]
 
 
 class RunningScript(Struct, eq=False):

@@ -314,6 +314,8 @@ def _serving_node(world: World, computer: str, command: Command) -> str:
 def _answer_query(world: World, _: RunningOperation, effect: AnswerQuery) -> None:
     script = world.scripts[effect.index]
     assert isinstance(script.ask, protocol.Query)
+    if (race := find_race(world, script, script.ask, Location(script.machine.reached))) is not None:
+        _note(world, effect.index, race)
     with ask_whether_node_is_down(world, script, script.ask):
         script.command, script.answer = None, _query(world, effect.index, script.ask)
     if _get_script(world, effect.index).resource and script.ask.node in (None, script.node):

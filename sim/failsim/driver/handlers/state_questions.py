@@ -54,7 +54,7 @@ MAX_POLLS = 600
 
 def ask_whether_resource_has_failed(world: World, script: RunningScript, asked: Execute | Query | Inspect) -> str:
     """Ask the INITIAL and STATE questions for a request. Return the resource that fails now, or an empty string."""
-    cluster, shown = world.cluster, _list_shown_names(world, asked)
+    cluster, shown = world.cluster, list_shown_names(world, asked)
     if not shown:
         return ""
 
@@ -123,7 +123,7 @@ class Moved(Hosted):
 
 def ask_whether_role_has_moved(world: World, script: RunningScript, asked: Execute | Query) -> Condition | None:
     """Ask the MOVE question for each online role that a request shows. If one moves now, return what to wait for."""
-    cluster, shown = world.cluster, _list_shown_names(world, asked)
+    cluster, shown = world.cluster, list_shown_names(world, asked)
     if not shown:
         return None
 
@@ -212,7 +212,7 @@ def _with_status(cluster: ClusterState, node: str, status: NodeStatus) -> Cluste
 # --- what the questions share ---
 
 
-def _list_shown_names(world: World, asked: Execute | Query | Inspect) -> set[str]:
+def list_shown_names(world: World, asked: Execute | Query | Inspect) -> set[str]:
     """Return the lowercase names of the resources and groups whose state the answer to a request shows."""
     if isinstance(asked, Inspect):
         return set(map(str.lower, asked.about))

@@ -261,8 +261,9 @@ def _send_queries(shell: PSState, stage: PipelineStage, given: dict[str, PSValue
     patterns = None if wanted is None else [to_ps_string(name) for name in unroll(wanted)]
     lists_roles = stage.command_name in ("Get-ClusterResource", "Get-ClusterGroup")
     about = _list_relevant_names(shell.names, patterns, owner) if lists_roles else None
+    member = shell.evidence[stage.call.source].source.selected.get(stage.call.point)
     for request in reversed(requests):
-        query = Query(_make_command("", request, given), shell.node, about=about, objects_only=True)
+        query = Query(_make_command("", request, given), shell.node, about=about, objects_only=True, selected=member)
         shell.then(_queried_then, stage, patterns, owner, ask=query)
 
 

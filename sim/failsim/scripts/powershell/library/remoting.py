@@ -244,20 +244,27 @@ def tag_parallel(shell: PSState, asked: Execute | Skipped) -> Execute | Skipped:
     """Tag a command with its remote session, and the copy of a parallel block that runs it. Copies count down to 0."""
     if isinstance(asked, Execute) and (remote := shell.find_remote()):
         asked = replace(asked, session=remote[1].node)
-    if _PARALLEL_CALLS not in shell.root.variables or not isinstance(asked, Execute):
-        return asked
+    return replace(asked, parallel=find_parallel_copy(shell, is_command=True)) if isinstance(asked, Execute) else asked
+
+
+def find_parallel_copy(shell: PSState, *, is_command: bool) -> ParallelCopy | None:
+    """Return the copy of a parallel block that is running. A block that has only made queries has none."""
+    if _PARALLEL_CALLS not in shell.root.variables:
+        return None
     waiting = (frame for frame in shell.frames if type(frame) is frames.Continuation)
     end = next((frame for frame in waiting if frame.function is frames.end_parallel), None)
     if end is None:
-        return asked
+        return None
 
     # `number` is a list that stays empty until the call runs its first command. `waiting` continues above `end`.
     (number,) = end.arguments
     if not number:
+        if not is_command:
+            return None
         shell.root.variables[_PARALLEL_CALLS] = values.to_int(shell.root.variables[_PARALLEL_CALLS]) + 1
         number.append(shell.root.variables[_PARALLEL_CALLS])
     copies_left = sum(frame.function is _remote_then for frame in waiting)
-    return replace(asked, parallel=ParallelCopy(number[0], copies_left))
+    return ParallelCopy(number[0], copies_left)
 
 
 def _query_other_server(shell: PSState, stage: frames.PipelineStage, block: ScriptBlock, name: str) -> None:

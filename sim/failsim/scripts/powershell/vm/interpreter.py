@@ -21,6 +21,7 @@ from failsim.scenario.script_protocol import (
     Execute,
     Note,
     Pause,
+    Query,
     ScriptEnd,
     ShellRequest,
     Skipped,
@@ -160,6 +161,8 @@ class PowerShellVM(PSState):
 
         if isinstance(self.wanted, Pause):
             self.mark_loops("waited")
+        if isinstance(self.wanted, Query) and (parallel := remoting.find_parallel_copy(self, is_command=False)):
+            return replace(self.wanted, parallel=parallel)
         return self._add_location(self.wanted) if isinstance(self.wanted, Execute | Skipped) else self.wanted
 
     def _add_location(self, request: Execute | Skipped) -> ShellRequest:
