@@ -1,4 +1,4 @@
-"""What holds for every test: how many examples, and on how many processors."""
+"""Settings for every test: the number of examples and of processors."""
 
 from __future__ import annotations
 

@@ -26,7 +26,7 @@ CRASH, DOWN = (seconds * SECOND for seconds in (300, 120))
 """How often a node loses power, and for how long, in microseconds."""
 
 VALUES = 20
-"""So many values has each service's key."""
+"""The number of values in each service's key."""
 
 
 def busy(nodes: int, groups: int, seconds: int) -> Scenario:

@@ -109,7 +109,7 @@ def _made(
 
 
 def answers(found: Check) -> dict[str, Any]:
-    """What a check says, and how short the shortest schedule to each answer is."""
+    """The result of a check, and the length of the shortest schedule for each answer."""
     figures = {
         f"{label}/{kind}": of for label, each in found.writes.items() for kind, of in _kinds(each.fates, each.causes)
     }

@@ -21,11 +21,11 @@ MODELS = Path(__file__).parent / "promela"
 
 
 Fates = frozenset[tuple[str, ...]]
-"""What the edits can come to, in the order of the edits."""
+"""The possible fates of the edits, in order."""
 
 
 class Explored(NamedTuple):
-    """What a checker found."""
+    """A checker's result."""
 
     fates: Fates
 
@@ -76,7 +76,7 @@ def spin(model: str, *, edits: int = 1, optimize: bool = True) -> Explored | Non
 
 
 class Core(NamedTuple):
-    """A state of the model: bit k of a registry says that the data of edit k stands there."""
+    """A state of the model: bit k of a registry is set if it contains the data of edit k."""
 
     up: int = 1
     failed_over: int = 0
@@ -91,7 +91,7 @@ class Core(NamedTuple):
 
 
 def steps(state: Core, edits: int) -> Iterator[tuple[str, Core]]:
-    """What can happen next: as in the Promela model."""
+    """The possible next steps, as in the Promela model."""
     for number in range(edits):
         bit = 1 << number
         if not state.done & bit:

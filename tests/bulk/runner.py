@@ -28,7 +28,7 @@ OUTPUT_CHARACTERS = 4_000
 
 @dataclass
 class Progress:
-    """What a part has done. `counts` has the cases by status, and `note` says why the part ended early."""
+    """A part's result. `counts` has the cases by status, and `note` says why the part ended early."""
 
     part: Part
     turns: int = 0

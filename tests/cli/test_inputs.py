@@ -1,4 +1,4 @@
-"""What the user supplies to a procedure without editing it: arguments, a call, variables and harmless commands."""
+"""Inputs that need no edit of a procedure: arguments, a call, variables and harmless commands."""
 
 import json
 import re

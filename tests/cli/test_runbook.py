@@ -93,7 +93,7 @@ def test_procedure_is_read_from_a_pipe(capsys: pytest.CaptureFixture[str], monke
 def test_procedure_converts_to_a_scenario_for_other_commands(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, profile: str
 ) -> None:
-    """That comes to the same, to the byte; and its token needs no file."""
+    """The result is identical, and its token needs no file."""
     file = tmp_path / "my.yaml"
     for window in ("30s", "5s-10min"):
         called(capsys, TIDY, *ONLINE, "--profile", profile, "--pace", window, "--scenario", str(file))

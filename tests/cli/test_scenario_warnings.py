@@ -1,4 +1,4 @@
-"""What `run` says about one file is not lost by `check`, or among several files."""
+"""The warnings of `run` for one file also appear in `check`, and for several files."""
 
 from click.testing import CliRunner
 

@@ -48,7 +48,7 @@ def _step(line: str) -> str:
 
 
 def describe_history(history: tuple[AnyEvent, ...]) -> tuple[str, ...]:
-    """What became of the resources and the group, a line each."""
+    """The events of the resources and the group, one per line."""
     return tuple(f"{event.at / 1e6:g} {line}" for event in history if (line := _line(event)) is not None)
 
 

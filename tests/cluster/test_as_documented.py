@@ -1,4 +1,4 @@
-"""Clauses of the product's documents that decide whether a change survives."""
+"""Clauses of Microsoft's documentation that decide whether a change survives."""
 
 from __future__ import annotations
 

@@ -82,7 +82,7 @@ def test_rejected_update_fails_its_command() -> None:
 
 
 def test_advice_for_reg_exe_database_edit_uses_a_cluster_command() -> None:
-    """The advice can be typed, and cures (KB 174070: cluster registry functions)."""
+    """The advice runs, and prevents the loss (KB 174070: cluster registry functions)."""
     guid = failsim.run(STORIES["everybody"].scenario()).begin.resources["R"].guid
     key = f"HKLM\\Cluster\\Resources\\{guid}\\Parameters"
     story = STORIES["by reg.exe"]

@@ -1,4 +1,4 @@
-"""What a cluster survives, by its number of nodes and its witness (WSD understand-quorum; fact 171)."""
+"""The failures that a cluster survives, by node count and witness (WSD understand-quorum; fact 171)."""
 
 from __future__ import annotations
 

@@ -597,6 +597,6 @@ QUORUM = [
     refused("(Get-Cluster", "expected a property"),
     refused("Get-ClusterNode | ft Nme", "did you mean 'Name'"),
 ]
-"""What has a vote; in the older generation the disk alone."""
+"""The voters; in the older generation, only the disk."""
 
 ROWS = [*REG, *RESOURCE, *GROUP, *NODE, *CLUSTER, *NET, *CMDLETS, *QUORUM, *ITEMS]

@@ -23,7 +23,7 @@ def scenario(*lines: str) -> str:
 
 
 def typed(*lines: str, profile: str = "nt4") -> list[tuple[events.Command, events.Completed | None]]:
-    """What each line came to."""
+    """The result of each line."""
     history = failsim.run(failsim.loads(scenario(*lines)), profile=profile).history
     ended = {event.command: event for event in history if isinstance(event, events.Completed)}
     return [(event, ended.get(event.id)) for event in history if isinstance(event, events.Command)]
@@ -48,7 +48,7 @@ def test_command_behaves_as_documented_or_is_rejected(row: Row) -> None:
 
 
 def left(text: str, profile: str) -> list[object]:
-    """What stands in the registries in the end, and where the resources are."""
+    """The final registries, and the owners of the resources."""
     found = failsim.run(failsim.loads(text), profile=profile).to_json()
     return [found["registry"], found["resources"], [sorted(each) for each in found["checkpoints"].values()]]
 
@@ -104,7 +104,7 @@ def test_every_documented_word_is_in_the_table() -> None:
 
 
 def asked(line: str) -> list[object]:
-    """What the steps of that one line ask for."""
+    """The requests of one line's steps."""
     return [command.request for step in failsim.loads(scenario(line)).steps for command in step.act.commands]  # type: ignore[union-attr]
 
 

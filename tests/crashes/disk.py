@@ -49,14 +49,14 @@ class Name(msgspec.Struct, frozen=True):
 
 
 class File(msgspec.Struct, frozen=True):
-    """What the file says now, and what it says for sure after a crash (None: nothing has reached the disk)."""
+    """The file's current content, and the content that survives a crash (None: nothing has reached the disk)."""
 
     now: Kept
     durable: Kept | None = None
 
 
 class Survival(msgspec.Struct, frozen=True):
-    """What a power loss left: which of the changes of names that were not flushed, and which files torn."""
+    """The result of a power loss: the unflushed name changes that remain, and the torn files."""
 
     kept: tuple[int, ...]
     of: int
@@ -164,12 +164,12 @@ class Disk(msgspec.Struct, frozen=True):
 
     @property
     def contents(self) -> dict[str, Kept | None]:
-        """What each name says; None: it is a folder."""
+        """The content of each name; None for a folder."""
         return {path: None if inode == FOLDER else self.files[inode].now for path, inode in self.names.items()}
 
     @property
     def seen(self) -> tuple[Any, ...]:
-        """Equal for disks that look equal to whoever reads them, whatever a power loss would take."""
+        """Equal for disks that read the same, regardless of unflushed data."""
         return tuple(sorted((path, _named(contents)) for path, contents in self.contents.items()))
 
     @property
@@ -215,7 +215,7 @@ def _reachable(names: dict[str, int]) -> dict[str, int]:
 
 
 def outcomes(file: File) -> list[Kept]:
-    """What a crash may leave of a file; where all is well, first."""
+    """A file's possible contents after a crash, with the intact one first."""
     if file.durable is file.now:
         return [file.now]
     if file.durable is None or isinstance(file.durable, Unreadable):

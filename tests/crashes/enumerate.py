@@ -40,10 +40,10 @@ from tests.crashes.disk import Disk, Kept
 from tests.crashes.scripts import NOBODY, SCRIPTS, Acknowledged, Act, acts, intended, perform, show, tree, undo
 
 Shape = dict[Slot, KeyTree | None]
-"""What each checkpoint holds; None: nothing."""
+"""The content of each checkpoint, or None."""
 
 Wrap = Callable[[Op[Any]], Op[Any]]
-"""What a planted bug does to the effects of an operation; none of it: `plain`."""
+"""A planted bug's change to the effects of an operation; `plain` changes nothing."""
 
 
 def plain(operation: Op[Any]) -> Op[Any]:
@@ -140,7 +140,7 @@ def _acknowledge(at: Moment, act: Act, heard: Acknowledged) -> Moment:
 
 
 def _aim(shape: Shape, act: Act) -> Shape:
-    """What the checkpoints hold once the act is done."""
+    """The content of the checkpoints after the act."""
     if act.slot is None or act.kind != "save":
         return shape
     aim = {**shape, act.slot: intended(act)}
@@ -270,7 +270,7 @@ class Enumeration:
                 self._judge(f"{where}/later damaged {path}", hurt, cost + 1, problem)
 
     def recovered(self, disk: Disk, slots: tuple[Slot, ...]) -> Recovered:
-        """What a node that takes this disk over finds; equal disks are recovered once."""
+        """The state that the disk's next owner finds. Equal disks are recovered once."""
         known = (*disk.fingerprint, slots)
         if known not in self._known:
             self.recoveries += 1
@@ -354,7 +354,7 @@ def _excuse(path: str, moment: Moment, whole: Shape, found: Recovered) -> str | 
 
 
 def _published(disk: Disk, slots: Iterable[Slot]) -> Shape:
-    """What ordinary tools see."""
+    """The view of ordinary tools."""
     contents = disk.contents
     copies = {slot: contents.get(slot.published) for slot in slots}
     return {

@@ -74,7 +74,7 @@ def without(kind: type) -> Wrap:
 
 
 def believing(operation: Op[Any]) -> Op[Any]:
-    """What does not read is taken for an image, with whatever its bytes give."""
+    """An unreadable file is accepted as an image."""
     answer = None
     while True:
         try:
@@ -184,7 +184,7 @@ def no_claim(epoch: int) -> Op[None]:
 
 
 def readable_of_anything(folder: str, candidates: list[str], most: int) -> Op[tuple[list[str], list[str]]]:
-    """A removal is passed over in the search for an older image."""
+    """The search for an older image ignores a removal."""
     good: list[str] = []
     bad: list[str] = []
     for name in candidates:
@@ -333,7 +333,7 @@ def found(mistake: Mistake) -> str | None:
 
 
 def _checks(wrap: Wrap) -> Iterator[tuple[str, Enumeration | Race]]:
-    """What looks for a mistake, the quickest first; a race by its name."""
+    """The searches for a mistake, with the fastest first. A race is given by name."""
     yield "", Enumeration(wrap, twice=False, damaged=False)
     for name, race in RACES.items():
         yield name, Race(name, wrap, switches=2 if len(race.parties) == 2 else 1)

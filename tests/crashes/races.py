@@ -47,7 +47,7 @@ class NodeReport(msgspec.Struct, frozen=True, kw_only=True):
 
 
 Party = Callable[[Tenure], Op[NodeReport]]
-"""What one of them does; given the tenure of the owner that was there before the race."""
+"""One party's actions, given the tenure of the owner before the race."""
 
 
 def late(number: int) -> Party:
@@ -109,7 +109,7 @@ def _tree(image: Any) -> KeyTree | None:
 
 
 def _error(answer: Any) -> tuple[str, ...]:
-    """What nobody should be told in a race where nothing is damaged and the disk refuses nothing."""
+    """Reports that must not occur in a race without damage or disk errors."""
     if isinstance(answer, Image) and answer.damaged:
         return ("the newest image does not read",)
     return (answer.title,) if isinstance(answer, Win32) else ()

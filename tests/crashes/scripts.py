@@ -79,7 +79,7 @@ def undo(number: int) -> RegFile:
 
 
 def intended(act: Act) -> KeyTree | None:
-    """What a save leaves."""
+    """The result of a save."""
     return None if act.number is None else tree(act.number)
 
 

@@ -116,7 +116,7 @@ def test_load_fails_when_no_image_is_readable() -> None:
 
 
 def test_missing_newest_image_is_reported_as_damage() -> None:
-    """The index names it, so that its absence is no accident of a crash: whoever loads hears of it."""
+    """The index names it, so a crash cannot explain its absence, and loading reports it."""
     tenure, disk = taken(Disk())
     for number in (1, 2):
         disk = saved(disk, tenure, number)

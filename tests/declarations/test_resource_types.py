@@ -1,4 +1,4 @@
-"""Resources under the names that the product gives their types."""
+"""Resources with the type names that Windows uses."""
 
 from __future__ import annotations
 

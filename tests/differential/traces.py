@@ -1,4 +1,4 @@
-"""What a script did, in a form that both failsim and the stubs in `pwsh` can report."""
+"""A script's actions, in a form that both failsim and the stubs in `pwsh` can report."""
 
 from __future__ import annotations
 

@@ -335,7 +335,7 @@ def test_key_creation_counts_as_a_write_only_without_values(tmp_path: Path) -> N
 
 
 def test_instant_arbitration_leaves_one_cluster() -> None:
-    """Facts 79, 80: whoever finds the quorum disk granted to somebody else stops, also in the middle of its regroup."""
+    """Facts 79, 80: a node stops if another has the quorum disk, even during its regroup."""
     cluster = CLUSTER.replace("  groups:", "  timing: {arbitration_wait: 0s}\n  groups:", 1)
     cut = "  - {at: 5s, fault: partition, between: [[NODE1], [NODE2]]}\n"
     verdict = failsim.run(failsim.loads(cluster + cut))

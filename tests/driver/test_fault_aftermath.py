@@ -1,4 +1,4 @@
-"""What a fault leaves behind: the copies, watches, locks and handles that later steps depend on."""
+"""The state after a fault: the copies, watches, locks and handles that later steps depend on."""
 
 import pytest
 

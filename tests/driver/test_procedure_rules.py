@@ -1,4 +1,4 @@
-"""What makes a procedure fail or inconclusive: see the manual's fates.md and runbook.md."""
+"""The rules that make a procedure fail or inconclusive: see the manual's fates.md and runbook.md."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What a command reports and leaves behind if a fault strikes after it was accepted."""
+"""The result and effects of a command if a fault strikes after it was accepted."""
 
 import pytest
 

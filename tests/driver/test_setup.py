@@ -35,7 +35,7 @@ def step(line: str) -> str:
 
 
 def run(*steps: str) -> Verdict:
-    """What comes of them; the history alone says the same."""
+    """Their result, which must also follow from the history alone."""
     verdict = failsim.run(failsim.loads(text("reg query HKLM\\SOFTWARE", *steps)))
     assert from_lines(to_lines(verdict.history)) == verdict.history
     return verdict
@@ -156,7 +156,7 @@ def test_new_group_accepts_resources_and_fails_over() -> None:
 
 
 def test_an_evicted_node_does_not_come_back() -> None:
-    """MSDN clusnode-evict: the cluster service would have to be installed anew."""
+    """MSDN clusnode-evict: the cluster service would have to be reinstalled."""
     gone = ("cluster node NODE2 /stop /wait", "cluster node NODE2 /evict")
     assert at(run(*gone, "fault crash NODE1"), "Spooler") == ("Online", "NODE3")
     with_boot = run(*gone, "fault start-service NODE2")

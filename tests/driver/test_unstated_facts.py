@@ -1,4 +1,4 @@
-"""What a cluster file does not state is unknown: the keys of built-in types, and the state of a resource."""
+"""Facts that a cluster file omits are unknown: the keys of built-in types, and the state of a resource."""
 
 from __future__ import annotations
 

@@ -169,7 +169,7 @@ class Times:
 
 
 def contradiction(found: Scenario, checked: Check, runs: int, seed: int) -> str | None:
-    """What one of so many runs shows that no schedule of the check does."""
+    """An outcome of these runs that no schedule of the check has."""
     draw = random.Random(seed)
     history = run_scenario(found, seed=seed).history
     for number in range(runs):
@@ -208,7 +208,7 @@ def budget(seed: int) -> Progress | None:
 
 
 explored = check
-"""What is attacked."""
+"""The targets of the attack."""
 
 
 def attacked(document: dict[str, Any], runs: int, seed: int) -> tuple[int, str | None]:

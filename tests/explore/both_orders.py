@@ -29,11 +29,11 @@ from tests.explore.attack import made, scenario_seed
 
 
 class Differ(Exception):  # noqa: N818 - as a contradiction is called
-    """Two orders that were said to be one come to different states."""
+    """Two supposedly equivalent orders reach different states."""
 
 
 Choose = Callable[[list[Operation]], Operation]
-"""Which of what is due goes on."""
+"""The choice of the due operation that continues."""
 
 
 class Orders:
@@ -73,7 +73,7 @@ class Orders:
             raise Differ(f"{self.scenario.title}: {first} or before them {others}")
 
     def state(self, world: World, choose: Choose) -> object:
-        """What the world comes to when all that is due at this instant has gone on."""
+        """The state after all operations that are due at this instant."""
         path: SymbolicPath = world.choices.path  # type: ignore[attr-defined]
         with _kept(path):
             copy = world.copy()

@@ -21,7 +21,7 @@ from tests.benchmarks.growth import answers
 from tests.explore.attack import budget, made, scenario_seed
 
 MOST = 400
-"""So many schedules are enough."""
+"""The maximum number of schedules."""
 
 JOINED_AFTER = 1
 """So many ways are taken before it is found out what there is: as few as can be, so that this is compared too."""
@@ -32,7 +32,7 @@ class TooLongError(ValueError):
 
 
 def differing(of: Scenario, at_most: int = MOST) -> str | None:
-    """What they say differently; None where they agree. Raises TooLongError where the old search does not end."""
+    """The difference between the searches, or None. Raises TooLongError if the old search does not end."""
     old = check(of, at_most=at_most, reductions=HISTORIES)
     if not old.complete:
         raise TooLongError(old.left[0])
@@ -50,7 +50,7 @@ def _results(found: Check) -> dict[str, object]:
 
 
 def differing_unreduced(seed: int) -> str | None:
-    """What slicing and collapsing change in the result. Raises TooLongError if the search without them is too long."""
+    """The effect of slicing and collapsing on the result. Raises TooLongError if the plain search is too long."""
     scenario = failsim.loads(json.dumps(made(seed)))
     old = check(scenario, reductions=DEFAULT_REDUCTIONS - {Reduction.SLICED, Reduction.WRITES}, progress=budget(seed))
     if old.unfinished:

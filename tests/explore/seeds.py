@@ -36,7 +36,7 @@ OLDEST = (3, 11)
 """The oldest Python that failsim supports."""
 
 SOME = 8
-"""So many seeds tell whether seeds differ in a scenario."""
+"""The number of seeds that shows whether a scenario depends on its seed."""
 
 HANDED = 50
 """Runs that a process is handed at once."""
@@ -118,7 +118,7 @@ def shares(found: Sweep) -> Iterator[Share]:
 
 
 def chosen(rest: list[tuple[str, int]], many: int) -> Iterator[Pick]:
-    """So many of these runs, the same ones each time."""
+    """A repeatable sample of these runs."""
     for name, seed in random.Random(6).sample(rest, min(many, len(rest))):
         yield Pick(name, seed, SweepJob(scenario(name)).token(seed))
 

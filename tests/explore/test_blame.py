@@ -46,7 +46,7 @@ WITHOUT_AT_MOST = 0.01
 
 
 def fates(plan: Scenario, label: str, cure: Cure, seed: int | None = None) -> set[Fate]:
-    """What becomes in the changed procedure, run as anybody would, of what was lost."""
+    """The outcome of the lost changes in an ordinary run of the changed procedure."""
     policy = None if cure.change.policy is None else str(cure.change.policy)
     lost = {
         (write.key, write.value) for write in failsim.run(plan, seed=seed).writes[label] if write.fate in LOSS_FATES

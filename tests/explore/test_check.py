@@ -28,7 +28,7 @@ from tests.library import NAMES, ROOT, scenario
 
 
 def outcome_of(leaf: Leaf) -> Outcome:
-    """What a schedule comes to, whichever label was written first."""
+    """A schedule's outcome, regardless of the order of labels."""
     found = summarize_outcome(Verdict(leaf.history()))
     return msgspec.structs.replace(found, writes=tuple(sorted(found.writes)))
 
@@ -50,7 +50,7 @@ class Case:
 
     @cached_property
     def outcomes(self) -> set[Outcome]:
-        """What they come to."""
+        """Their outcomes."""
         return {outcome_of(leaf) for leaf in self.leaves}
 
 
@@ -88,7 +88,7 @@ def test_every_schedule_is_a_valid_simulation_run(case: Case) -> None:
 
 
 class Counting:
-    """A source that is told which option to take at each choice, and learns how many there were."""
+    """A source that takes a given option at each choice, and records the number of options."""
 
     def __init__(self, script: list[int]) -> None:
         self.script = script
@@ -101,7 +101,7 @@ class Counting:
 
 
 def every_run(found: Scenario) -> Iterator[Outcome]:
-    """What every run of a scenario comes to, one for each way to choose: by brute force, without the explorer."""
+    """The outcome of every combination of choices, found by brute force without the explorer."""
     script: list[int] = []
     while True:
         counting = Counting(script)

@@ -37,7 +37,7 @@ class Flight:
 
 
 class Engine(RuleBasedStateMachine):
-    """One resource, online at first on NODE1, whose image is what stands there."""
+    """One resource that starts online on NODE1, with an image of that node's key."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -201,7 +201,7 @@ class Engine(RuleBasedStateMachine):
     # --- laws -------------------------------------------------------------------------------------------------
 
     def ended(self, flight: Flight) -> None:
-        """What must hold when an operation has ended."""
+        """The invariants after an operation."""
         if flight.kind == "online":
             self.state = "online"
             if self.quiet_since_restore:

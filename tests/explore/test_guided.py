@@ -38,7 +38,7 @@ may:
 
 
 def drawn(of: failsim.Scenario, seed: int, *, plain: bool = False) -> dict[str, int]:
-    """What the run of the seed decides, by the names of its choices."""
+    """The choices of the seed's run, by name."""
     source = SeededSource(seed) if plain else make_guided_source(of, seed)
     found = {}
 

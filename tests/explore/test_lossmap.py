@@ -43,7 +43,7 @@ def made(save: str, crash: str = "{between: [10s, 40s]}") -> Scenario:
 
 
 def fates_of(found: Scenario, choices: dict[str, int]) -> Fates:
-    """What becomes of the writes in the run of these choices."""
+    """The fates of the writes in the run of these choices."""
     history, _ = run(found, source=PinnedSource(choices))
     return tuple((label, "+".join(fates)) for label, fates, _ in summarize_outcome(Verdict(history)).writes)
 
@@ -85,7 +85,7 @@ def test_runs_on_both_sides_of_every_outline_agree_with_the_map(save: str) -> No
 
 @pytest.mark.parametrize("milliseconds", [300, 301, 2000])
 def test_outline_moves_with_its_latency(milliseconds: int) -> None:
-    """What is written is lost where the power goes before its save is through, and kept after that."""
+    """A write is lost if the power fails before its save completes, and kept otherwise."""
     drawn = failsim.loss_map(made(f"{milliseconds}ms"), "edit", "step/2")
     outlines = {dict(part.fates)["edit"]: part.piece.apart for part in drawn.parts}
     latency = milliseconds * 1000

@@ -131,7 +131,7 @@ def test_token_round_trips(recipe: ReplayRecipe) -> None:
 
 
 def divergence(before: str, after: str, seed: int = 5) -> str | None:
-    """What is said where a run of the one text is replayed with the other."""
+    """The message for replaying a run of one text with the other."""
     return failsim.replay(failsim.run(failsim.loads(before), seed=seed).replay, failsim.loads(after)).diverged
 
 

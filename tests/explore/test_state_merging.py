@@ -24,7 +24,7 @@ from tests.library import scenario
 from tests.support.regressions import regression
 
 SOME = sizes.sized(3, 200)
-"""So many random scenarios; `both_searches` has more."""
+"""The number of random scenarios; `both_searches` has more."""
 
 MANY = sizes.sized(100, 1_000)
 """Histories that are followed in each."""

@@ -33,7 +33,7 @@ SEEDS = 150
 
 @pytest.fixture(scope="module")
 def plain() -> failsim.Sweep:
-    """What the sweep comes to, run here from first to last."""
+    """The result of running the whole sweep here."""
     return failsim.sweep(scenario("maintenance-window"), seeds=SEEDS, jobs=1)
 
 
@@ -188,7 +188,7 @@ def lines_in(folder: Path) -> int:
 
 
 def await_lines(folder: Path, count: int) -> None:
-    """Wait until the record has so many lines."""
+    """Wait until the record has this number of lines."""
     for _ in range(3000):
         if lines_in(folder) >= count:
             return

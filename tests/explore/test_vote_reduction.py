@@ -41,7 +41,7 @@ TYPED = r"  - {at: +60s, on: A, do: 'reg add HKLM\SOFTWARE\X /v V /t REG_DWORD /
 
 
 def test_proof_holds_for_any_node_without_a_vote() -> None:
-    """Of two nodes the one that has the vote goes on without the other; the scenario can say which that is."""
+    """Of two nodes, the one with the vote survives alone. The scenario can say which that is."""
     checked = check(cluster("A, B", FAILS + TYPED, "model: NodeMajority"))
     assert checked.complete
     assert set(checked.writes["later"].fates) == {"kept", "stranded"}
@@ -67,7 +67,7 @@ def test_seed_draws_the_vote_and_the_history_records_it() -> None:
 
 @pytest.mark.slow
 def test_vote_is_not_drawn_where_it_cannot_matter() -> None:
-    """One failure of three nodes leaves two that hear each other: whoever of them has the vote, both go on."""
+    """If one of three nodes fails, the other two continue, whichever has the vote."""
     one = cluster("A, B, C", "", may="{fault: crash, node: A, at_most: 1}")
     all_ways = check(one, reductions=DEFAULT_REDUCTIONS - {Reduction.TIES})
     assert check(one).schedules < all_ways.schedules

@@ -22,7 +22,7 @@ class SetupError(Exception):
 
 @dataclass
 class Table:
-    """What a part measured. A row maps column headings to values; each failure is one line."""
+    """A part's measurements. A row maps column headings to values; each failure is one line."""
 
     rows: list[dict[str, Any]]
     failures: list[str] = field(default_factory=list)

@@ -79,7 +79,7 @@ NOTICE = re.compile(r"cmd\.exe reads it in code page|^[\d,]+ cases? checked afte
 
 
 def wrong(file: Path, status: int, out: str, err: str) -> str:
-    """What is wrong with such an answer; empty: it is a result, or one line with its place."""
+    """The problem with an answer; empty for a result, or for one line with a location."""
     if status not in (0, 1, 2, 3):
         return f"status {status}"
     errors = [line for line in err.splitlines() if not NOTICE.search(line)]

@@ -1,4 +1,4 @@
-"""What could outlive a process: files, locks, jobs in libraries, and stand-ins."""
+"""Objects that could outlive a process: files, locks, jobs in libraries, and stand-ins."""
 
 import gc
 import importlib

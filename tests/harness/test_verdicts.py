@@ -1,4 +1,4 @@
-"""What prevents a pass, in a simulation's result and in every copy of it."""
+"""Conditions that prevent a pass, in a simulation's result and in every copy of it."""
 
 import json
 from concurrent.futures import ThreadPoolExecutor

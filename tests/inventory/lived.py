@@ -43,7 +43,7 @@ QUORUMS = [
     {"model": "NodeAndFileShareMajority", "witness": r"\\SERVER\Witness"},
     {"model": "DiskOnly"},
 ]
-"""Under each of them a cluster of two goes on without one."""
+"""With each of these, a two-node cluster survives the loss of a node."""
 EDITS = [
     ("add", "", "Port"),
     ("add", "", "New one"),

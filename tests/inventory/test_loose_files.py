@@ -88,7 +88,7 @@ def test_the_tables_of_cluster_exe_are_read(tmp_path: Path) -> None:
 
 
 def brought(folder: Path, *, but: str = "") -> Path:
-    """What an engineer has in a folder: printed objects, and a key of each node, exported here and saved there."""
+    """An engineer's folder: printed objects, and an exported or saved key of each node."""
     for name, rows in PRINTED.items():
         if name != but:
             (folder / f"{name}.json").write_text(as_json(rows), encoding="utf-8")

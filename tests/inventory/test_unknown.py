@@ -1,4 +1,4 @@
-"""What was not collected is unknown, for audits and for procedures, and stays so through `failsim import`."""
+"""Data that was not collected is unknown to audits and procedures, even after `failsim import`."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ class Call(NamedTuple):
 
 @dataclass(frozen=True)
 class Run:
-    """What a run did. `state` omits the results file; `states` has the state after each change, if requested."""
+    """A run's result. `state` omits the results file; `states` has the state after each change, if requested."""
 
     state: State
     results: str | None

@@ -24,7 +24,7 @@ AS_MODELED: dict[str, Any] = {
     "monitoring-resumes": "new",
     "restore-control": "new",
 }
-"""What each experiment should observe, by the documented and assumed rules. A number counts lost rounds."""
+"""Each experiment's expected result, by the documented and assumed rules. A number counts lost rounds."""
 
 UNFINISHED = {"finished": False, "error": "Access to SECRETHOST is denied"}
 

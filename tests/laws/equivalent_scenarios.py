@@ -59,7 +59,7 @@ def make_scenario(seed: int) -> dict[str, Any]:
 
 
 def observe(verdict: Verdict) -> dict[str, Any]:
-    """What the cluster did and how it is explained, with the fates of the edits."""
+    """The cluster's actions and their explanations, with the fates of the edits."""
     states = (event for event in verdict.history if isinstance(event, events.NodeState | events.ResourceState))
     return {
         "states": sorted((event.at, getattr(event, "resource", ""), event.state) for event in states),

@@ -230,7 +230,7 @@ class Sight:
             self.evicted.discard(command.text.split()[2])
 
     def pass_to(self, at: int) -> None:
-        """Let time go on: what was delayed is heard from its time on."""
+        """Advance the time. Delayed messages are heard once they are due."""
         for network, until in sorted(self.delayed.items(), key=lambda each: each[1]):
             if until <= at:
                 self.at = until
@@ -282,7 +282,7 @@ class Sight:
 
 
 def at_start(begin: events.Begin) -> Sight:
-    """What is known when time starts."""
+    """The initial knowledge."""
     view = Believes(1, begin.nodes, begin.quorum_owner)
     where = {name: each.node for name, each in begin.resources.items()}
     sight = Sight(begin=begin, up=set(begin.nodes), cluster=view, owner=begin.quorum_owner, holder=begin.quorum_owner)
@@ -359,7 +359,7 @@ def missed_enough(sight: Sight, event: AnyEvent) -> Iterator[str]:
 
 
 def down_at_once(sight: Sight, event: AnyEvent) -> Iterator[str]:
-    """Whoever is refused the disk, or pruned, stops its service before anything else happens (KB 176320)."""
+    """A node that is refused the disk, or pruned, stops its service at once (KB 176320)."""
     if sight.passed:
         pruned = {node: "was pruned" for node, stage in sight.regrouping.items() if stage == "closing"}
         slow = any(float(str(sight.begin.timing[name])) for name in ("regroup_activate", "regroup_closing"))
@@ -439,7 +439,7 @@ ORACLES: tuple[Oracle, ...] = (
 
 
 def objections(history: tuple[AnyEvent, ...], oracles: tuple[Oracle, ...] = ORACLES) -> Iterator[str]:
-    """What the oracles find wrong with a history."""
+    """The problems that the oracles find in a history."""
     assert isinstance(history[0], events.Begin)
     sight = at_start(history[0])
     for event in history:

@@ -75,7 +75,7 @@ def watched(run: ActiveRun) -> Iterator[None]:
 
 
 def port(run: ActiveRun, node: str) -> object:
-    """What the node's copy has of the property that the update sets."""
+    """The updated property in the node's copy."""
     tree = run.world.database.copies[node].root.at(KeyPath.parse("Cluster\\Contoso"))
     value = None if tree is None else tree.value("Port")
     return None if value is None else value.plain()
@@ -111,7 +111,7 @@ def test_an_update_is_in_every_member_or_in_none_whoever_dies(dies: str, fault: 
 
 @pytest.mark.parametrize("second", range(10_000, 10_400, 50))
 def test_two_deaths_in_an_update(second: int) -> None:
-    """The sender dies, and whoever completes the update as well."""
+    """The sender dies, and so does the node that completes the update."""
     for first, others in product((10_050, 10_150, 10_250, 10_350), (("N2", "N1"), ("N2", "N3"), ("N1", "N3"))):
         faults = [f"at: {at}ms, fault: crash, node: {node}" for at, node in zip((first, second), others, strict=True)]
         run = start_run(lines(UPDATE, *faults))
@@ -140,7 +140,7 @@ def test_an_update_waits_for_the_one_before_it() -> None:
 
 
 def test_node_joining_during_an_update_receives_it() -> None:
-    """Whoever comes back while one is under way waits, and takes the whole of it."""
+    """A node that returns during an update waits, and gets all of it."""
     for wait in range(0, 500, 50):
         run = start_run(lines("at: 1s, fault: stop-service, node: N3", "at: 30s, fault: start-service, node: N3",
                           UPDATE.replace("10s", f"{34_600 + wait}ms")))  # fmt: skip

@@ -182,7 +182,7 @@ def has_an_effect_or_a_warning(example: Example, others: list[Step | None], step
 
 
 def declares_its_impact(example: Example, others: list[Step | None], step: Step) -> None:
-    """What the fault does to a cluster is in its declaration. The converse need not hold."""
+    """Every effect of a fault is declared. The converse need not hold."""
 
     def observe(*steps: Step | None) -> Impact:
         run, seen = start_run(build(example, *steps)), Impact.NONE

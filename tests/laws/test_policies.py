@@ -1,4 +1,4 @@
-"""Restore policies that the product lacks: every lost local change is reported."""
+"""Restore policies that Windows lacks: every lost local change is reported."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What takes no part in a change does not decide its verdict: an offline resource, or which replica is the primary."""
+"""Bystanders do not decide a change's verdict: an offline resource, or which replica is the primary."""
 
 from itertools import permutations
 

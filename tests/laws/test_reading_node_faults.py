@@ -1,4 +1,4 @@
-"""What a fault does to a node lasts as long as the fault, and does not depend on how the steps are listed."""
+"""A fault's effect on a node lasts as long as the fault, and does not depend on how the steps are listed."""
 
 from itertools import permutations
 

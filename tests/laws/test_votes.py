@@ -72,7 +72,7 @@ def test_at_most_one_side_has_quorum(
 def test_surviving_quorum_overlaps_the_last_agreement(
     history: tuple[QuorumConfiguration, tuple[str, ...], list[tuple[dict[str, int], int]]],
 ) -> None:
-    """Whoever goes on knows the newest votes: so it has the newest database as well, or its witness knows of one."""
+    """A survivor knows the newest votes, so it has the newest database, or its witness knows of one."""
     quorum, nodes, splits = history
     known: dict[str, VoteAssignment] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
     for sides, with_witness in splits:

@@ -1,4 +1,4 @@
-"""What a student sees after each action."""
+"""The student's view after each action."""
 
 import builtins
 import io

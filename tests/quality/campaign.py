@@ -21,7 +21,7 @@ SIZES = {"nt4": (2, 8), "wsfc": (2, 16)}
 
 @dataclass(slots=True)
 class Tally:
-    """What the runs of clusters of one size have come to."""
+    """The results for clusters of one size."""
 
     runs: int = 0
     events: int = 0
@@ -30,7 +30,7 @@ class Tally:
 
 
 def campaign(least: int, profile: str = "nt4") -> dict[int, Tally]:
-    """Run timelines, one size of cluster after the other, until at least so many events were simulated."""
+    """Run timelines for each cluster size in turn, until the given number of events is reached."""
     low, high = SIZES[profile]
     tallies = {size: Tally() for size in range(low, high + 1)}
     seed = 0

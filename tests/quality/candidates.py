@@ -63,7 +63,7 @@ class Campaign:
         self._known: set[tuple[str, str]] = set()
 
     def source(self) -> ChoiceSource:
-        """What decides the next run."""
+        """The source of the next run's choices."""
         plain = SeededSource(self._rng.getrandbits(48))
         if not self._kept or self._rng.random() < 0.5:
             return plain

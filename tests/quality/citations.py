@@ -1,4 +1,4 @@
-"""What code and documents cite: facts by number (`fact 76`, `facts 13, 142-144`), and names of the code."""
+"""Citations in code and documents: facts by number (`fact 76`, `facts 13, 142-144`), and names in the code."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import importlib
 import re
 
 CITED = re.compile(r"\b[Ff]acts?\s+(?:#\s+)?(\d+(?:-\d+)?(?:(?:,|,? and)\s+(?:#\s+)?\d+(?:-\d+)?)*)")
-"""A citation may go on in the next line, also of a comment."""
+"""A citation can continue on the next line, even in a comment."""
 
 
 def facts(text: str) -> set[int]:

@@ -58,7 +58,7 @@ Tell = Callable[[], tuple[AnyEvent, ...]]
 
 
 class Seen(msgspec.Struct, frozen=True):
-    """What a run came to. `broken`: the model fell over itself."""
+    """A run's outcome. `broken`: the model itself failed."""
 
     outcome: Outcome = Outcome()
     resources: str = ""
@@ -67,7 +67,7 @@ class Seen(msgspec.Struct, frozen=True):
 
 
 def seen(of: Scenario, telling: Tell) -> Seen:
-    """What somebody sees of the run that is told."""
+    """The visible outcome of a run."""
     try:
         history = telling()
         verdict = Verdict(history)
@@ -147,7 +147,7 @@ def _replayed(of: Scenario, leaf: Leaf) -> Seen:
 
 
 Draw = Callable[[Scenario, int], ChoiceSource]
-"""What decides the run of a seed."""
+"""The source of the choices for a seed."""
 
 UNIFORM, GUIDED, COVERAGE = "uniform", "guided", "coverage"
 DRAWS: dict[str, Draw] = {
@@ -217,7 +217,7 @@ def by_coverage(mistake: Mistake, of: Scenario, runs: int) -> float | None:
 
 
 def by_strategies(mistake: Mistake, of: Scenario, examples: int) -> int | None:
-    """How many examples Hypothesis takes until one shows the mistake; None: so many do not."""
+    """The number of examples that Hypothesis needs to find the mistake; None if it reaches the limit."""
     tried = 0
 
     @settings(
@@ -248,7 +248,7 @@ def by_strategies(mistake: Mistake, of: Scenario, examples: int) -> int | None:
 
 
 class Row(msgspec.Struct, frozen=True):
-    """What each search takes to find a mistake. `runs`: by the way they are drawn."""
+    """The effort of each search to find a mistake. `runs`: by sampling method."""
 
     mistake: Mistake
     check: Checked
@@ -283,7 +283,7 @@ def measured(
 
 
 def table(rows: Iterable[Row]) -> Iterator[str]:
-    """What finds each mistake, as Markdown."""
+    """The searches that find each mistake, as Markdown."""
     columns = ("check: schedules", "sweep: runs", "guided: runs", "strategies: examples")
     yield f"| part | planted mistake | scenario | {' | '.join(columns)} |"
     yield "| --- | --- | --- | --- | --- | --- | --- |"
@@ -397,7 +397,7 @@ def report(rows: list[Row]) -> str:
 
 
 def _found_by(row: Row) -> tuple[str, ...]:
-    """What finds the mistake."""
+    """The searches that find the mistake."""
     found = {
         "the check": row.check.found,
         "the sweep": row.runs[UNIFORM],

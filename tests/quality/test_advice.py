@@ -35,7 +35,7 @@ CURABLE_AT_MOST = 0.02
 
 
 class Loss(msgspec.Struct, frozen=True):
-    """What one step lost, in the order of its writes; `step` counts from 0."""
+    """The writes that one step lost, in order; `step` counts from 0."""
 
     label: str
     step: int
@@ -103,7 +103,7 @@ def place(write: WriteVerdict) -> tuple[str, str | None]:
 
 
 def cures(verdict: Verdict, loss: Loss) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """What an engineer would try who does not believe that nothing helps."""
+    """The standard fixes that an engineer would try."""
     reading = verdict.reading
     index, event = reading.writes[loss.writes[0].id]
     spans = [span for span in reading.covering(event.key) if span.reaches(index)]
@@ -145,7 +145,7 @@ def edits(verdict: Verdict, loss: Loss, node: str) -> list[str]:
 
 
 def cure_of(plan: Scenario, verdict: Verdict, loss: Loss) -> str | None:
-    """The first of the standard cures that helps, every command of it accepted."""
+    """The first standard fix that helps and has no rejected command."""
     for name, lines in cures(verdict, loss):
         again = followed(plan, loss, lines)
         typed = range(loss.step + 1, loss.step + 1 + len(lines))

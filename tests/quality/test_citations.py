@@ -47,7 +47,7 @@ def test_every_fact_that_is_cited_is_on_the_page() -> None:
 
 
 def anchors(page: Path) -> set[str]:
-    """What a link into the page may name: its headings, as GitHub and MyST write them, and its own anchors."""
+    """The page's link targets: its headings, as GitHub and MyST write them, and its own anchors."""
     text = re.sub(r"```.*?```", "", page.read_text(encoding="utf-8"), flags=re.DOTALL)
     headings = re.findall(r"(?m)^#+ (.*)$", text)
     slugs = {re.sub(r"[^\w\- ]", "", each.lower()).strip().replace(" ", "-") for each in headings}

@@ -37,7 +37,7 @@ def test_a_planted_mistake_is_found_by_a_check_a_sweep_and_the_strategies(name: 
 
 @pytest.mark.long
 def test_correct_model_gives_no_findings(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What is the same as in the right model is no find: the mistake that is none is not found."""
+    """A change that behaves like the correct model is not reported."""
     monkeypatch.setitem(PLANTED["engine"], "none", lambda _: None)
     mistake = Mistake("engine", "none")
     (row,) = measured(mistake.scenario, [mistake], runs=10, schedules=5, examples=5)

@@ -191,7 +191,7 @@ def seeds_needed() -> int | None:
 
 
 def agrees(seed: int) -> None:
-    """The independent reference comes to the same fates (tests/reference)."""
+    """The independent reference finds the same fates (tests/reference)."""
     assert not differences(with_updates(seed))
 
 

@@ -34,7 +34,7 @@ Catcher = Oracle | None
 """An oracle; None: what has to hold in the end."""
 
 ENOUGH = 300
-"""So many timelines at the most."""
+"""The maximum number of timelines."""
 
 
 def put(place: Any, name: str, value: Any) -> Break:

@@ -29,7 +29,7 @@ def nothing(*_: object) -> Op[None]:
 
 
 def spawned(operation: Any) -> Op[None]:
-    """What used to be: the failed attempt is still there, and stands in the way of the next one."""
+    """A former bug: the failed attempt remains, and blocks the next one."""
     yield effects.Spawn(operation)
 
 

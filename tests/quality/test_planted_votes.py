@@ -63,7 +63,7 @@ def below_three(
 def without_members(
     quorum: QuorumConfiguration, nodes: Any, before: VoteAssignment, members: Any, witness: bool
 ) -> VoteAssignment:
-    """Whoever is gone keeps its vote."""
+    """A node that has left keeps its vote."""
     return adjust_votes(quorum, nodes, before, nodes, witness)
 
 

@@ -90,7 +90,7 @@ def test_explicit_settings_survive_a_change_of_generation() -> None:
 
 
 def test_even_node_count_gets_a_witness_by_default() -> None:
-    """What is recommended (markou.me 2016-04, the table); `nt4` has its quorum disk and nothing else."""
+    """The recommended quorum (markou.me 2016-04, the table); `nt4` has only its quorum disk."""
     for nodes, model in (("[A]", "NodeMajority"), ("[A, B]", "NodeAndDiskMajority"), ("[A, B, C]", "NodeMajority")):
         plan = failsim.loads(f"scenario: s\ncluster: {{nodes: {nodes}}}\n").cluster
         assert plan.quorum.model is Model.DISK_ONLY

@@ -67,7 +67,7 @@ def late_rearm(patch: pytest.MonkeyPatch) -> None:
 
 
 def merge(patch: pytest.MonkeyPatch) -> None:
-    """What is restored is not what the history says: the ledger's end check or an expectation must see it."""
+    """The restored data differs from the history. The ledger's end check or an expectation must notice."""
     patch.setattr(Registry, "restore_key", merging)
 
 

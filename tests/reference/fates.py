@@ -234,7 +234,7 @@ class JudgedModel(Model):
         return "unsaved" if here else "offline-edit"
 
     def accident(self, w: int, until: int, saves: list[Any]) -> str | None:
-        """What became of a checkpoint that had the write's data."""
+        """The outcome of a checkpoint that had the write's data."""
         write = self.writes[w]
         made = write["tick"]
         if any(d[0] < until and w in d[3] for d in self.damaged):

@@ -123,7 +123,7 @@ class VotingModel(Model):
         return self.witness_holder in nodes and self.sees_witness(self.witness_holder)
 
     def claim(self, nodes: Collection[str]) -> str:
-        """What these connected nodes have: 'quorum', 'needs witness', 'minority' or an 'outdated' database."""
+        """The status of these connected nodes: 'quorum', 'needs witness', 'minority' or an 'outdated' database."""
         informed = [*nodes, WITNESS] if self.sees_witness(*nodes) else list(nodes)
         if self.rules.has_share and all(self.revision[node] < self.revision[informed[-1]] for node in nodes):
             return "outdated"

@@ -158,7 +158,7 @@ class Model(Scheduler):
         return tree if key in tree else None
 
     def known(self, tree: Tree, held: dict[Any, set[int]], cell: tuple[str, str | None]) -> bool:
-        """Whether somebody has read what stands there, or written it."""
+        """Whether the data there has been read or written."""
         return bool(held.get(cell)) or not any(covers(k, cell[0]) for k in tree.guessed)
 
     def datum(self, tree: dict[str, dict[str, int]] | None, cell: tuple[str, str | None]) -> Any:
@@ -355,7 +355,7 @@ class Model(Scheduler):
         return {cell[2]: k for cell, k in self.db[node].items() if cell[:2] == ("list", r)}
 
     def adopt_lists(self, node: str) -> None:
-        """The cluster goes on with the checkpoints that this node's database lists."""
+        """The cluster continues with the checkpoints that this node's database lists."""
         for r in self.res:
             new = self.list_on(node, r)
             for n, k in sorted(self.listed[r].items()):
@@ -687,7 +687,7 @@ class Model(Scheduler):
         self.observe()  # before another node takes the groups
 
     def leave(self, node: str) -> None:
-        """The service of a node is gone without a word."""
+        """A node's service stops silently."""
         if self.service[node] == "Down":
             return
         self.stop_service(node)
@@ -705,7 +705,7 @@ class Model(Scheduler):
             yield from self.regroup()
 
     def regroup(self) -> Process:
-        """Who is left goes on, with the quorum disk or once it has it; all that are gone by then are removed."""
+        """The survivors continue once they have the quorum disk. Nodes that are gone by then are removed."""
         self.regrouping = True
         while self.members() and self.quorum is None:
             yield ARBITRATE

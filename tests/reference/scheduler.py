@@ -10,7 +10,7 @@ Process = Iterator[Any]
 
 
 class Proc:
-    """Something that goes on: a generator that yields what it waits for. `host` takes it along when it dies."""
+    """An activity: a generator that yields what it waits for. It ends when `host` dies."""
 
     def __init__(self, gen: Process, host: str | None, name: Any = None) -> None:
         self.gen, self.host, self.name = gen, host, name
@@ -94,7 +94,7 @@ class Scheduler:
             self.after(length, done)
 
     def settle(self) -> None:
-        """Let whoever waits for something that holds now go on, until nobody does."""
+        """Resume the activities whose conditions hold, until there are none."""
         again = True
         while again:
             again = False

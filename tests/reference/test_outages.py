@@ -52,7 +52,7 @@ def differences(model: RecoveryModel) -> list[str]:
 
 
 def features(model: RecoveryModel) -> set[str]:
-    """What the scenario contains, and what happened in the reference's run."""
+    """The features of the scenario and of the reference's run."""
     timeline, availability = model.t, model.availability
     has = {
         "quorum lost": bool(availability.quorum.outages),

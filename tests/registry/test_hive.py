@@ -187,7 +187,7 @@ def fixed(image: bytearray) -> bytes:
 
 
 def put(where: int | bytes, after: int, form: str, number: int, nth: int = 0) -> Damage:
-    """Write a number at a place: a position, or so many bytes behind the nth appearance of some bytes."""
+    """Write a number at a position, or at an offset from the nth occurrence of some bytes."""
 
     def damage(image: bytearray) -> None:
         at = -1 if isinstance(where, bytes) else where

@@ -79,7 +79,7 @@ def test_reg_file_round_trips(tree: KeyTree) -> None:
 
 @given(plain_trees())
 def test_ansi_reg_file_round_trips_or_is_rejected(tree: KeyTree) -> None:
-    """What version 4 cannot store is refused, never written wrongly."""
+    """Data that version 4 cannot store is refused, never written wrongly."""
     data = written(tree, 4)
     if isinstance(data, str):
         assert "a REGEDIT4 file cannot store" in data

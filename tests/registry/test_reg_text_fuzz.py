@@ -78,7 +78,7 @@ def test_any_bytes_are_read_or_refused(data: bytes) -> None:
 
 @given(st.lists(st.sampled_from(PIECES), max_size=12), st.sampled_from(PIECES[:2]))
 def test_any_lines_below_a_header_are_read_or_refused(pieces: list[str], header: str) -> None:
-    """What is read can be written and read again: no entry that a file cannot hold comes out of a file."""
+    """Every entry that is read from a file can be written and read again."""
     text = f"{header}\n[HKEY_LOCAL_MACHINE\\S]\n" + "".join(pieces)
     file = read_or_refused(text.encode("utf-8", "surrogatepass"))
     if file is not None:

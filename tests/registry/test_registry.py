@@ -190,7 +190,7 @@ def test_volatile_keys_are_not_saved_and_a_restore_removes_them() -> None:
 @pytest.mark.slow
 @given(trees(), plain_trees())
 def test_a_restore_replaces_the_whole_subtree(local: KeyTree, image: KeyTree) -> None:
-    """What was added locally goes too (facts 7, 104: RegRestoreKey)."""
+    """Local additions are removed too (facts 7, 104: RegRestoreKey)."""
     registry = Registry(EMPTY.with_key(CONTOSO, local).with_value(SOFTWARE, "beside", PORT))
     registry.restore_key(CONTOSO, image)
     assert registry.query_key(CONTOSO) == image

@@ -20,7 +20,7 @@ Contents = tuple[object, ...]
 
 
 def contents(tree: KeyTree) -> Contents:
-    """What a tree holds, compared without its digest: the model of equality."""
+    """A tree's content without its digest, as the model of equality."""
     return (
         tree.class_name,
         tree.volatile,

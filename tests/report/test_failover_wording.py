@@ -1,4 +1,4 @@
-"""What a cluster engineer reads about a failover: faults, reasons, fixes and the length of the run."""
+"""The wording of a failover: faults, reasons, fixes and the length of the run."""
 
 from __future__ import annotations
 

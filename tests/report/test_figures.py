@@ -218,7 +218,7 @@ def test_check_is_plotted_with_times_instead_of_shares() -> None:
 
 @pytest.mark.slow
 def test_loss_map_can_be_plotted() -> None:
-    """What stands at a point of the picture is what the map says there, to within the width of a line."""
+    """The picture agrees with the map at each point, to within the width of a line."""
     drawing, ax = failsim.loss_map(RACE, "edit", "step/2"), axes()
     assert drawing.plot(ax) is ax
     assert (ax.get_xlabel(), ax.get_ylabel()) == ("edit (s)", "step 2 (s)")
@@ -369,7 +369,7 @@ def test_figure_bytes_are_deterministic(tmp_path: Path) -> None:
 
 
 def drawings() -> dict[str, tuple[Callable[[Any], object], tuple[float, float]]]:
-    """What the committed images show."""
+    """The content of the committed images."""
     found: dict[str, tuple[Callable[[Any], object], tuple[float, float]]] = {
         "shares": (
             lambda ax: figures.outcome_shares(SHARES, ax, title="1000 seeded runs"),

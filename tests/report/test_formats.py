@@ -40,7 +40,7 @@ def failing() -> Verdict:
 
 
 def read_markdown(text: str) -> list[tuple[str, str]]:
-    """What a CommonMark reader shows: (kind of block, its text)."""
+    """The blocks that a CommonMark reader shows, as (kind, text)."""
     found, kind = [], ""
     for token in MarkdownIt("commonmark", {"html": True}).enable("table").parse(text):
         kind = token.tag if token.nesting == 1 and token.tag != "p" else kind

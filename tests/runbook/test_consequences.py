@@ -1,4 +1,4 @@
-"""What follows from a failure: the branch of a failed query, a missing target, and the forms of a rollback."""
+"""Consequences of a failure: the branch of a failed query, a missing target, and the forms of a rollback."""
 
 import pytest
 

@@ -42,7 +42,7 @@ def gaps(text, **options):
 
 
 def mistake(text: str | bytes) -> failsim.ScenarioError | None:
-    """What is wrong with a text; None where it can be typed."""
+    """The error in a text; None if it is valid."""
     try:
         failsim.runbook("x.txt", CLUSTER, text=text)
     except failsim.ScenarioError as error:

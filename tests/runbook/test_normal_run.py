@@ -1,4 +1,4 @@
-"""What the normal run of a script does, or leaves out, decides its result."""
+"""The actions and omissions of a script's normal run decide its result."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What a reported error may leave unfinished, and how the result says so."""
+"""Work that a reported error may leave unfinished, and how the result says so."""
 
 from io import StringIO
 

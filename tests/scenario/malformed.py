@@ -305,4 +305,4 @@ BYTES = [
     ("not UTF-8", b"\xef\xbb\xbfscenario: caf\xe9\n", 1, 14, "byte 0xe9 is not valid UTF-8"),
     ("no bytes", b"", 1, 1, "the file is empty"),
 ]
-"""What only bytes can say: name, bytes, line, column, fragment."""
+"""Cases that need raw bytes: name, bytes, line, column, fragment."""

@@ -67,7 +67,7 @@ def test_malformed_cases_are_numerous_and_unique() -> None:
 
 
 def test_malformed_reg_file_error_has_its_own_location(tmp_path: Path) -> None:
-    """What reg.exe refuses is an error; a line that it passes over is remarked on, and the others are taken."""
+    """Input that reg.exe refuses is an error. A line that it skips gets a note, and the others are read."""
     head = "Windows Registry Editor Version 5.00\n"
     lines = '\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\X]\n"A"=dword:zz\n"B"=dword:1\n'
     text = BASE.replace("  all:\n", "  NODE2: {file: x.reg}\n  all:\n")

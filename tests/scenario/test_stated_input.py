@@ -1,4 +1,4 @@
-"""What a scenario states takes effect or is rejected. It is never silently replaced or ignored."""
+"""A scenario's input takes effect or is rejected. It is never silently replaced or ignored."""
 
 import pytest
 

@@ -11,5 +11,5 @@ def build_scenario(cluster, file, text):
 
 
 def ports(verdict):
-    """What the port is on each node; it began as 80."""
+    """The port on each node, which is 80 at first."""
     return [verdict.to_json()["registry"][node].get(KEY, {"Port": 80})["Port"] for node in ("NODE1", "NODE2")]

@@ -1,4 +1,4 @@
-"""What a program receives from PowerShell, and what a script can conclude from its output and exit code."""
+"""The arguments that a program gets from PowerShell, and a script's use of its output and exit code."""
 
 import pytest
 

@@ -10,7 +10,7 @@ EDIT = r"reg add HKLM\SOFTWARE\Contoso\S /v Port /t REG_DWORD /d 1 /f"
 
 
 def answers(file: str, text: str) -> dict[int, str]:
-    """By line: whether it has written; `?`: it is said that nobody knows."""
+    """Whether each line has written; `?` if that is reported as unknown."""
     verdict = run_without_cases(failsim.runbook(file, CLUSTER.load(), text=text))
     written = {int(write.label.split()[1]) for write in verdict.writes}
     # A later guard may read the value back, so the edit itself may be asked about.

@@ -97,7 +97,7 @@ PIECES = [
 
 
 def problem_of(text):
-    """What is wrong with a script; None: it ran to its end."""
+    """A script's error; None if it ran to its end."""
     try:
         assert isinstance(Alone(text).end, ScriptEnd)
     except ParseError as problem:
@@ -423,7 +423,7 @@ def test_powershell_7_only_syntax_is_reported(text):
 
 
 def fates(text, **files):
-    """The fates of the writes of a script beside these files, and the lines that were passed over."""
+    """The fates of the writes of a script beside these files, and the skipped lines."""
     folder = files.pop("folder", None)
     for name, content in files.items():
         (folder / f"{name}.ps1").write_text(content, encoding="utf-8")

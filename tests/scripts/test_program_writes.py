@@ -252,7 +252,7 @@ def test_a_declared_program_that_names_a_computer_is_inconclusive() -> None:
 
 
 def test_a_remark_is_not_part_of_a_declared_key() -> None:
-    with pytest.raises(ValueError, match="remark"):
+    with pytest.raises(ValueError, match="an explanation"):
         check("ps1", f"# failsim: writes {KEY} (the worker count)\ntool")
 
 

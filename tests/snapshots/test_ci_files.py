@@ -20,7 +20,7 @@ ids = [each.file for each in SERVICES]
 
 
 def judged(service: Service, text: str, folder: Path) -> Result:
-    """What the service's schema, which check-jsonschema brings along, says of a file."""
+    """The result of validating a file with the service's schema from check-jsonschema."""
     import check_jsonschema
 
     (folder / "file.yml").write_text(text, encoding="utf-8")

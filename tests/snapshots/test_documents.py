@@ -200,7 +200,7 @@ def test_every_field_of_the_json_is_explained() -> None:
 
 
 def test_the_generated_pages_are_current() -> None:
-    """`python sim/docs/generated.py` writes them anew."""
+    """`python sim/docs/generated.py` regenerates them."""
     made = runpy.run_path(str(DOCS / "generated.py"))["pages"]()
     assert [page.name for page, text in made.items() if page.read_text(encoding="utf-8") != text] == []
 

@@ -25,7 +25,7 @@ def blocks(language: str, page: str = README) -> list[str]:
 
 
 def test_a_hive_differs_from_a_reg_file_as_the_page_on_hives_shows(tmp_path: Path) -> None:
-    """What it shows for two .reg files, a hive in the place of one shows as well."""
+    """The output is the same if a hive replaces one of the two .reg files."""
     page = (ROOT / "sim" / "docs" / "reference" / "files.md").read_text(encoding="utf-8")
     key = KeyPath.parse(r"SOFTWARE\Contoso")
     before = KeyTree.built([("Port", Value.dword(80))])

@@ -1,4 +1,4 @@
-"""What our grammar sees in a PowerShell text, in the form in which `grammar.jsonl` has what PowerShell's own sees."""
+"""Our parse of a PowerShell text, in the format that `grammar.jsonl` uses for PowerShell's own."""
 
 from __future__ import annotations
 

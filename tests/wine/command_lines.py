@@ -94,7 +94,7 @@ def _of_keys() -> list[list[str]]:
 
 
 def _of_switches() -> list[list[str]]:
-    """What is unknown, missing, too much, or twice."""
+    """Unknown, missing, extra and repeated arguments."""
     lines = (
         "reg", "reg frob", "reg add", "reg delete", "reg query", "reg export", "reg import", "reg copy",
         f"reg add {A} /x", f"reg add {A} extra /f", f"reg add {A} /f /f", f"reg add {A} /v A /v B /f",
@@ -114,7 +114,7 @@ def _of_switches() -> list[list[str]]:
 
 
 def _of_files() -> list[list[str]]:
-    """Files that another line wrote, that stand there, or that do not."""
+    """Files that another line wrote, that exist, or that are missing."""
     deleted, out = f"reg delete {A} /f", "out.reg"
     return [
         [f"reg export {A} {out} /y", deleted, f"reg import {out}"],
@@ -159,7 +159,7 @@ FILES = {
         '[HKEY_LOCAL_MACHINE\\SOFTWARE\\Contoso\\App]\r\n"Name"=-\r\n"Nope"=-\r\n@=-\r\n'
     ).encode("utf-16"),
 }
-"""The files that stand beside every case."""
+"""The files that every case has."""
 
 CASES = [
     case

@@ -24,7 +24,7 @@ HANDLES = 8
 """How many handles and how many watches are kept in use."""
 
 Outcome = object
-"""What an operation came to: its result, or a Win32 error's number as `Win32`."""
+"""An operation's result, or its error number as `Win32`."""
 
 
 def outcome(verb: Callable[[], object]) -> Outcome:
@@ -353,7 +353,7 @@ def _units(name: str) -> int:
 
 
 def _plain(tree: KeyTree) -> frozenset[tuple[tuple[str, ...], str | None, Value | None]]:
-    """What Win32 tells of a tree: keys and values, with their names' case; not what is volatile."""
+    """A tree as Win32 shows it: keys and values with the case of their names, but not their volatility."""
     rows: list[tuple[tuple[str, ...], str | None, Value | None]] = []
     for names, key in tree.walk():
         rows.append((names, None, None))

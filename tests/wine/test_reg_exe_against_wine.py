@@ -33,7 +33,7 @@ KINDS = {
     "syntax": "Invalid (syntax|command line|option)|has no switch|more than once|missing (value|argument)"
     "|unexpected argument|cannot be used|unknown reg operation|missing operation|separator|missing data",
 }
-"""What a message is about, by what it says; the first that matches."""
+"""The topic of a message, by its text. The first match applies."""
 
 QUIET = r"reg query HKLM\SOFTWARE"
 """The last line of every scenario, since one must have a step; nobody looks at what it says."""
@@ -56,7 +56,7 @@ KNOWN = {
 
 
 class Answer(NamedTuple):
-    """What a line came to: its exit status, what its message is about, what it said."""
+    """A line's result: its exit code, its message's topic, and its output."""
 
     status: int
     kind: str
@@ -64,7 +64,7 @@ class Answer(NamedTuple):
 
 
 def kind_of(status: int, said: str) -> str:
-    """What a message is about; a line that succeeds need not say so."""
+    """The topic of a message. A line that succeeds needs no message."""
     if status == 0:
         return "done"
     return next((kind for kind, pattern in KINDS.items() if re.search(pattern, said, re.MULTILINE)), "?")
@@ -133,7 +133,7 @@ def known_difference(lines: list[str]) -> str | None:
 
 
 class Comparison:
-    """What was compared."""
+    """The record of the comparison."""
 
     def __init__(self) -> None:
         self.met = Met()
@@ -167,7 +167,7 @@ class Comparison:
 
 
 def compare(agent: Agent, folder: Path, count: int) -> Comparison:
-    """So many of the cases, evenly spread."""
+    """An evenly spread sample of the cases."""
     for name, content in FILES.items():
         (folder / name).write_bytes(content)
     done = Comparison()

@@ -74,7 +74,7 @@ class Operations:
         self.weights = [weight for weight, _ in self.choices]
 
     def run(self, count: int) -> None:
-        """So many operations; the trees are compared after every hundred."""
+        """The number of operations. The trees are compared after every hundred."""
         for at in range(count):
             self.draw.choices(self.choices, self.weights)[0][1]()
             if at % 100 == 99:
@@ -111,14 +111,14 @@ class Operations:
         return self.draw.choice(DATA)
 
     def tree(self) -> KeyTree:
-        """What is restored: a small tree."""
+        """A small tree to restore."""
         values = [(self.draw.choice(NAMES), self.draw.choice(DATA)) for _ in range(self.draw.randrange(4))]
         below = [(self.draw.choice(KEYS), KeyTree.built(values[:1])) for _ in range(self.draw.randrange(3))]
         return KeyTree.built(values, below)
 
 
 def compare(agent: Agent, count: int) -> Lockstep:
-    """So many random operations on both."""
+    """Run random operations on both."""
     both = Lockstep(agent)
     Operations(both, random.Random(count)).run(count)
     return both
@@ -163,7 +163,7 @@ def test_name_case_folding_matches_wine(agent: Agent) -> None:
 
 
 def test_a_broken_registry_is_noticed(agent: Agent, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The comparison can fail: a registry whose watches stay spent is told within 2,000."""
+    """The comparison can fail: it detects a registry whose watches stay spent within 2,000 operations."""
     monkeypatch.setattr(Registry, "rearm", lambda self, watch: None)
     with pytest.raises(AssertionError, match="signalled with us"):
         compare(agent, 2_000)

@@ -435,7 +435,7 @@ class RetryWitness(WatchWitness):
 
     def run(self) -> Op[None]:
         cluster = yield from look()
-        is_futile = False  # the step that starts the retry may go on to restore the witness
+        is_futile = False  # the step that starts the retry may then restore the witness
         while not cluster.reaches_witness(self.node):
             yield effects.Sleep("witness_restart", self.node, is_futile)
             is_futile = True

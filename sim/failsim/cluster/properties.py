@@ -1,4 +1,4 @@
-"""What the properties of a plan mean for restart, failover, placement and heartbeats.
+"""The effect of a plan's properties on restart, failover, placement and heartbeats.
 
 `failsim.declarations.settings` has each setting's default, and its effective value. A property can be set on a resource
 or group by its documented name, or for all of them under `defaults:` in a scenario's cluster.

@@ -111,7 +111,7 @@ _BY_LOWER_NAME = {name.lower(): name for name in SETTINGS}
 
 
 class Configuration(Protocol):
-    """What a cluster states."""
+    """The settings that a cluster states."""
 
     @property
     def profile(self) -> str: ...

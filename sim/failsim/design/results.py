@@ -60,7 +60,7 @@ def worst(answers: Iterable[Survives]) -> Survives:
 
 
 class Answer(Frozen):
-    """What a failure does to one role, or to quorum.
+    """The effect of a failure on one role, or on quorum.
 
     `downtime`: if the role always comes back, the microseconds that its outages do not exceed in total.
     `reason` and `obstacles`: why it stays down, or why the answer is inconclusive. `parts`: as in `Outage`.

@@ -1,4 +1,4 @@
-"""What a failover does to registry data that differs between the nodes.
+"""The effect of a failover on registry data that differs between the nodes.
 
 Holds:    every node that can host a role is compared, so the result does not depend on where a failure moves the role.
 Assumed:  a checkpoint equals its key on the role's owner, as at the start of every run.

@@ -43,7 +43,7 @@ from failsim.scenario.left_out import list_undeclared
 from failsim.scenario.starter import list_default_design
 
 MAX_PAIRS, MAX_SETTINGS, MAX_NAMES = 6, 3, 4
-"""What the short form shows: rows of pairs, registry values of a design, and names in one row."""
+"""The limits of the short form: rows of pairs, registry values of a design, and names in one row."""
 
 SUFFIXES = {Kind.RESOURCE: " (restart)", Kind.LOCAL: " (local)", Kind.CABLE: " (unplugged)"}
 DECLARE = "add the missing 'storage:' or 'networks:' to the cluster file."

@@ -25,7 +25,7 @@ MAX_RUNS = 40
 
 
 class ChanceKind(StrEnum):
-    """What a real cluster decides at random, or by a state that the scenario does not give."""
+    """A choice that a real cluster makes at random, or by a state that the scenario does not give."""
 
     TIE_BREAKER = "tie-breaker"
     WITNESS_HOLDER = "witness-holder"

@@ -11,7 +11,7 @@ AFTER_TEST: list[Callable[[], None]] = []
 """Each is called when a test has ended, with its fixtures."""
 
 ANNOUNCEMENTS: list[str] = []
-"""What the user must see even if the test passes. pytest hides such a test's output, so the plugin shows these."""
+"""Messages to show even if the test passes. pytest hides such a test's output, so the plugin shows these."""
 
 
 def announce(text: str) -> None:

@@ -1,4 +1,4 @@
-"""What a simulation shows of its cluster. Each view is a snapshot, which does not change afterwards."""
+"""Views of a simulation's cluster. Each view is a snapshot, which does not change afterwards."""
 
 from collections.abc import Iterator, Mapping
 

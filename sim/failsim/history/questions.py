@@ -139,7 +139,7 @@ class Question(Frozen):
 
     @property
     def site(self) -> str:
-        """What the rounds of a loop have in common. In a batch file, the text has each round's arguments."""
+        """The part that the rounds of a loop share. In a batch file, the text has each round's arguments."""
         return f"{self.location}: {self.text.partition(' ')[0]}"
 
     def describe(self, answer: str) -> str:

@@ -41,7 +41,7 @@ class ImplicitDeletes:
 
     @property
     def surviving(self) -> set[tuple[KeyPath, str | None]]:
-        """What stays deleted after a failover: a key, and a value's name in lowercase (None for the key itself)."""
+        """A deletion that survives a failover: a key, and a lowercase value name (None for the key itself)."""
         deletes = (delete for wipe in self._wipes for delete in wipe.deletes)
         return {
             (delete.key, delete.value and delete.value.lower()) for delete in deletes if self._fate(delete) is Fate.KEPT

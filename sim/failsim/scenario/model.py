@@ -251,7 +251,7 @@ class May(Frozen, kw_only=True):
 
     @property
     def acts(self) -> tuple[Fault | Do, ...]:
-        """What each occurrence can be."""
+        """The alternatives for each occurrence."""
         return self.by_node or (self.act,)
 
     @property
@@ -518,7 +518,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
 
     @property
     def acts(self) -> list[Act]:
-        """What the steps do, and what `may:` can do."""
+        """The actions of the steps and of `may:`."""
         return [*(step.act for step in self.steps), *(act for may in self.may for act in may.acts)]
 
     @cached_property

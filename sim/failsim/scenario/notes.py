@@ -138,7 +138,7 @@ IGNORED: tuple[tuple[tuple[str, ...], Callable[[ClusterPlan], bool], str], ...] 
 
 
 class Origin(Frozen):
-    """What the notes need from a scenario file.
+    """The facts that the notes need from a scenario file.
 
     `settings`: the name and line of each stated setting; `step_settings`: those of its steps. `release`: as stated.
     `is_default`: nothing selects a profile. `scripts`: by the line of a script step, what to add to its line numbers.

@@ -202,7 +202,7 @@ def parse_declared_key(text: str) -> Target:
         raise CommandError(r"expected one key below HKLM\SOFTWARE or HKLM\SYSTEM, such as HKLM\SOFTWARE\Contoso")
     # `KEY (the new port)` or `KEY # why`, but not `KEY (x86)`
     if re.search(r"\s(?:\([^\\]*\s[^\\]*\)|(?:#|--|//)\s[^\\]*)\Z", key):
-        raise CommandError("the key seems to end with a remark; put that in a comment of its own")
+        raise CommandError("the key seems to end with an explanation; put that in a comment of its own")
     return parse_target(Word(key, 0), 64)
 
 

@@ -1,1 +1,1 @@
-"""What a node has beside its simulated registry: files, the defaults of Windows, and keys that are not described."""
+"""A node's state outside its simulated registry: files, the defaults of Windows, and keys that are not described."""

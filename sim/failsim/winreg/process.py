@@ -31,7 +31,7 @@ _REAL_WRITES = frozenset(
 
 
 class Process(Protocol):
-    """What `winreg` needs from a simulation. Calls that the simulated Windows refuses raise OSError."""
+    """A simulation's interface for `winreg`. Calls that the simulated Windows refuses raise OSError."""
 
     node: str
     is_program: bool

@@ -61,7 +61,7 @@ def bystander(trial):
 
 
 def check(trial):
-    """What a seeded run shows, `check` finds. The first fault strikes within a range of one second."""
+    """`check` finds every outcome of a seeded run. The first fault strikes within a range of one second."""
     ranged = deepcopy(trial.scenario)
     strike = ISSUE + next(iter(trial.cell.faults.values()))
     fault = ranged["steps"][trial.cell.position + 1]

@@ -52,7 +52,7 @@ def test_the_demo_timelines_fit_a_720p_projector(opened, tmp_path):
 
 @pytest.mark.slow
 def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
-    """The cure makes changes of its own between those of the loss: no press passes over one."""
+    """The fix makes its own changes between those of the loss, and no press skips one."""
     runs = [verdict_of(name) for name in ("offline-edit", "online-edit")]
     there = opened(comparison(dict(zip(("typed", "advised"), runs, strict=True))))
     clocks = there.locator("[data-part=moment]")

@@ -67,7 +67,7 @@ def test_a_sweep_has_a_page(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
 
 @pytest.mark.slow
 def test_a_check_has_a_page_with_its_map(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
-    """What is printed and the status are those of the check; its document has the map's in it."""
+    """The output and exit code are those of the check, whose document includes the map's."""
     file = tmp_path / "x.html"
     race = str(ROOT / "scenarios" / "race-with-failover.yaml")
     both = ("--map", "edit", "--map", "step/2", "--page", str(file))

@@ -33,7 +33,7 @@ def test_page_executes_no_injected_code(opened: Opened) -> None:
 
 @pytest.mark.slow
 def test_hostile_page_renders_correctly(opened: Opened) -> None:
-    """Names and data stand there as text, what cannot be seen is spelled out, and no text turns its neighbours."""
+    """Names and data appear as text, invisible characters are escaped, and no text reverses its neighbors."""
     there = opened(page(hostile()), at="#at=11")
     names = there.locator(".value-name bdi").all_inner_texts()
     assert escape_invisible(SCRIPT) in names
@@ -56,7 +56,7 @@ def test_embedded_data_cannot_close_an_element() -> None:
 
 @given(st.text(st.characters(categories=["Cc", "Cf", "Cs", "L", "N", "P", "S", "Zs", "Zl", "Zp"])))
 def test_every_character_is_visible(text: str) -> None:
-    """What is legible holds no control, no format character, no lone surrogate; printable text stays as it is."""
+    """Escaped text has no control or format character and no lone surrogate. Printable text is unchanged."""
     shown = escape_invisible(text)
     assert all(category(char) not in ("Cc", "Cf", "Cs", "Zl", "Zp") for char in shown)
     assert escape_invisible(shown) == shown

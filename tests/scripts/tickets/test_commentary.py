@@ -1,4 +1,4 @@
-"""What the classifier alone may not ignore in a ticket, and the rest of a ticket's account."""
+"""Text that the classifier alone may not ignore in a ticket, and the rest of a ticket's account."""
 
 import pickle
 

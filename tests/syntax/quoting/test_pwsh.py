@@ -56,7 +56,7 @@ def recorded(lines: list[str], folder: Path) -> list[Calls]:
 
 
 def code_in(batch_line: str) -> str:
-    """What `powershell -Command` gets from a batch file. tests/wine checks this step with the real cmd."""
+    """The text that `powershell -Command` gets from a batch file. tests/wine checks this with the real cmd."""
     assert "!" not in batch_line
     assert "%i" not in batch_line
     _, _, code = split_arguments(batch_line.replace("%%", "%"), carets=True)

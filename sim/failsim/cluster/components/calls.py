@@ -16,7 +16,7 @@ from failsim.registry import Win32
 
 
 class Needs(Enum):
-    """What must answer at the end of a route."""
+    """The component that must answer at the end of a route."""
 
     COMPUTER = auto()
     REGISTRY = auto()

@@ -142,7 +142,7 @@ def _try_standby(part: Scenario, role: str, standby: str) -> bool | None:
 
 
 def _time_restarts(plan: ClusterPlan, name: str) -> int:
-    """Return how long the cluster can go on restarting a resource before it tries another node."""
+    """Return how long the cluster can keep restarting a resource before it tries another node."""
     delay, period = (resource_property(plan, name, each) * MILLISECOND for each in ("RestartDelay", "RestartPeriod"))
     attempt = delay + longest(plan.timer_of(name, "resource_online"))
     return min(resource_property(plan, name, "RestartThreshold") * attempt, period)

@@ -39,7 +39,7 @@ class PartState(ServiceState):
 
 
 class Tracking(Frozen):
-    """What to record: the moves of `role`, and the starts of `resources`. `failing` may fail on the first owner."""
+    """Events to record: the moves of `role`, and the starts of `resources`. `failing` may fail on the first owner."""
 
     role: str
     resources: tuple[str, ...]

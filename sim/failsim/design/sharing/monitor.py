@@ -12,7 +12,7 @@ from failsim.judge.availability import Availability
 
 
 class Sharing(Struct):
-    """What one search must account for, and what its runs have shown so far.
+    """The scope of one search, and the results of its runs so far.
 
     `shared`: the resources that stop serving when their site is removed. `is_queued`: other roles have checkpoints.
     `transfers`: the most checkpoint images that a run transfers. `courses`: only with `tracking`.

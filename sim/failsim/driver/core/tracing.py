@@ -1,7 +1,7 @@
 """A record of everything that a script does, in order, for comparing two versions of it.
 
 The record is kept outside the history and outside the scripts' state, so recording changes no run. Nothing is recorded
-outside a `record_trace()` block. Inside `fail_request()`, a recorded script is told that one request has failed.
+outside a `record_trace()` block. Inside `fail_request()`, a recorded script gets an error for one request.
 """
 
 from collections.abc import Callable, Iterator

@@ -221,7 +221,7 @@ def _abort(world: World, purpose: UpdatePurpose, underway: ActiveUpdate | None) 
 
 
 def abandon_update(world: World, ticket: int) -> None:
-    """Abort an update whose sender was told of a failure, unless it still holds the lock."""
+    """Abort an update whose sender got an error, unless it still holds the lock."""
     databases = world.database
     purpose = databases.purposes.get(ticket)
     if purpose is not None and (databases.underway is None or databases.underway.ticket != ticket):

@@ -40,7 +40,7 @@ def shorten_witnesses(
 def _drop_needless(runs: RunCache, outcome: Outcome, witness: ExampleSchedule) -> ExampleSchedule:
     """Return the schedule without the deviations that do not affect its outcome.
 
-    Each attempt costs a run. So many deviations are removed together, and the group is halved if that fails.
+    Each attempt costs a run, so several deviations are removed together, and the group is halved if that fails.
     """
     if is_out_of_time():
         return witness

@@ -141,7 +141,7 @@ class SymbolicClock:
         return list(filter(self._may_come_between, self._list_scheduled()))
 
     def _interrupt(self, candidates: list[PendingEffect]) -> PendingEffect | None:
-        """Choose an effect that completes now, before the ready operations go on; or none."""
+        """Choose an effect that completes now, before the ready operations continue; or none."""
         now, offset = instant(self.instant)
         dues = (instant(_due(flight)) for flight in candidates)
         self.path.before_fork()

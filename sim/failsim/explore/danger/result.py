@@ -1,4 +1,4 @@
-"""What `check` says about the moments of optional faults. Times are in microseconds, and in seconds in JSON."""
+"""The result of `check` for the moments of optional faults. Times are in microseconds, and in seconds in JSON."""
 
 from msgspec.structs import asdict
 

@@ -1,4 +1,4 @@
-"""What the runs of a search for availability show about everything else, which can spare the search for writes."""
+"""The other results of the runs of a search for availability, which can spare the search for writes."""
 
 from msgspec import Struct, field
 

@@ -3,7 +3,7 @@
 A finalizer:  `__del__`, a `weakref` callback, a generator's `finally` block, a file's last write, or an exit function.
 Afterward:    the user's code does not run. A library's does, because its state outlives the process, but it can change
               no file, and its errors are not shown.
-Limits:       the writes of extension modules other than SQLite are not followed, nor are exit functions that a library
+Limits:       the writes of extension modules other than SQLite are not tracked, nor are exit functions that a library
               registered before the program ran, because those also serve the test.
 """
 

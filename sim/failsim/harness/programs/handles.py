@@ -21,7 +21,7 @@ _open = open
 
 
 class Handles:
-    """What the calling process has opened. It keeps nothing alive, because dropping an object also closes it."""
+    """A record of the caller's open objects. It keeps nothing alive, because dropping an object also closes it."""
 
     def __init__(self) -> None:
         self.objects: WeakKeyDictionary[Any, None] = WeakKeyDictionary()

@@ -354,7 +354,7 @@ class OutageExplainer:
         return label if self.stops.begin.expect.changes and label.startswith("line") else f"step {origin.step}"
 
     def _explain_start(self, role: str, event: AnyEvent, during: Sequence[AnyEvent]) -> Iterator[Finding]:
-        """What the event that began the outage means."""
+        """The meaning of the event that began the outage."""
         command = self._name_command(event)
         origin = self._origin(event)
         moves = [move for move in _select(GroupOwner, during) if move.because and self._origin(move) is origin]

@@ -34,7 +34,7 @@ class Node(Frozen, omit_defaults=True):
     vote: bool | None = None
     """None if votes do not decide quorum."""
     problems: tuple[str, ...] = ()
-    """What is unavailable on this node alone."""
+    """The components that are unavailable on this node alone."""
     registry: Copy | None = None
     checkpoint: Copy | None = None
     """The node's own copy of the checkpoint, if that is worth showing."""

@@ -27,7 +27,7 @@ _TIME = attrgetter("at")
 
 
 class Opening(Frozen):
-    """What a run is about."""
+    """The main incident of a run."""
 
     position: int
     """The position in the history of the event to show."""

@@ -34,7 +34,7 @@ HKLM_PREFIX = re.compile(r"^(Computer\\|Registry::)?(HKLM|HKEY_LOCAL_MACHINE):?\
 """The root of a key, as reg.exe, PowerShell and the address bar of Registry Editor write it."""
 
 NO_SETTINGS = YamlNode({}, 1, 1)
-"""Stands in for a mapping that the file leaves out. It must not be modified."""
+"""The substitute for a mapping that the file leaves out. It must not be modified."""
 
 FILE_LIMIT = 256 << 20
 """The maximum size of a sibling file in bytes. An export or hive can contain all of a server's settings."""

@@ -2,7 +2,7 @@
 
 A statement needs new evidence each time it is read. `failsim.scripts.ledger` explains sites and their bitmasks, and
 `command_sites` finds them. When a source starts, all its changes are `ahead`. Each leaves that set when its statement
-is read, or a jump outside a subroutine passes over it. At the end, a change that is still ahead is unresolved.
+is read, or a jump outside a subroutine skips it. At the end, a change that is still ahead is unresolved.
 """
 
 from __future__ import annotations

@@ -132,7 +132,7 @@ _LABEL = re.compile(rf"[{BLANK}]*:(?!:)")
 # What cmd.exe expands before it parses: `%%` (with the `a in` of a loop header), `%1` and `%name%`.
 _PERCENT = re.compile_nocase(r"%%(?P<loop>\S\s+in\b)?|%[~\d*]|%[^%]*%")
 _SYNTAX = '()&|<>^"'
-# Private-use characters stand in for the syntax characters.
+# Private-use characters replace the syntax characters.
 _HIDE = {ord(char): 0xE200 + ord(char) for char in _SYNTAX}
 _SHOW = {hidden: char for char, hidden in _HIDE.items()}
 # `%%~na`, `%1`, `%name%`, `%a`, `!name!` or an unknown value. `classify_site` replaces each with `_ANY`.

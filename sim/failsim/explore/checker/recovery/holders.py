@@ -16,7 +16,7 @@ from failsim.scenario.model import After, Do, Script
 
 
 def keeps_majority(world: World, nodes: Sequence[str], failures: int = 0) -> bool:
-    """Return whether the module's argument applies to these members, if so many nodes will fail."""
+    """Return whether the module's argument applies to these members, if this number of nodes will fail."""
     cluster, plan, quorum = world.cluster, world.plan, world.plan.quorum
     return (
         tuple(nodes) == cluster.active()

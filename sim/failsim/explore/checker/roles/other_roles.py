@@ -1,4 +1,4 @@
-"""What stands in for the other roles in the search of a part: each wait for them can last longer.
+"""The substitute for the other roles in the search of a part: each wait for them can last longer.
 
 Holds:    if no part raises `NotSeparable`, the part has each run of the whole cluster, without the other roles.
 Proof:    see `explore.parts`. Every part also has the roles that steps name.

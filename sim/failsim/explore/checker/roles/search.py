@@ -45,7 +45,7 @@ class _Decided(Exception):  # noqa: N818 - control flow, not an error
 
 
 class _Findings(Frozen):
-    """What the runs of a part can have, at most."""
+    """Upper bounds for the runs of a part."""
 
     aspects: frozenset[Aspect]
     bounds: dict[str, int]

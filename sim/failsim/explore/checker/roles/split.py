@@ -25,7 +25,7 @@ FAULTS = PLAIN_FAULTS | SEPARATIONS | {FaultKind.HEAL, FaultKind.SHARE_OFFLINE, 
 
 
 class RolePart(Frozen):
-    """A scenario with only some of its roles, and what stands in for the others."""
+    """A scenario with only some of its roles, and a substitute for the others."""
 
     scenario: Scenario
     others: OtherRoles

@@ -33,7 +33,7 @@ class Registries {
     moment.listen(({ moved, rows }) => this._moved(moved, rows));
   }
 
-  /** Whether the table has too many columns or too long values to stand beside the timeline. */
+  /** Whether the table has too many columns or too long values to fit beside the timeline. */
   _needsRoom() {
     const { values, cells, sections } = this.data;
     const hasLongValue = [...this.fold.deltas.value].some((value) => values[value][1].length > LONG_VALUE);

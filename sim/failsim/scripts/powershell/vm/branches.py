@@ -168,7 +168,7 @@ def end_round(shell: PSState, frame: CallFrame) -> bool:
     if loop.is_last:
         return False
 
-    # The round only waited for something unknown. Go on to the last round, unless the rounds differ in what they do.
+    # The round only waited for something unknown. Skip to the last round, unless the rounds differ in what they do.
     node = body.loop[0]
     if isinstance(node, ast.ForEach):
         position: Iteration = frame.top

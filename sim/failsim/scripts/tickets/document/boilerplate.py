@@ -24,7 +24,7 @@ _SIGN_OFF = re.compile_nocase(
     r"|change\s+manager|cab\s+approval|date)[*_\s]*:)"
 )
 _SIGNED = re.compile(r"[\W_]*(?:[A-Z][a-z]*\b[ .]*){0,3}[\W_]*(?:\d{1,4}[-/.]\d\d?[-/.]\d{1,4})?[\W_]*")
-"""What follows the label of a sign-off: a blank, or a name, and perhaps a date."""
+"""The text after the label of a sign-off: a blank, or a name, and perhaps a date."""
 
 
 def is_boilerplate(page: TicketLayout, at: int, clause: str) -> bool:
