@@ -852,6 +852,21 @@ def test_the_status_of_a_local_file_does_not_show_an_earlier_simulation(start, d
             assert not sim.result().tracebacks
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="an unlisted drive is real")
+@pytest.mark.parametrize("path", ["C:", "C:\\", "D:/Logs", r"S:\Queue\missing"])
+def test_an_unlisted_drive_has_free_space_but_a_missing_shared_folder_has_none(start, path):
+    tracebacks = start(f"assert shutil.disk_usage({path!r}).total").result().tracebacks
+    assert "FileNotFoundError" in str(tracebacks) if "missing" in path else not tracebacks
+
+
+@pytest.mark.parametrize("path", [r"S:\Queue\jobs", r"S:\Unlisted\jobs"])
+def test_a_shelf_works_on_a_windows_path(start, path):
+    write = f"import shelve\nwith shelve.open({path!r}) as shelf: shelf['a'] = 1\n"
+    read = f"import shelve\nwith shelve.open({path!r}, 'r') as shelf: assert shelf['a'] == 1"
+    assert not start(write + read).result().tracebacks
+    assert "db file doesn" in str(start(read).result().tracebacks)
+
+
 def test_a_file_that_is_renamed_to_another_letter_case_is_kept(points, data):
     text = f"os.chdir({str(data)!r}); os.rename('changed', 'new'); os.rename('new', 'CHANGED')"
     list(points(f"if not settings.read('Count'): settings.write('Count', 1); {text}", [data], only=1))

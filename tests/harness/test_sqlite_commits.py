@@ -3,6 +3,7 @@
 import sqlite3
 import sys
 from contextlib import closing
+from types import SimpleNamespace
 
 import pytest
 
@@ -117,3 +118,59 @@ def test_a_real_database_is_restored_after_it_has_lost_commits(program, tmp_path
     text += "db.executescript('pragma synchronous = 1; insert into t values (1)'); time.sleep(1e6)"
     assert len(list(failsim.crashes(CLUSTER, applications={"App": program(text)}, shared=[folder], during="1s"))) == 3
     assert [(each.read_bytes(), each.stat().st_mode) for each in folder.iterdir()] == [before]
+
+
+@pytest.fixture
+def early(monkeypatch):
+    """A library that got the class before the simulation."""
+
+    class Subclass(sqlite3.Cursor):
+        def execute(self, text):
+            return super().execute(text)
+
+    monkeypatch.setitem(sys.modules, "early", SimpleNamespace(Cursor=sqlite3.Cursor, Subclass=Subclass))
+
+
+EARLY_CURSORS = {
+    "execute": "early.Cursor(db).execute(INSERT)",
+    "many": "early.Cursor(db).executemany(INSERT, [()])",
+    "script": "early.Cursor(db).executescript(INSERT)",
+    "subclass": "early.Subclass(db).execute(INSERT)",
+    "unbound": "early.Cursor.execute(db.cursor(), INSERT)",
+    "returning in a transaction": "[*early.Cursor(db).execute('begin').execute(INSERT + ' returning n')]; db.commit()",
+}
+
+
+@pytest.mark.parametrize("text", EARLY_CURSORS.values(), ids=EARLY_CURSORS)
+@pytest.mark.parametrize(("level", "after_loss"), [("off", [0]), ("full", [])])
+def test_a_cursor_class_from_before_the_simulation_has_crash_points(options, early, text, level, after_loss):
+    points = failsim.crashes(CLUSTER, during="1s", **options("delete", level, f"import early; {text}"))
+    assert [count_rows(sim) for sim in points] == [0, 0, 1, 1, *after_loss]
+
+
+def test_such_a_cursor_cannot_commit_by_reading_rows(options, early):
+    text = "import early; [*early.Cursor(db).execute(INSERT + ' returning n')]"
+    with pytest.raises(failsim.SimulationError, match=r"use connection\.cursor"):
+        failsim.Simulation(CLUSTER, **options("delete", "full", text)).advance("1s")
+
+
+ATTACHMENTS = {
+    "parameter": "db.execute('attach ? as other', [path])",
+    "cast": "db.execute('attach cast(? as text) as other', [path])",
+    "numbered parameters": "db.execute('attach ?2 as ?1', ['other', path])",
+    "early cursor": "early.Cursor(db).execute('attach ? as other', [path])",
+    "constructed connection": "db = sqlite3.Connection(''); db.execute('attach ? as other', [path])",
+}
+
+
+@pytest.mark.parametrize("text", ATTACHMENTS.values(), ids=ATTACHMENTS)
+def test_an_attached_database_is_refused_if_it_is_shared(program, early, tmp_path, text):
+    (folder := tmp_path / "data").mkdir()
+    source = f"import early, sqlite3, time\ndb, path = sqlite3.connect(''), {str(folder / 'db')!r}\n{text}\n"
+    source += "db.executescript('pragma other.synchronous = 0; create table other.t (n)'); time.sleep(1e6)"
+    applications = {"App": program(source)}
+    with pytest.raises(failsim.SimulationError, match="ATTACH"):
+        failsim.Simulation(CLUSTER, applications=applications, shared=[folder]).advance("1s")
+    with closing(failsim.Simulation(CLUSTER, applications=applications)) as sim:
+        sim.advance("1s")
+        assert not sim.result().tracebacks

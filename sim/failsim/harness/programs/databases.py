@@ -14,7 +14,7 @@ import sqlite3
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from sqlite3 import Cursor
 from typing import Any
@@ -41,6 +41,7 @@ _OFF, _FULL = 0, 2
 _SETS_SYNC = re.compile(r"(?is)\bpragma\b.*\bsynchronous\b")
 _CHANGES_ROWS = re.compile(r"(?i)\s*(insert|update|delete|replace)\b")
 _ONLY_READS = re.compile(r"(?i)\s*select\b")
+_RETURNS = re.compile(r"(?i)\breturning\b")
 _CHANGES_SCHEMA = re.compile(r"(?im)(^|;|\*/)\s*((create|drop|alter)\b|pragma\s+(\w+\.)?user_version\s*[=(])")
 """These statements do not count in `total_changes`. One can follow a comment."""
 _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]"""
@@ -58,8 +59,12 @@ def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *pa
     for match in filter(None, map(_OPENS_FILE.match, statements)):
         unused = ", ?" * match.string.count("?", match.end())  # the schema's name can be a parameter too
         try:
-            name = Cursor(connection).execute(f"select {match['name']}{unused}", *parameters).fetchall()[0][0]
+            name = _RealCursor(connection).execute(f"select {match['name']}{unused}", *parameters).fetchall()[0][0]
         except sqlite3.Error:  # ATTACH also takes an identifier
+            if process.session.storage.has_folders and not re.fullmatch(rf"\w+|{_QUOTED}", match["name"].strip()):
+                process.refuse(
+                    f"{find_caller()}: this form of ATTACH or VACUUM INTO is not simulated; pass the path as ?"
+                )
             name = match["name"].strip().strip('"[]`')
         audit(process, "sqlite3.connect", (name,))
         if isinstance(connection, _Connection) and isinstance(name, str) and not is_read_only_database(name):
@@ -70,7 +75,7 @@ def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *pa
 
 def _read_sync_level(connection: Any) -> None:
     with suppress(sqlite3.Error):  # the program's own call reports a closed or locked database
-        for (level,) in Cursor(connection).execute("pragma synchronous"):
+        for (level,) in _RealCursor(connection).execute("pragma synchronous"):
             connection.failsim_synchronous = level
 
 
@@ -142,16 +147,16 @@ def _run_script(process: ProgramProcess, cursor: Any, script: str) -> Any:
     connection = cursor.connection
     reported = connection.failsim_reported
     with _following_syncs(connection):
-        Cursor.executescript(cursor, "")  # this commits an open transaction
+        _RealCursor.executescript(cursor, "")  # this commits an open transaction
     for statement in _split_script(script):
         if not connection.in_transaction and reported != connection.total_changes:
             reported = connection.total_changes
             report_change(process, f"committed to {connection.failsim_file.name}", is_extra=True)
         with _following_syncs(connection, statement):
             if connection.in_transaction:
-                Cursor(connection).execute(statement).fetchall()
+                _RealCursor(connection).execute(statement).fetchall()
             else:  # `execute` could begin a transaction
-                Cursor.executescript(cursor, statement)
+                _RealCursor.executescript(cursor, statement)
         if _CHANGES_SCHEMA.search(statement):
             reported = -1
     return cursor
@@ -162,7 +167,7 @@ def _follow(method: str) -> Callable[..., Any]:
 
     def call(self: Any, *arguments: Any, **keywords: Any) -> Any:
         connection: Any = self.connection if isinstance(self, Cursor) else self
-        function = getattr(super(_Cursor if connection is not self else _Connection, self), method)
+        function = partial(getattr(_RealConnection if connection is self else _RealCursor, method), self)
         file, process = getattr(connection, "failsim_file", None), current()
         if process and method in ("execute", "executescript"):
             _follow_other_files(process, connection, *arguments)
@@ -175,14 +180,15 @@ def _follow(method: str) -> Callable[..., Any]:
         process.check_alive()
         if not can_use(process, file.mount):
             raise sqlite3.OperationalError("disk I/O error")
-        if method == "execute":
-            self.failsim_statement = arguments[0]
+        statement = arguments[0] if method == "execute" else getattr(self, "failsim_statement", "")
+        if isinstance(self, _Cursor):
+            self.failsim_statement = statement
         if method == "executemany":
             result = function(*arguments[:1], *(_follow_rows(process, connection, rows) for rows in arguments[1:]))
         elif method == "executescript":
             result = _run_script(process, self, *arguments)
         else:
-            with _following_syncs(connection, self.failsim_statement if connection is not self else ""):
+            with _following_syncs(connection, statement):
                 result = function(*arguments, **keywords)
         if method.startswith("execute") and _CHANGES_SCHEMA.search(arguments[0]):
             connection.failsim_reported = -1
@@ -190,13 +196,21 @@ def _follow(method: str) -> Callable[..., Any]:
         is_commit = method == "commit" or (method == "__exit__" and arguments[0] is None)
         is_committed = not connection.in_transaction or (is_commit and getattr(connection, "autocommit", None) is False)
         if is_committed:
+            if not isinstance(self, _Cursor) and _RETURNS.search(_QUOTED_OR_COMMENT.sub(" ", statement)):
+                process.refuse(f"{find_caller()}: RETURNING is not simulated for this cursor; use connection.cursor()")
             _report_commit(process, connection)
         return result
 
     return call
 
 
-class _Cursor(Cursor):
+class _RealCursor(Cursor):
+    """Keeps the methods that are replaced in `Cursor` itself, for modules that imported it before the simulation."""
+
+    execute, executemany, executescript = Cursor.execute, Cursor.executemany, Cursor.executescript
+
+
+class _Cursor(_RealCursor):
     failsim_statement = ""
 
     execute, executemany, executescript = map(_follow, ("execute", "executemany", "executescript"))
@@ -265,6 +279,8 @@ def _follow_unbound(name: str) -> None:
     """Also follow `sqlite3.Connection.execute(self, ...)`, which a subclass can call instead of `super()`."""
 
     def call(self: Any, *arguments: Any, **keywords: Any) -> Any:
+        if name.startswith("execute") and not isinstance(self, _Connection):  # it could attach a shared database
+            return getattr(_RealConnection.cursor(self), name)(*arguments, **keywords)
         owner = _Connection if isinstance(self, _Connection) else _RealConnection
         return getattr(owner, name)(self, *arguments, **keywords)
 
@@ -362,6 +378,8 @@ def _close_connections(process: ProgramProcess) -> None:
 
 for _name in ("execute", "executemany", "executescript", "cursor", "commit", "__exit__", "backup", "blobopen", "close"):
     _follow_unbound(_name)
+for _name in ("execute", "executemany", "executescript"):
+    replace(BuiltInMember(Cursor, _name), "value", _follow(_name))
 replace_everywhere(sqlite3, "connect", _open_database)
 replace(sqlite3, "Cursor", _Cursor)
 replace(sqlite3.dbapi2, "Cursor", _Cursor)

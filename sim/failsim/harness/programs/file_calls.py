@@ -6,6 +6,7 @@ Limits:    writes through `mmap` are not seen.
 """
 
 import dataclasses
+import dbm.dumb
 import errno
 import io
 import os
@@ -133,6 +134,12 @@ def _redirect(function: Callable[..., Any], process: ProgramProcess, *arguments:
     outside(restoring.claim_status, process.session.storage, place.path)
     with _naming(place):
         return function(place.path, *arguments[1:], **keywords)
+
+
+def _measure_disk(function: Callable[..., Any], process: ProgramProcess, path: Any) -> Any:
+    """An unlisted drive or folder is assumed to exist on the node."""
+    place = locate(process, path)
+    return function(".") if place.is_redirected and not place.mount else _redirect(function, process, path)
 
 
 def _read_status(function: Callable[..., Any], process: ProgramProcess, path: Any, **keywords: Any) -> os.stat_result:
@@ -358,6 +365,12 @@ def _open_raw(process: ProgramProcess, path: Any, flags: int, *arguments: Any, *
     return descriptor
 
 
+def _open_dbm(function: Callable[..., Any], _: ProgramProcess, file: Any, flag: str = "r", mode: int = 0o666) -> Any:
+    """Create the format that Windows would. The C modules exist only on Unix (Python, "dbm"), and write unseen."""
+    is_dumb = flag in ("c", "n") and dbm.whichdb(file) in (None, "dbm.dumb")
+    return (dbm.dumb.open if is_dumb else function)(file, flag, mode)
+
+
 def _duplicate(function: Callable[..., int], process: ProgramProcess, fd: int, *arguments: Any, **keywords: Any) -> int:
     files = process.local(OpenFiles)
     file, descriptor = files.get(fd), function(fd, *arguments, **keywords)
@@ -478,7 +491,8 @@ _replace_all(os, _list_folder, "listdir")
 replace_everywhere(os, "fstat", lambda process, fd: _read_status(fstat, process, fd))
 _replace_all(os, _read_status, "stat", "lstat")
 _replace_all(os, _set_times, "utime")
-_replace_all(os, _redirect, "access", "chdir", "chmod", "statvfs")
+_replace_all(os, _redirect, "access", "chdir", "chmod")
+_replace_all(os, _measure_disk, "statvfs")
 _replace_all(os, _redirect, "readlink", "listxattr", "getxattr", "setxattr")
 _replace_all(os, partial(_change_folder, "created"), "mkdir")
 _replace_all(os, partial(_change_folder, "removed"), "rmdir")
@@ -492,9 +506,11 @@ for _verb, _names in {"": "read", "wrote to": "write", "truncated": "ftruncate",
     _replace_all(os, partial(_use_descriptor, _verb), *_names.split())
 
 # The standard library has shortcuts that would bypass the functions above.
+if sys.version_info < (3, 13):  # later versions use SQLite
+    _replace_all(dbm, _open_dbm, "open")
 if sys.platform == "win32":
     _replace_all(sys.modules["nt"], _redirect, *(f"_path_{test}" for test in ("exists", "lexists", "isdir", "isfile")))
-    _replace_all(sys.modules["nt"], _redirect, "_getdiskusage")
+    _replace_all(sys.modules["nt"], _measure_disk, "_getdiskusage")
     _replace_all(sys.modules["_winapi"], _copy_file, "CopyFile2")
 for _name in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE", "_use_fd_functions"):
     if hasattr(shutil, _name):
