@@ -21,8 +21,8 @@ MANUAL = sorted(DOCS.rglob("*.md"))
 GENERATED = {"api", "assumptions", "commands", "harmless", "history", "language", "numbers", "rules", "typed"}
 """The references without hand-written parts. faults.md and trust.md count as hand-written, despite their tables."""
 
-NOT_DOCUMENTS = ("tests/runbook/field", "reports/out", "sim/docs/notebooks")
-"""Test inputs, and the output of builds."""
+NOT_DOCUMENTS = ("tests/runbook/field", "tests/figures", "reports/out", "sim/docs/notebooks")
+"""Test inputs, templates whose links are checked in the generated page, and the output of builds."""
 
 
 def list_documents() -> list[Path]:
