@@ -5,7 +5,7 @@ about: >
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       owner: NODE1
       resources:

@@ -6,7 +6,7 @@ about: >
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Billing:
       owner: NODE1
       resources:

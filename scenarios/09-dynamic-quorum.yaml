@@ -7,7 +7,7 @@ cluster:
   release: 2022
   nodes: [NODE1, NODE2, NODE3, NODE4, NODE5]
   quorum: {model: NodeMajority, dynamic: true}
-  groups:
+  roles:
     Billing:
       preferred_owners: [NODE1, NODE4]
       resources:

@@ -6,7 +6,7 @@ cluster:
   release: 2022
   sites: {East: [E1, E2], West: [W1, W2]}
   quorum: {model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}
-  groups:
+  roles:
     Billing:
       preferred_owners: [E1, E2, W1, W2]
       resources:

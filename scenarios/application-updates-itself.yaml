@@ -4,7 +4,7 @@ about: >
   owns it. Wherever it starts next, it reads the last value that it wrote (KB 174070).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Jobs Group:
       preferred_owners: [NODE1]
       resources:

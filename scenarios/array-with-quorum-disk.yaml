@@ -8,7 +8,7 @@ cluster:
   nodes: [NODE1, NODE2]
   storage:
     SAN: {holds: [Data, witness]}
-  groups:
+  roles:
     Orders:
       owner: NODE1
       resources:

@@ -9,7 +9,7 @@ cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]
   quorum: {model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       resources:

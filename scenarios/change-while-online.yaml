@@ -4,7 +4,7 @@ about: >
   The owner node crashes one second after the change, and the new owner restores the change from that checkpoint.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Web Group:
       preferred_owners: [NODE1]
       resources:

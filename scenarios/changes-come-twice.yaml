@@ -5,7 +5,7 @@ about: >
   the second value would be lost when the node crashes.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Licence Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   resource does not have to go offline. The owner node crashes one second later, and nothing is lost.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Fax Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   no checkpoint, and you can make them from any node.
 cluster:
   nodes: [NODE1, NODE2, NODE3]
-  groups:
+  roles:
     Share Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   back to the last good checkpoint. The latest change remains only on the node where it was made.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

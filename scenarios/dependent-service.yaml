@@ -5,7 +5,7 @@ about: >
   Frontend is kept. The change to Database is made while it is offline, and is lost.
 cluster:
   nodes: [NODE1, NODE2, NODE3]
-  groups:
+  roles:
     Shop Group:
       preferred_owners: [NODE2, NODE3]
       resources:

@@ -4,7 +4,7 @@ about: >
   node's disk is replaced and the node is rebuilt, the only copy of the edit is lost.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

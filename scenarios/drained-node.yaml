@@ -7,7 +7,7 @@ cluster:
   profile: wsfc
   release: 2016
   nodes: [NODE1, NODE2, NODE3]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       resources:

@@ -4,7 +4,7 @@ about: >
   overwritten a moment later, even on the owner node. Wait until the resource is online (/wait), and then edit.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -6,7 +6,7 @@ about: >
 cluster:
   nodes: [NODE1, NODE2]
   starts_at: '21:50'
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       properties: {AutoFailbackType: 1, FailbackWindowStart: 22, FailbackWindowEnd: 23}

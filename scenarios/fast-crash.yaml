@@ -5,7 +5,7 @@ about: >
   overwritten too (fact 133; inferred from MSDN checkpointing). No other procedure would have prevented this.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Order Group:
       preferred_owners: [NODE1]
       resources:

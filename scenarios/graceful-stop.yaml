@@ -4,7 +4,7 @@ about: >
   change that has not been saved yet reaches the other node.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Mail Group:
       preferred_owners: [NODE1]
       resources:

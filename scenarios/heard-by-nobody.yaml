@@ -10,7 +10,7 @@ cluster:
   nodes: [NODE1, NODE2, NODE3]
   networks:
     Cluster Network: {role: mixed}
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE2, NODE1]
       resources:

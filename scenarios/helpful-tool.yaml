@@ -5,7 +5,7 @@ about: >
   scenario takes the resource offline, imports the tool's settings from a .reg file, and brings it online.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Exchange Group:
       preferred_owners: [NODE1]
       resources:

@@ -7,7 +7,7 @@ about: >
   service monitors the key, not the hung process.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

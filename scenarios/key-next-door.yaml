@@ -5,7 +5,7 @@ about: >
   (KB 245211; fact 134).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Exchange Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   (inferred). The change remains only on the old node, which is otherwise running normally.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Mail Group:
       preferred_owners: [NODE1]
       resources:

@@ -5,7 +5,7 @@ about: >
   it later overwrites the change on the node where it was made (KB 174070 rule 1, ClusRecHelp; fact 137).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Index Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   edit that is in no checkpoint is lost, even though no restore overwrote it.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -5,7 +5,7 @@ about: >
   is offline.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

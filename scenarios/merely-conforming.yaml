@@ -8,7 +8,7 @@ about: >
 cluster:
   engine: {saves_on_change: false, saves_on_offline: false}
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       resources:

@@ -8,7 +8,7 @@ cluster:
   release: 2022
   nodes: [NODE1, NODE2]
   policy: merge
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

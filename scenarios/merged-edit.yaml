@@ -7,7 +7,7 @@ about: >
 cluster:
   nodes: [NODE1, NODE2]
   policy: merge
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -9,7 +9,7 @@ about: >
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2, NODE3]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       resources:

@@ -6,7 +6,7 @@ about: >
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Probe Group:
       preferred_owners: [NODE1]
       resources:

@@ -8,7 +8,7 @@ about: >
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2, NODE3, NODE4, NODE5]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2, NODE3, NODE4, NODE5]
       resources:

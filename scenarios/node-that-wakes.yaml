@@ -7,7 +7,7 @@ about: >
   when the group moves back.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

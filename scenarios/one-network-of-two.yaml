@@ -10,7 +10,7 @@ cluster:
   networks:
     Private Network: {role: internal}
     Public Network: {role: mixed}
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE2]
       resources:

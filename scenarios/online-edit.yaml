@@ -4,7 +4,7 @@ about: >
   is running (KB 199756). The cluster detects the change and saves it, so later failovers keep it.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -6,7 +6,7 @@ about: >
 cluster:
   release: 2003
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Gate Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   path is checkpointed, so the program's settings are not replicated ([MS-CMRP] 3.1.1.1.1.1; fact 139).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Dial Group:
       preferred_owners: [NODE1]
       resources:

@@ -6,7 +6,7 @@ about: >
 cluster:
   release: 2022
   nodes: [APP1, APP2]
-  groups:
+  roles:
     Orders:
       owner: APP1
       resources:

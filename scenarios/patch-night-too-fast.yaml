@@ -8,7 +8,7 @@ cluster:
   quorum: {model: CloudWitness, witness: contoso}
   timing: {replica_synchronization: 10min}
   storage: {Pool: {pool: true, holds: [VM]}}
-  groups: {Web: {owner: HV1, resources: {VM: {type: Virtual Machine}}}}
+  roles: {Web: {owner: HV1, resources: {VM: {type: Virtual Machine}}}}
 steps:
   - {at: 10s, fault: reboot, node: HV2}
   - do: Move-ClusterGroup Web -Node HV2

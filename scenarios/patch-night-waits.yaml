@@ -8,7 +8,7 @@ cluster:
   quorum: {model: CloudWitness, witness: contoso}
   timing: {replica_synchronization: 10min}
   storage: {Pool: {pool: true, holds: [VM]}}
-  groups: {Web: {owner: HV1, resources: {VM: {type: Virtual Machine}}}}
+  roles: {Web: {owner: HV1, resources: {VM: {type: Virtual Machine}}}}
 steps:
   - {at: 10s, fault: reboot, node: HV2}
   - wait: 11min    # on a real cluster, until Get-StorageJob shows no running repair

@@ -6,7 +6,7 @@ about: >
   the wait is still kept, because the cluster monitors the key until the process ends.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -6,7 +6,7 @@ about: >
   the checkpoint again, and bring the resource online.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       properties: {FailoverThreshold: 2}

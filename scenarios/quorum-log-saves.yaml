@@ -6,7 +6,7 @@ about: >
   the quorum disk (fact 84), so the change is kept.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -6,7 +6,7 @@ about: >
   the line, and lost if power fails within 300 ms after it.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -5,7 +5,7 @@ about: >
   offline, so even a crash an hour later loses the change.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Mail Group:
       preferred_owners: [NODE1]
       resources:

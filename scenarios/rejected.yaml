@@ -4,7 +4,7 @@ about: >
   is down. These writes count as rejected, not lost, because each command reported an error.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

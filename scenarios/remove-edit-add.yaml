@@ -5,7 +5,7 @@ about: >
   checkpoint saves the key's current contents.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     SQL Group:
       preferred_owners: [NODE1]
       resources:

@@ -5,7 +5,7 @@ about: >
   the failure is detected is saved, because the key is still monitored. A change made after that is not saved.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Spool Group:
       preferred_owners: [NODE1]
       resources:

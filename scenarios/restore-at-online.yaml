@@ -4,7 +4,7 @@ about: >
   and its subkeys before the resource starts (MSDN checkpointing), even on a node where the key did not exist.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Queue Group:
       preferred_owners: [NODE1]
       resources:

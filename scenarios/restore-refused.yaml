@@ -4,7 +4,7 @@ about: >
   the new owner node. The restore fails with event 1024, and the service runs with that node's old quota (KB 310327).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Queue Group:
       preferred_owners: [NODE1]
       resources:

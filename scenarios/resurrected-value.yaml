@@ -4,7 +4,7 @@ about: >
   the whole key, so the deleted value reappears (KB 174070; MSDN checkpointing; fact 7).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Feed Group:
       preferred_owners: [NODE1]
       resources:

@@ -5,7 +5,7 @@ about: >
   one timing. `failsim check` proves the result for every move time and disk latency in the given ranges.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

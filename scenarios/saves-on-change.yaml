@@ -6,7 +6,7 @@ about: >
 cluster:
   engine: {saves_on_change: true, saves_on_offline: true}
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       resources:

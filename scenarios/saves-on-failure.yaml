@@ -6,7 +6,7 @@ about: >
 cluster:
   engine: {saves_on_failure: true}
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Mail Group:
       preferred_owners: [NODE1, NODE2]
       resources:

@@ -8,7 +8,7 @@ cluster:
   release: 2003
   engine: {saves_on_change: false}
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]
       resources:

@@ -7,7 +7,7 @@ cluster:
   release: 2022
   nodes: [NODE1, NODE2]
   quorum: {model: CloudWitness, witness: contoso}
-  groups:
+  roles:
     Billing:
       owner: NODE1
       resources:

@@ -6,7 +6,7 @@ about: >
   disk's owner, with the changes that were saved before the network failed.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE2]
       resources:

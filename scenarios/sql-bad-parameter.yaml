@@ -6,7 +6,7 @@ about: >
 cluster:
   nodes: [SQL01, SQL02]
   sql_server: {version: 2019, instance: PROD, network_name: SQLPROD, checkpoints_on: sql-server, checkpoints: [MSSQLServer]}
-  groups:
+  roles:
     SQL Server (PROD):
       resources:
         SQL Server (PROD):

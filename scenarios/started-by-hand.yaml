@@ -5,7 +5,7 @@ about: >
   changes (KB 188674, KB 238063; fact 140).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     SQL Group:
       preferred_owners: [NODE1]
       resources:

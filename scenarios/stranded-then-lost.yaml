@@ -5,7 +5,7 @@ about: >
   back, the checkpoint overwrites it (KB 174070; MSDN checkpointing).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:

@@ -5,7 +5,7 @@ about: >
   checkpoint, correct the value, and add the checkpoint again (KB 912397, KB 290651; fact 128).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     SQL Group:
       preferred_owners: [NODE1]
       resources:

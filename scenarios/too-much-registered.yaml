@@ -5,7 +5,7 @@ about: >
   (KB 290651, KB 237541; fact 135).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Exchange Group:
       preferred_owners: [NODE1]
       resources:

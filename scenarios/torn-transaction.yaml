@@ -5,7 +5,7 @@ about: >
   new host and the old port.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Link Group:
       preferred_owners: [NODE1]
       resources:

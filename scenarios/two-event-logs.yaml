@@ -9,7 +9,7 @@ cluster:
   nodes: [NODE1, NODE2]
   clocks:
     NODE2: {ahead: 5min}
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE2, NODE1]
       properties: {FailoverThreshold: 2}  # by default, a role on two nodes fails over only once

@@ -7,7 +7,7 @@ about: >
 cluster:
   profile: wsfc
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       resources:
         Spooler: {state: Offline, checkpoints: ['SOFTWARE\Contoso\Spooler']}

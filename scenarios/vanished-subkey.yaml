@@ -5,7 +5,7 @@ about: >
   RegRestoreKey behaves the same way).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Exchange Group:
       preferred_owners: [NODE1]
       resources:

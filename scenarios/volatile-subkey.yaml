@@ -5,7 +5,7 @@ about: >
   a restore also removes the local volatile key; this is not documented.
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Cache Group:
       preferred_owners: [NODE1]
       resources:

@@ -4,7 +4,7 @@ about: >
   change. At the next failover, it restores the checkpoint over it (KB 199756; MSDN checkpointing; fact 130).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     SQL Group:
       preferred_owners: [NODE1]
       resources:

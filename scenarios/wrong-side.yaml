@@ -6,7 +6,7 @@ about: >
   with the old checkpoint. When the group moves back, the change is reverted (facts 76-80).
 cluster:
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     Print Group:
       preferred_owners: [NODE2]
       resources:

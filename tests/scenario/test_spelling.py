@@ -187,3 +187,19 @@ def test_a_matrix_of_properties_says_that_it_replaces_one_that_stands_beside_the
     text = "cluster: {release: 2022, nodes: [A], same_subnet_threshold: 100}\n"
     (variant,) = loads_variants(text + "matrix: {properties: [{QuarantineThreshold: 2}]}", "a.yaml", None, None)
     assert "discards SameSubnetThreshold" in str(variant.notes)
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("rols: {}}", "did you mean 'roles'"),
+        ("roles: 5}", "'roles' is 5"),
+        ("groups: 5}", "'groups' is 5"),
+        ("resources: {}}", "write 'roles: {NAME: {resources:"),
+        ("}\nroles: {}", "declare roles in 'cluster: {roles:"),
+        ("roles: {Web: {roles: {}}}}", "move it to 'cluster'"),
+    ],
+)
+def test_errors_say_roles_unless_the_file_says_groups(text, message):
+    with pytest.raises(ScenarioError, match=message):
+        loads("cluster: {nodes: [A, B], " + text)

@@ -24,6 +24,7 @@ from failsim.scenario.schema import (
     list_words,
 )
 from failsim.scenario.spelling import MAIN_KEYS, NAME_LIST, PRODUCT_WORDS
+from failsim.scenario.suite.template import PLACEHOLDER
 from failsim.scenario.synonyms import BOOLEANS, SYNONYMS, find_word
 from failsim.scenario.times import DAYS, TIME_PATTERN, UNIT_SPELLINGS
 
@@ -64,7 +65,7 @@ def _widen(described: Schema, path: str, key: str = "") -> Schema:
 
 
 def _find_text_pattern(described: Schema, key: str) -> str:
-    """Return the pattern of the texts that `spelling.normalize` turns into such a value, if there are any."""
+    """Return the pattern of the texts that `spelling.normalize` or a suite turns into such a value, if any."""
     match described:
         case {"properties": known}:
             words = [word for name in MAIN_KEYS for word in list_words(known.get(name, {}))]
@@ -76,13 +77,13 @@ def _find_text_pattern(described: Schema, key: str) -> str:
         case {"enum": choices}:
             return _spell(map(str, choices))
         case {"type": "integer"}:
-            return "^[0-9]+$"
+            return f"^[0-9]+$|^{PLACEHOLDER.pattern}$"
         case {"pattern": pattern} if pattern in (TIME_PATTERN, AFTER["pattern"]):
             units = _ignore_case("|".join([*UNIT_SPELLINGS, *UNIT_SPELLINGS.values(), *DAYS]))
             sign = "" if pattern == TIME_PATTERN else r"(\+ *)?"
             clock = "" if key in ("at", "until") else r"|^\d+:[0-5]\d:[0-5]\d$"
             # `M` alone can be months or minutes.
-            return rf"^{sign}(\d+([.,_ ]\d+)* *(?!M(?![A-Za-z]))({units}),?( and)? *)+${clock}"
+            return rf"^{sign}(\d+([.,_ ]\d+)* *(?!M(?![A-Za-z]))({units}),?( and)? *)+${clock}|^{PLACEHOLDER.pattern}$"
     return ""
 
 

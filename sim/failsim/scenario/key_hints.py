@@ -25,16 +25,16 @@ from failsim.syntax.yaml_document import did_you_mean
 FAILBACK = "write 'properties: {AutoFailbackType: 1, FailbackWindowStart: 22, FailbackWindowEnd: 5}' in the role"
 _AFFINITY = "to keep roles apart, give each of them 'properties: {AntiAffinityClassNames: [NAME]}'"
 _VOTES = "each node has one vote; to remove it, write 'quorum: {without_vote: [NODE1]}' under 'cluster'"
-_VOLUME = "declare each volume as a role: 'groups: {NAME: {type: Cluster Shared Volume, owner: NODE1}}'"
+_VOLUME = "declare each volume as a role: 'roles: {NAME: {type: Cluster Shared Volume, owner: NODE1}}'"
 _STORAGE = "declare it as 'storage: {NAME: {holds: [...]}}' under 'cluster'"
 
 _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
     (
         CLUSTER,
         {
-            "vms?|virtualmachines?": "each is a role: 'groups: {NAME: {type: Virtual Machine, storage: VOLUME}}'",
-            "fileservers?|shares": "each is a role: 'groups: {NAME: {type: File Server, disks: [DISK]}}'",
-            "role|services|applications": "each is a role: 'groups: {NAME: {service: SERVICE}}'",
+            "vms?|virtualmachines?": "each is a role: 'roles: {NAME: {type: Virtual Machine, storage: VOLUME}}'",
+            "fileservers?|shares": "each is a role: 'roles: {NAME: {type: File Server, disks: [DISK]}}'",
+            "role|services|applications": "each is a role: 'roles: {NAME: {service: SERVICE}}'",
             "sql|instances|fci": "write 'sql_server: {version: 2022, network_name: NAME}', or a list of those",
             "ags?|availabilitygroups?": "write 'sql_server: {version: 2022, availability_group: NAME}'",
             "(cloud|disk|(file)?share)witness|witness(disk|share|type)|quorum(disk|mode|model|type)": (
@@ -43,7 +43,7 @@ _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
             ".*affinity.*": _AFFINITY,
             "csvs?|(cluster)?sharedvolumes?|volumes|san|arrays?": _STORAGE,
             "s2d|storagespaces(direct)?": "write 'storage: {NAME: {pool: true, holds: [...]}}'",
-            "disks": "list each disk in its role: 'groups: {NAME: {disks: [DISK]}}'",
+            "disks": "list each disk in its role: 'roles: {NAME: {disks: [DISK]}}'",
             "(node)?(votes?|weights?)": _VOTES,
             "heartbeats?": "write 'properties: {SameSubnetDelay: 1000, SameSubnetThreshold: 10}'",
             "subnets|faultdomains|datacenters": "list the nodes of each as a site: 'sites: {East: [NODE1]}'",
@@ -60,7 +60,7 @@ _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
             "csv|volume": "write 'storage: NAME'",
             "nodes|owners": "write 'preferred_owners: [NODE1, NODE2]', or 'possible_owners'",
             "sites?": "write 'properties: {PreferredSite: NAME}'",
-            "name": "the role's name is its key under 'groups'",
+            "name": "the role's name is its key under 'roles'",
             "(network|dns)name|clientaccesspoint": "add it as a resource: 'resources: {NAME: {type: Network Name}}'",
             "depend.*": "only resources of one role can depend on each other; write 'depends_on' in a resource",
         },
@@ -108,10 +108,15 @@ _OUTER = ((GROUP, "a role"), (CLUSTER, "'cluster'"), (SCENARIO, "the top level")
 """Where a key can belong that was written too far in, innermost first."""
 
 
+def spell_key(key: str) -> str:
+    """Return a key of the schema as the manual spells it. Documents keep `groups`, because programs read them."""
+    return "roles" if key == "groups" else key
+
+
 def suggest_key(key: str, described: Schema) -> str:
     """Return the end of the error message for an unknown key. Only without a hint does it list the valid keys."""
     hint = _find_hint(key, described) or _find_place(key, described)
-    return f"; {hint}" if hint else did_you_mean(key, described["properties"])
+    return f"; {hint}" if hint else did_you_mean(key, map(spell_key, described["properties"]))
 
 
 def _find_hint(key: str, described: Schema) -> str:
@@ -122,6 +127,8 @@ def _find_hint(key: str, described: Schema) -> str:
     }
     if (described is STEP_EXPECT and key in EXPECT["properties"]) or (known is ROLE_STATE and key.startswith("max_")):
         guesses[".*"] = "it applies to the whole run, so move it to the top-level 'expect'"
+    if described is SCENARIO:
+        guesses["roles|groups"] = "declare roles in 'cluster: {roles: ...}', and check them in 'expect: {roles: ...}'"
     if "online" in known:
         guesses["(min|failovers).*"] = (
             "only upper limits exist. To require a failover, expect the new owner with 'node'"
@@ -142,7 +149,11 @@ def _find_place(key: str, described: Schema) -> str:
     kind = next((kind for holder, kind in HOLDERS if holder is described), None)
     if kind is None:
         return ""
-    places = (f"move it to {words}" for place, words in _OUTER if key in place["properties"])
+    places = (
+        f"move it to {words}"
+        for place, words in _OUTER
+        if key in (*place["properties"], *map(spell_key, place["properties"]))
+    )
     return next(places, "") or describe_misplaced(key, kind)
 
 
@@ -156,5 +167,5 @@ def _find_nested(key: str, described: Schema) -> str:
             children = option.get("properties") or {"NAME": option.get("additionalProperties")}
             if key in children:
                 return template % f"{key}: ..."
-            queue += [(template % f"{name}: {{%s}}", child) for name, child in children.items() if child]
+            queue += [(template % f"{spell_key(name)}: {{%s}}", child) for name, child in children.items() if child]
     return ""

@@ -122,13 +122,13 @@ def _service(starter: Starter) -> list[str]:
         resources[title] = {"type": str(ResourceType.NETWORK_NAME), "properties": {"Name": starter.network_name}}
     service = {
         "type": str(ResourceType.GENERIC_SERVICE),
-        "properties": {"ServiceName": starter.service},
+        "parameters": {"ServiceName": starter.service},
         **({"depends_on": list(resources)} if resources else {}),
         "checkpoints": list(keys),
     }
 
     lines = [
-        "  groups:",
+        "  roles:",
         _heading(2, starter.role or name),
         *_indented(3, {"owner": starter.owner or starter.nodes[0]}),
         "      resources:",

@@ -11,7 +11,7 @@ from failsim.cluster.plan import ResourceType
 from failsim.cluster.profile import Profile
 from failsim.history.fates import Cause
 from failsim.scenario.fault_hints import suggest_fault
-from failsim.scenario.key_hints import FAILBACK, suggest_key
+from failsim.scenario.key_hints import FAILBACK, spell_key, suggest_key
 from failsim.scenario.schema import (
     AFTER,
     BARE_NAME_MAPPINGS,
@@ -129,7 +129,7 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
     if "do" in described.get("properties", {}) and isinstance(item.value, str):
         return f"{name}, with 'do: ' before the command"
     if described.get("additionalProperties") is False:
-        return f"{name} with {join_with_or(map(quoted, described['properties']))}"
+        return f"{name} with {join_with_or(quoted(spell_key(key)) for key in described['properties'])}"
     if "additionalProperties" in described:
         return f"{name} by name, as in {{NAME: ...}}"
     return name
@@ -173,7 +173,8 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
         elif key == "AutoFailbackType" and child.keys:  # typed as `failback: {window: ...}`
             yield _error_at(place, file, f"{quoted(place.value)} is a mapping; {FAILBACK}")
         elif key in known or others:
-            yield from list_errors(child, file, known.get(key, others), quoted(key))
+            name = place.value if key == "groups" else key  # usually typed as `roles`
+            yield from list_errors(child, file, known.get(key, others), quoted(name))
         else:
             required = ()  # the unknown key may stand for a missing one
             yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{suggest_key(key, described)}")

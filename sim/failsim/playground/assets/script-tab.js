@@ -23,7 +23,7 @@ Start-ClusterGroup 'SQL Server (MSSQLSERVER)'
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
-  groups:
+  roles:
     WebRole:
       resources:
         Web: {checkpoints: ['SOFTWARE\Contoso\Web']}

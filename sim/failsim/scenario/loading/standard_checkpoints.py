@@ -127,7 +127,7 @@ class StandardCheckpoints:
         engine, network_name = (find_name(name, self.plan.resources) or "" for name in resources)
         if self._lists_checkpoints(engine) or self._overlaps_checkpoint(root):
             if (stated := listed or holder_item) is not None:
-                problem = "'groups' also lists this instance's checkpoints; describe them in one place only"
+                problem = "'roles' also lists this instance's checkpoints; describe them in one place only"
                 raise self.source.fail(stated, problem)
             return
 
