@@ -340,3 +340,13 @@ def test_a_cluster_on_another_drive_is_named_by_its_full_path(monkeypatch: pytes
     relative = to_relative("cluster.yaml", "scenarios")
     monkeypatch.undo()
     assert Path(relative).is_absolute()
+
+
+@pytest.mark.slow
+def test_a_service_that_no_longer_fails_over_is_not_called_missing() -> None:
+    write_cluster(CLUSTER.replace("Relay: {}", "Relay: {}, Queue: {}"))
+    assert init("--suite").exit_code == 0
+    for queue, needed in ((", Queue: {RestartAction: 0}", "a RestartAction of 2 for Queue"), ("", "the service Queue")):
+        write_cluster(CLUSTER.replace("Relay: {}", "Relay: {}" + queue))
+        (reason,) = list_failing("cannot-start").values()
+        assert f"this test needs {needed}, which Mail had" in reason

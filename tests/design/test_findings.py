@@ -102,6 +102,7 @@ def test_resource_that_has_failed_makes_no_other_a_single_point_of_failure():
     (found,) = json.loads(run_survive(content, "--json --no-suggest --jobs 1").stdout)
     assert [risk["rule"] for risk in found["risks"] if risk["urgency"] != "margin"] == ["resource-failed"]
     assert found["conclusion"]["fatal"] == []
+    assert found["conclusion"]["text"]["Single points of failure"] == "unknown, because Mail is already down."
 
 
 @pytest.mark.parametrize(

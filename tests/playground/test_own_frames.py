@@ -102,3 +102,11 @@ def test_a_script_is_checked_on_the_cluster_that_is_played(cluster):
     script = f"Set-ItemProperty 'HKLM:\\{menu['settings'][0]['key']}' Note 1"
     request = {"kind": "check", "script": script, "cluster": "pasted", "cluster_file": menu["cluster_file"]}
     assert json.loads(answer(json.dumps(request), print))["result"] == "PASS"
+
+
+def test_a_stranded_edit_has_its_consequence_and_no_label(play):
+    registry = r"registry: {all: {'HKLM\SOFTWARE\Shop': {Port: 80}}}"
+    player = play(ARRAY.replace("Web: {", r"Web: {checkpoints: ['SOFTWARE\Shop'], ") + registry)
+    output = end(player, "set", node="B", setting=player.menu["settings"][0] | {"data": "81"})["output"]
+    assert output.startswith("The change to Port on B at ")
+    assert output.endswith("on a passive node. No other node gets it, and the cluster can revert it.")

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 import failsim
+from failsim.judge.wording import format_elapsed
 from failsim.playground.own_frames import add_equipment, word_warning
 from failsim.report.picture import tell
 from tests import sizes
@@ -33,7 +34,9 @@ def test_the_download_passes_with_the_outcome_that_was_shown(cluster, seed, tmp_
 
     results = player.list_shown("output")
     for write in result.told:
-        assert f"{write.label}: {write.value or write.key} on {write.node} is {write.fate}" in results[-1]
+        assert (
+            f"{write.value or write.key} on {write.node} at {format_elapsed(write.at)} is {write.fate}" in results[-1]
+        )
     bars = [bar for shown in player.list_shown("result") if shown for bar in shown["bars"]]
     for name, role in result.availability.roles.items():
         # An outage is drawn again after each action, until it ends.

@@ -206,7 +206,9 @@ def describe_fault(kind: str, parameters: Mapping[str, str]) -> str:
     """A fault or recovery in a timeline, such as `fault: crash for 5min` or `recovery: boot`."""
     has_ended = "ended" in parameters
     shown = (name for name in parameters if not has_ended or name not in ("ended", "for"))
-    text = " ".join([kind, *(_PARAMETER_PHRASES.get(name, name + " {}").format(parameters[name]) for name in shown)])
+    # A cloud witness has the faults of a share, so these get the name that fits both.
+    word = next((alias for alias, (_, of_share) in WITNESS_FAULTS.items() if of_share == kind), kind)
+    text = " ".join([word, *(_PARAMETER_PHRASES.get(name, name + " {}").format(parameters[name]) for name in shown)])
     if has_ended:
         return f"recovery: end of {text}"
     return f"recovery: {text}" if any(spec.repair == kind for spec in FAULT_SPECS.values()) else f"fault: {text}"

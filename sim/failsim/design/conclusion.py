@@ -13,7 +13,7 @@ from failsim.design.results import Survival, Survives, format_bound
 from failsim.design.suggestions import Suggestion
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
-from failsim.judge.wording import format_count, join_with_and
+from failsim.judge.wording import format_count, inflect, join_with_and
 from failsim.report.survival.table import BEST_CHANGE, LOCAL_POINTS, RECOVERY, WEAK_POINTS
 from failsim.scenario.left_out import list_undeclared
 
@@ -73,12 +73,22 @@ def _describe_weak_points(survival: Survival, fatal: dict[Kind, list[str]], unde
         return f"{found or 'none among those tried'}. Not tried: {format_count(len(undecided), 'single failure')}."
     if undecided:
         lead = f"{found}. There may be more" if found else "unknown"
-        return f"{lead}, because there is no answer for {format_count(len(undecided), 'single failure')}."
+        return f"{lead}, because {_explain_undecided(survival, undecided)}."
     if found:
         return f"{found}."
     accepted = [f"{summarize_names(survival.accepted)} (accepted as redundant)"] if survival.accepted else []
     untried = [*accepted, *list_undeclared(survival.design.plan)]
     return f"none found. Not tried: {join_with_and(untried)}." if untried else "none found."
+
+
+def _explain_undecided(survival: Survival, undecided: list[str]) -> str:
+    """None of these failures is fatal, so a role that stays down after one was down before it."""
+    cells = [survival.by_name[name][1] for name in undecided if name in survival.by_name]
+    down = list(dict.fromkeys(role for cell in cells for role, answer in cell.answers.items() if answer.can_fail))
+    reasons = [f"{summarize_names(down)} {inflect(len(down), 'is', 'are')} already down"] if down else []
+    if unanswered := len(undecided) - sum(cell.is_complete for cell in cells):
+        reasons.append(f"there is no answer for {format_count(unanswered, 'single failure')}")
+    return join_with_and(reasons)
 
 
 def _describe_recovery(survival: Survival, recovery: Recovery) -> str:

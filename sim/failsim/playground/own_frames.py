@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.replica_modes import Failover
 from failsim.history import events
+from failsim.history.fates import Fate
 from failsim.history.notes import INEFFECTIVE_FAULT, REJECTED_COMMAND, SCRIPT_ERROR, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.outages import Outage, parts
@@ -121,4 +122,7 @@ def _list_output(verdict: Verdict, start: int) -> Iterator[str]:
             yield from (f"{step} is still running" for step in event.unfinished)
     for write in verdict.told:
         cause = f" ({write.cause}). {RULES[write.cause].title}." if write.cause else ""
-        yield f"{write.label}: {write.value or write.key} on {write.node} is {write.fate}{cause}"
+        if write.fate is Fate.STRANDED:
+            cause += " No other node gets it, and the cluster can revert it."
+        edit = f"The change to {write.value or write.key} on {write.node} at {format_elapsed(write.at)}"
+        yield f"{edit} is {write.fate}{cause}"

@@ -137,3 +137,18 @@ def test_a_failed_outage_is_on_the_first_screen_and_to_scale(opened, scheme):
     assert there.locator(".row-resource").count() == 48
     assert_accessible(there, ".downtime")
     assert_accessible(opened(page(run(*BLACKOUT)), scheme=scheme), ".downtime")
+
+
+def test_the_failed_line_of_a_suite_has_values_for_its_placeholders(tmp_path):
+    path = tmp_path / "crash.yaml"
+    path.write_text(
+        write_scenario(*BLACKOUT).replace("R1:\n", "<role>:\n").replace("11s", "<limit>") + "for_each: role"
+    )
+    place, text = quote_failed_line(failsim.run(failsim.find_scenarios(str(path))[0]))
+    assert (place, text) == ("crash.yaml:6", "roles: R0: expected at most 600 s of downtime")
+
+
+@pytest.mark.slow
+def test_votes_below_a_majority_are_not_called_a_risk(opened):
+    there = opened(page(run(*(f"{{at: 10s, fault: freeze, node: {node}, for: 15s}}" for node in ("N1", "N2")))))
+    assert there.inner_text(".votes b") == "Too few votes for quorum"

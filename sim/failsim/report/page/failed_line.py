@@ -2,12 +2,15 @@
 
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from failsim.judge.shown_failures import word_failure
 from failsim.judge.verdict import Verdict
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.picture import find_opening
 from failsim.scenario.matrix import split_variant
 from failsim.scenario.spelling import read_document
+from failsim.scenario.suite.template import PLACEHOLDER
 from failsim.syntax.yaml_document import ScenarioError, read_bytes
 
 
@@ -39,4 +42,6 @@ def quote_failed_line(verdict: Verdict) -> tuple[str, ...]:
         text = " ".join(map(str.strip, data.decode().split("\n")[line - 1 : last]))
     except (ScenarioError, LookupError, StopIteration, UnicodeError):
         return ()
+    if PLACEHOLDER.search(text):  # the file lacks the values, but the failure has them
+        text = replace(failure, at=None).general
     return escape_invisible(f"{path.name}:{line}"), escape_invisible(text)

@@ -219,7 +219,7 @@ class Expansion:
             reason = f"the suite does not run the test {quoted(row.item)}"
             return "" if row.limit is None else describe_dead_row(self._table, row, reason)
         detail = row.test.detail
-        needed = unmet[0].description if unmet else self._describe_subject(detail)
+        needed = unmet[0].description if unmet else self._describe_gap(row, found) or self._describe_subject(detail)
         problem = f"this test needs {needed}, which {row.role or 'the cluster'} had when it was added"
         problem += f" to {self._table.name} (line {row.line})"
         if self._subject == "network" and predates_subnet(self.plan, detail, self._table):

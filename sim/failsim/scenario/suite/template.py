@@ -26,7 +26,7 @@ _GENERATED_LIMITS = {
 }
 """The limits in generated files, which lack `limits: regression` in 0.8.0. Any other value is the user's."""
 
-_PLACEHOLDER = re.compile(r"<([a-z-]+)>")
+PLACEHOLDER = re.compile(r"<([a-z-]+)>")
 _PLAIN_WORD = re.compile(r"(?i)[a-z][\w.-]*")
 
 
@@ -88,10 +88,10 @@ class Template:
         elif isinstance(item.value, list):
             result.value = [each for entry in item.value for each in self._expand_entry(entry, names, key)]
         elif isinstance(item.value, str):
-            whole = _PLACEHOLDER.fullmatch(item.value)
+            whole = PLACEHOLDER.fullmatch(item.value)
             if whole and (value := self._find(whole[1], names, key)) is not None:
                 return to_yaml_node(value, item)
-            result.value = _PLACEHOLDER.sub(lambda match: self._insert(match, names, key), item.value)
+            result.value = PLACEHOLDER.sub(lambda match: self._insert(match, names, key), item.value)
         return result
 
     def _list(self, name: str, names: Names) -> list[Names]:

@@ -156,7 +156,7 @@ const ClusterPicture = (() => {
   function drawVotes({ available, total, has_quorum: hasQuorum, note }) {
     const needed = Math.floor(total / 2) + 1;
     const isShort = available < needed;
-    const title = !hasQuorum ? "No quorum" : note === "forced" ? "Forced quorum" : isShort ? "Quorum at risk" : "Quorum";
+    const title = !hasQuorum ? "No quorum" : note === "forced" ? "Forced quorum" : isShort ? "Too few votes for quorum" : "Quorum";
     const dots = Array.from({ length: total }, (_, index) => make("span", index < available ? "ballot cast" : "ballot"));
     const tally = make("p", "tally", `${available} of ${count(total, "vote")}, ${needed} needed`);
     const votes = make("div", "votes", make("p", "", make("b", "", title), " ", dots), tally, note && note !== "forced" && make("p", "", note));
