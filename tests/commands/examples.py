@@ -253,11 +253,15 @@ RESOURCE = [
         ),
     ),
     refused("cluster res Spooler /usedefault", "requires a resource and a property"),
+    refused("cluster res Spooler /prop:RestartAction /usedefault /off", "unexpected second action"),
+    refused("cluster res Spooler /prop:RestartAction RestartPeriod /usedefault", "'RestartPeriod'"),
+    Row("cluster res Spooler /priv", "binary", before=("cluster res Spooler /priv Mode=binary",)),
     Row("cluster res Spooler /prop SeparateMonitor=1"),
     Row("cluster res Spooler /stat", "Offline", before=("cluster res Spooler /off",)),
 ]
 
 GROUP = [
+    refused("cluster group /prop:FailoverThreshold=1", "missing group name"),
     Row("cluster group", "Print Group          NODE1           Online"),
     Row("cluster group /node:NODE2", "Group                Node            Status"),
     Row('cluster group "Print Group" /node:NODE1', "Print Group          NODE1           Online"),

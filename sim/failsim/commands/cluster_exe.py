@@ -202,6 +202,8 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
         raise extra_argument_error(operands[0])
 
     if use_default := switches.pop("/usedefault", None):
+        if operands and _get_action(switches).value:
+            raise extra_argument_error(operands[0])
         return _parse_use_default(name, switches, use_default, names)
     parse_object = {"resource": _parse_resource_command, "group": _parse_group_command, "node": _parse_node_command}[
         kind
@@ -415,8 +417,8 @@ def _parse_assignment(word: Word, known: dict[str, str], *, others: bool) -> tup
     typed, text = assignment.groups()
     name = _resolve_property(Word(typed, word.offset), known, others=others)
     offset = word.offset + len(typed) + 1
-    data, _, format_name = text.rpartition(":")
-    if convert := FORMATS.get(format_name.lower()):
+    data, colon, format_name = text.rpartition(":")
+    if colon and (convert := FORMATS.get(format_name.lower())):
         if others or known[name] != "number":
             return name, convert(Word(data, offset))
         # A common property has a fixed type and range.
@@ -588,8 +590,8 @@ _RESOURCE_COMMON = COMMON | IGNORED_PROPERTIES
 
 def _parse_use_default(name: Word | None, switches: Switches, default: ParsedSwitch, names: ClusterNames) -> Request:
     """Parse `/prop:NAME[,NAME] /usedefault`, which resets a common property or deletes a private one."""
-    switch = next(iter(switches.values()), None)
-    if name is None or switch is None or switch.value is None or not switch.name.endswith("properties"):
+    switch = _get_action(switches)
+    if name is None or switch.value is None or not switch.name.endswith("properties"):
         example = "'cluster res RESOURCE /prop:RestartAction /usedefault'"
         raise CommandError(f"/usedefault requires a resource and a property, as in {example}", default.offset)
 
@@ -616,8 +618,9 @@ def _parse_group_command(
             node = None if switch.value is None else names.resolve_node(switch.value)
             return OnGroup(GroupVerb.STATUS, None, node)
         if switch.name == "/properties" and not operands:
-            _, listed = _parse_assignments(switch, operands, GROUP_COMMON, others=False)
-            return OnGroup(GroupVerb.COMMON, None, name=listed)
+            values, listed = _parse_assignments(switch, operands, GROUP_COMMON, others=False)
+            if not values:
+                return OnGroup(GroupVerb.COMMON, None, name=listed)
         raise CommandError(f"missing group name{hint('', names.groups)}")
 
     if switch.name == "/create":
