@@ -250,3 +250,9 @@ def test_only_an_imported_alternative_can_exclude_the_owner(tmp_path, state, own
     resources = ("App", "Online", [], "([a] or [b])"), ("A", state, [], ""), ("B", "Offline", ["S1"], "")
     plan, _ = import_owners(tmp_path, *resources)
     assert plan.resources["B"].possible_owners == owners
+
+
+def test_node_ids_are_imported(tmp_path):
+    nodes = [node | {"Id": number} for node, number in zip(NODES, "413", strict=True)]
+    plan = failsim.import_cluster(export(tmp_path, EXPORTS | {"nodes": nodes})).cluster
+    assert plan.node_ids == {"N1": 4, "N2": 1, "S1": 3}

@@ -187,3 +187,14 @@ def test_a_misspelled_pause_setting_gets_a_warning():
     cluster["roles"]["Guest"]["resources"][MACHINE]["parameters"] = {"AutomaticCriticalErrorTimeout": 5}
     [warning] = (note for note in failsim.run({"cluster": cluster, "steps": []}).scenario_notes if note.is_warning)
     assert "AutomaticCriticalErrorTimeout is ignored" in warning.text
+
+
+@pytest.mark.parametrize("ids", [{"A": 2, "B": 1}, {"A": 1, "B": 5}, {"A": 2}])
+@pytest.mark.parametrize("lower", ["A", "B"])
+def test_commands_use_the_stated_node_ids(ids, lower):
+    cluster = {"nodes": ["A", "B"], "release": "2012 R2", "quorum": "NodeMajority", "roles": {"Web": {"service": "W"}}}
+    cluster["node_properties"] = {node: {"Id": number} for node, number in ids.items()}
+    for value in filter(None, (ids.get(lower), f"(Get-ClusterNode {lower}).Id")):
+        setter = {"script": f"(Get-Cluster).LowerQuorumPriorityNodeID = {value}", "shell": "powershell"}
+        steps = [setter, {"at": "60s", "fault": "crash", "node": "A"}]
+        assert failsim.run({"cluster": cluster, "steps": steps, "expect": {"quorum": "kept"}}).passed is (lower == "A")

@@ -261,6 +261,19 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     separate_monitors: tuple[str, ...] = ()
     """The resources whose file sets SeparateMonitor. As a property, it would change released histories."""
 
+    stated_ids: dict[str, int] = {}
+    """The node IDs that the file states. The simulated cluster database numbers nodes by position all the same."""
+
+    @cached_property
+    def node_ids(self) -> dict[str, int]:
+        """The ID by which commands know each node: as stated, or else its position, unless another node has that."""
+        taken = self.stated_ids.values()
+        highest = max([len(self.nodes), *taken])
+        return {
+            node: self.stated_ids.get(node, highest + position if position in taken else position)
+            for position, node in enumerate(self.nodes, 1)
+        }
+
     @cached_property
     def topology(self) -> Topology:
         """Assumed: a file share witness in a site with nodes is on their networks. Any other witness is on all."""

@@ -97,6 +97,7 @@ class ClusterNames(Frozen):
     cluster: str = ""
     running: dict[str, bool] = {}
     witness: str = ""
+    node_ids: dict[str, int] = {}
 
     def __hash__(self) -> int:
         return hash((self.nodes, self.groups, self.resources, self.networks))

@@ -240,8 +240,11 @@ def parse_assignment(node: str | None, prop: str, word: Word, names: ClusterName
         case "DynamicQuorum":
             return Reconfigure(reconfiguration.SetDynamicQuorum(_parse_boolean(word, prop)))
         case "LowerQuorumPriorityNodeID":
-            node_id = parse_number(word, 0, len(names.nodes), "a node ID")
-            return Reconfigure(reconfiguration.SetLowerPriority(names.nodes[node_id - 1] if node_id else None))
+            nodes = {names.node_ids.get(each, position): each for position, each in enumerate(names.nodes, 1)}
+            node_id = parse_number(word, 0, max(nodes, default=0), "a node ID")
+            if node_id and node_id not in nodes:
+                raise word.error(f"no node has the ID {node_id}; Get-ClusterNode lists the IDs")
+            return Reconfigure(reconfiguration.SetLowerPriority(nodes[node_id] if node_id else None))
     raise word.error(f"{prop} is read-only and cannot be set")
 
 

@@ -47,4 +47,4 @@ def collect_cluster_names(plan: ClusterPlan) -> ClusterNames:
     for name in plan.resources:
         services[plan.service_name(name)] = name
     named = (plan.nodes, tuple(plan.groups), tuple(plan.resources), services, tuple(plan.network_names))
-    return ClusterNames(*named, plan.name, list_service_resources(plan), plan.quorum.witness_name)
+    return ClusterNames(*named, plan.name, list_service_resources(plan), plan.quorum.witness_name, plan.node_ids)

@@ -131,6 +131,12 @@ def _convert_quorum(cluster: Cluster) -> JsonObject:
     return section
 
 
+def convert_node_ids(cluster: Cluster, nodes: list[str]) -> JsonObject:
+    """Return the `node_properties` of the nodes whose ID is not their position in `nodes`."""
+    ids = {node.name: as_number(node.id) for node in cluster.nodes}
+    return {node: {"Id": ids[node]} for position, node in enumerate(nodes, 1) if ids.get(node) not in (None, position)}
+
+
 def oldest_build(cluster: Cluster) -> int:
     """Return the build of the oldest node. If none is known, return the first that has the cluster's features, or 0."""
     is_recent = cluster.sites is not None or _quorum_model(cluster) == CLOUD

@@ -96,6 +96,7 @@ def build_scenario(cluster: Cluster, folder: str) -> ImportedScenario:
         "name": cluster.name,
         **_find_release(cluster),
         "nodes": nodes,
+        "node_properties": settings.convert_node_ids(cluster, nodes),
         **settings.cluster_settings(cluster),
         **components,
         "assumed": assumed,

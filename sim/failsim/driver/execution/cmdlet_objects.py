@@ -204,7 +204,7 @@ def make_node_object(cluster: ClusterState, name: str) -> CmdletObject:
     properties = {
         "Name": name,
         "NodeName": name,
-        "ID": str(cluster.plan.nodes.index(name) + 1),
+        "ID": str(cluster.plan.node_ids[name]),
         "State": str(cluster.status_of(name)),
         "NodeWeight": weight,
         "DynamicWeight": int(name in cluster.votes.nodes),

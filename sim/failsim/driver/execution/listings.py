@@ -85,7 +85,7 @@ def format_group_table(cluster: ClusterState, shell: Shell, names: Iterable[str]
 
 
 def format_node_table(cluster: ClusterState, shell: Shell, names: Iterable[str]) -> str:
-    numbers = {node: str(number) for number, node in enumerate(cluster.plan.nodes, 1)}
+    numbers = {node: str(number) for node, number in cluster.plan.node_ids.items()}
     headers = ("Name", "ID", "State") if shell is Shell.POWERSHELL else ("Node", "Node ID", "Status")
     return format_table(headers, [(name, numbers[name], cluster.status_of(name)) for name in names])
 
@@ -220,7 +220,7 @@ def format_node_property(cluster: ClusterState, node: str, name: str) -> str:
         case "Name":
             return node
         case "ID":
-            return str(cluster.plan.nodes.index(node) + 1)
+            return str(cluster.plan.node_ids[node])
         case "State":
             return cluster.status_of(node)
         case "NodeWeight":
@@ -239,7 +239,7 @@ def format_cluster_property(cluster: ClusterState, name: str) -> str:
         case "WitnessDynamicWeight":
             return str(int(cluster.votes.witness))
     assert name == "LowerQuorumPriorityNodeID", f"{name} is not a cluster property"
-    return str(0 if quorum.lower_priority is None else cluster.plan.nodes.index(quorum.lower_priority) + 1)
+    return str(0 if quorum.lower_priority is None else cluster.plan.node_ids[quorum.lower_priority])
 
 
 def read_stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:

@@ -273,7 +273,7 @@ class LossCase:
         if isinstance(line, Do):
             return line
         cluster, resources = self.run.scenario.cluster, self.verdict.reading.resources
-        names = ClusterNames(cluster.nodes, tuple(cluster.groups), tuple(resources))
+        names = ClusterNames(cluster.nodes, tuple(cluster.groups), tuple(resources), node_ids=cluster.node_ids)
         try:
             return Do((parse_command(line, names, FileReaders(lambda _: None, lambda _: None)),))
         except NeedsShellError:  # more than a plain command, such as Invoke-Command

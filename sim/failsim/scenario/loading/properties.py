@@ -147,6 +147,10 @@ def with_stated_properties(source: Source, cluster: YamlNode, plan: ClusterPlan)
 
     for name in ("DynamicQuorum", "LowerQuorumPriorityNodeId"):
         properties.pop(name, None)
+    nodes = source.known_keys(cluster.get("node_properties") or NO_SETTINGS, plan.nodes, "node")
+    ids = {node: str(get_value(listed, "Id")) for node, listed in nodes if "Id" in listed.value}
+    if any(text != str(plan.node_ids[node]) for node, text in ids.items()):
+        plan = replace(plan, stated_ids={node: int(text) for node, text in ids.items() if text.isdecimal()})
     return with_cluster_properties(replace(plan, stated_quorum=_with_votes(source, cluster, plan)), properties)
 
 
@@ -177,9 +181,7 @@ def _with_votes(source: Source, cluster: YamlNode, plan: ClusterPlan) -> QuorumP
         quorum = replace(quorum, dynamic=bool(dynamic.value))
 
     if (lower := section.get("LowerQuorumPriorityNodeId")) and lower.value:
-        # A node's ID is its position, unless the file states another: an eviction leaves a gap.
-        known = {str(get_value(listed, "Id")): node for node, listed in nodes.items() if "Id" in listed.value}
-        ids = {str(n): node for n, node in enumerate(plan.nodes, 1) if node not in known.values()} | known
+        ids = {str(number): node for node, number in plan.node_ids.items()}
         if (first_to_yield := ids.get(str(lower.value))) is None:
             raise source.fail(lower, f"no node has the ID {lower.value}; give the node's 'Id' under 'node_properties'")
         require_agreement(lower, "lower_priority", agrees=quorum.lower_priority in (None, first_to_yield))
