@@ -67,6 +67,8 @@ MOVE = "Move-ClusterGroup App -Node N2"
 EDIT_BY_NAME = r"reg add \\APPNET\HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 8080 /f"
 NEW_KEY = r"New-Item HKLM:\SOFTWARE\Log"
 ADD = r"Add-ClusterCheckpoint -ResourceName Svc -RegistryCheckpoint SOFTWARE\Log"
+ADD_ONCE = f"if (-not (Get-ClusterCheckpoint -ResourceName Svc | ? Name -like '*Log')) {{ {ADD} }}"
+STOP_IF_RUNS = "if ($service.Status -eq 'Running') { Stop-ClusterResource Svc }"
 HIDDEN_RACES = {
     "the first copy stops the role": (f"{EDIT}; {STOP_ONCE}", True),
     "the same without an edit": (STOP_ONCE, False),
@@ -78,6 +80,10 @@ HIDDEN_RACES = {
     "a move to a paused node": (f"Suspend-ClusterNode; {ON_N1} {{ {MOVE} }}; Resume-ClusterNode", True),
     "the same without a move": (f"Suspend-ClusterNode; {EDIT}; Resume-ClusterNode", False),
     "another copy adds a checkpoint": (f"{ON_N1} {{ {NEW_KEY} }} else {{ {ADD}; {RESTART} }}", True),
+    "the first copy adds it offline": (f"{ON_N1} {{ Stop-ClusterResource Svc }}; {NEW_KEY}; {ADD_ONCE}", True),
+    "the first copy adds it online": (f"{NEW_KEY}; {ADD_ONCE}", False),
+    "each asks for its own service": (f"{EDIT}; $service = Get-Service Svc; {STOP_IF_RUNS}", False),
+    "each asks for the owner's service": (f"{EDIT}; $service = Get-Service Svc -ComputerName N1; {STOP_IF_RUNS}", True),
     "the owner adds it": (f"{NEW_KEY}; {ON_OWNER} {{ {ADD}; {RESTART} }}", False),
 }
 

@@ -33,6 +33,8 @@ def test_the_network_name_is_the_one_that_the_engine_depends_on():
         (r"SOFTWARE\Backup", True),
         (r"SOFTWARE\Microsoft\Microsoft SQL Server\150\SSIS\ServiceConfigFile", True),
         (r"SOFTWARE\Microsoft\Microsoft SQL Server\MSAS15.CRM\CPE", True),
+        (r"SOFTWARE\Microsoft\Microsoft SQL Server\SSRS\Setup", True),
+        (r"SOFTWARE\Microsoft\Microsoft SQL Server\PBIRS\Setup", True),
         (r"SOFTWARE\Microsoft\MSSQLServer\Client\ConnectTo", True),
         (rf"{ROOT}\MSSQLServer", False),
         (r"SOFTWARE\Microsoft\MSSQLServer\MSSQLServer", False),

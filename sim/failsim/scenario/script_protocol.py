@@ -167,6 +167,7 @@ class Query(Frozen):
     `selected`: the name of the only registry value or property that the script will see, if there is just one.
     `is_internal`: a cmdlet needs the answer for its own change, and the script does not see it.
     `parallel`: as in `Execute`, once the block has run a command.
+    `service_on`: the script sees only whether the resource's service runs on this node.
     """
 
     command: Command
@@ -178,6 +179,7 @@ class Query(Frozen):
     selected: str | None = None
     is_internal: bool = False
     parallel: ParallelCopy | None = None
+    service_on: str = ""
 
 
 class Pause(Frozen):

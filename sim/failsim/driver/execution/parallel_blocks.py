@@ -36,7 +36,7 @@ def find_race(world: World, script: RunningScript, asked: Execute | Query, locat
         return None
     earlier = [each for each in script.accesses if each.call == asked.parallel.call]
     if isinstance(asked, Query) or is_read_only(asked.command):
-        # A copy may skip a stop, start or move because it sees that another one has made it. It could have come first.
+        # A copy may skip a change because it sees that another one has made it. It could have come first.
         own = [each._replace(copy=asked.parallel.copy) for each in _list_seen_changes(world, asked, earlier)]
         earlier = [each for each in earlier if each.action == _EDIT]
     else:
@@ -68,13 +68,21 @@ def _read_role(world: World, role: str) -> tuple[str, tuple[str, ...]]:
 
 
 def _list_seen_changes(world: World, asked: Execute | Query, earlier: list[RoleAccess]) -> Iterator[RoleAccess]:
-    """Yield the stops, starts and moves of each role that a query shows in another state than before the block."""
-    shown = list_shown_names(world, asked)
+    """Yield the cluster commands for each role that a query shows in another state than before the block."""
+    request, shown = asked.command.request, list_shown_names(world, asked)
+    if isinstance(request, requests.OnResource) and request.verb is requests.ResourceVerb.CHECKPOINTS:
+        # While the role is online, a new checkpoint gets an edit in either order.
+        added = (each for each in earlier if each.action == requests.AddCheckpoints.__name__)
+        yield from (each for each in added if each.started_before != world.plan.groups[each.role].resources)
+
     shows_only_owner = isinstance(asked, Query) and asked.selected == "ownernode"
     for role, group in world.plan.groups.items():
         accesses = [each for each in earlier if each.role == role and each.action != _EDIT]
         if accesses and any(name.lower() in shown for name in (role, *group.resources)):
             owner, started = _read_role(world, role)
+            owners = (owner, *(each.owner_before for each in accesses))
+            if isinstance(asked, Query) and asked.service_on and asked.service_on not in owners:
+                continue  # a passive node's service shows nothing of the role
             if owner != accesses[0].owner_before or (started != accesses[0].started_before and not shows_only_owner):
                 yield from accesses
 

@@ -30,7 +30,9 @@ _SETTLE_DECLARED = (
 
 # Integration Services (below a version such as 150), Analysis Services, Reporting Services and client aliases have
 # their keys beside those of the database engine.
-_ENGINE_KEY = re.compile(r"(?i)\\Microsoft\\(Microsoft SQL Server|MSSQLServer)\\(?!(\d+|Client)\\|MS[AR]S\d)")
+_ENGINE_KEY = re.compile(
+    r"(?i)\\Microsoft\\(Microsoft SQL Server|MSSQLServer)\\(?!(\d+|Client|SSRS|PBIRS)\\|MS[AR]S\d)"
+)
 
 
 class StandardCheckpoints:

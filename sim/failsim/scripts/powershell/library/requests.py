@@ -22,11 +22,19 @@ def send_query(
     only_value: str | None = None,
     node: str | None = None,
     selected: str | None = None,
+    service_on: str = "",
 ) -> None:
     """Send a read-only request, then run the continuation `then`. For the keyword arguments, see `Query`."""
     command = Command("", Tool.POWERSHELL, request)
     is_internal = (stage := shell.acting()) is not None and not stage.command_name.startswith(("Get-", "Test-"))
-    query = Query(command, node or shell.node, only_value=only_value, selected=selected, is_internal=is_internal)
+    query = Query(
+        command,
+        node or shell.node,
+        only_value=only_value,
+        selected=selected,
+        is_internal=is_internal,
+        service_on=service_on,
+    )
     shell.then(then, *arguments, ask=query)
 
 

@@ -205,7 +205,8 @@ def _query_state(shell: PSState, then: _OnState, stage: PipelineStage, name: str
     elif resource in shell.names.replica_services:
         shell.then(then, stage, name, node, ask=Inspect())
     else:
-        send_query(shell, OnResource(ResourceVerb.STATUS, resource), then, stage, name, node, node=asked_node)
+        request = OnResource(ResourceVerb.STATUS, resource)
+        send_query(shell, request, then, stage, name, node, node=asked_node, service_on=node)
 
 
 def write_wmi_services(shell: PSState, stage: PipelineStage, wanted: NameFilter, computer: str) -> bool:
