@@ -190,6 +190,13 @@ def test_an_expected_failure_names_the_outage_and_its_reason(choose_tests: Calla
     )
 
 
+def test_a_logged_failure_is_quoted(choose_tests: Callable[..., None]) -> None:
+    choose_tests("network-glitch")
+    cluster = CLUSTER + "  sites: {East: [N1, witness], West: [N2]}\n"
+    output = init(cluster.replace("NodeAndDiskMajority", r"{model: NodeAndFileShareMajority, witness: \\FS\Witness}"))
+    assert "Witness' in clustered role 'Cluster Group' failed (event 1069)." in " ".join(output.split())
+
+
 @pytest.mark.parametrize("comment", ["mine", "failsim [was 2012] see [T-1]"])
 def test_an_upgrade_replaces_only_generated_comments(comment: str) -> None:
     init(CLUSTER.replace("2022", "2019"))

@@ -223,6 +223,17 @@ def test_a_known_failure_needs_a_finished_check(command, outages, limit, code):
     save_known_failure(outages)
     result = call(f"{command} suite/b.yaml {limit}")
     assert (result.exit_code, "only expected failures were found" in result.stderr) == (code, code == 3)
+    assert "ran out of time" not in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("flag", "other", "code", "hints"), [("--check", PASSES, 0, 1), ("", PASSES, 0, 0), ("--check", FAILS, 1, 0)]
+)
+def test_only_a_proven_improvement_is_to_be_accepted(flag, other, code, hints):
+    save_known_failure(3)
+    save(a=other, b=PASSES + "table: roles.csv\nfor_each: cluster\n")
+    result = call(f"report suite {flag} --jobs 1 --format junit")
+    assert (result.exit_code, result.stderr.count("Expected failures no longer occur")) == (code, hints)
 
 
 def test_a_known_failure_whose_check_never_starts_is_inconclusive(monkeypatch):
@@ -239,6 +250,7 @@ def test_a_known_failure_whose_check_never_starts_is_inconclusive(monkeypatch):
     result = call("report suite --check --within 60s --jobs 1 --format junit")
     assert (result.exit_code, "a.yaml: PASS" in result.stderr) == (3, True)
     assert "b.yaml::cluster: INCONCLUSIVE: only expected failures were found" in result.stderr
+    assert result.stderr.count("Raise --within, or omit --check") == 1
 
 
 @pytest.mark.slow

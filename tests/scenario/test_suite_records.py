@@ -110,6 +110,17 @@ CHANGES = {
     "pool": (SHOP, san(pool=True), "pool of SAN was 0 (the default), and is now 1"),
     "redundancy": (san(redundant=True), SHOP, "redundant of SAN was 1, and is now 0 (the default)"),
     "witness": (SHOP, san(holds=["Disk", "witness"]), "the witness's host or storage was not set, and is now SAN"),
+    "shorter isolation": (
+        HOSTS,
+        HOSTS.role("Guest", properties={"ResiliencyPeriod": 30}),
+        "ResiliencyPeriod was 240 (the default), and is now 30",
+    ),
+    "endless isolation": (*[HOSTS.cluster(properties={"ResiliencyDefaultPeriod": 0xFFFFFFFF})] * 2, None),
+    "earlier restart": (
+        having("Generic Service", "properties", RestartDelay=30000),
+        having("Generic Service"),
+        "RestartDelay of X was 30000, and is now 500 (the default)",
+    ),
     "new node": (SHOP, SHOP.cluster(nodes=["A", "B", "C"]), None),
     "new node, old threshold": (SHOP, SHOP.cluster(nodes=["A", "B", "C"]).role("Shop", FailoverThreshold=1), None),
     "first machine": (SHOP.cluster(**OLD_HOSTS), HOSTS.cluster(**OLD_HOSTS), None),
@@ -130,6 +141,26 @@ CHANGES = {
 @pytest.mark.parametrize(("before", "after", "loss"), CHANGES.values(), ids=CHANGES)
 def test_only_a_weaker_value_is_a_loss(before, after, loss):
     assert accept(read(after), record(read(before))) == ([loss] if loss else [])
+
+
+def test_a_shorter_default_isolation_is_a_loss():
+    assert accept(read(HOSTS.cluster(properties={"ResiliencyDefaultPeriod": 30})), record(read(HOSTS))) == [
+        f"{name} was 240 (the default), and is now 30" for name in ("ResiliencyDefaultPeriod", "ResiliencyPeriod")
+    ]
+
+
+@pytest.mark.parametrize(
+    ("sites", "model", "text"),
+    [
+        ({"X": ["A"], "Y": ["B"], "Z": ["witness"]}, "CloudWitness", "the witness is now outside the nodes' sites"),
+        ({"X": ["A", "B", "witness"]}, "CloudWitness", "the nodes are now in one site"),
+        ({"X": ["A"], "Y": ["B"]}, "NodeMajority", "the witness was removed"),
+    ],
+)
+def test_a_difference_says_what_became_of_the_witness(sites, model, text):
+    before = SHOP.cluster(sites={"X": ["A", "witness"], "Y": ["B"]}, quorum={"model": "CloudWitness"})
+    after = SHOP.cluster(sites=sites, quorum={"model": model})
+    assert text in [each.text for each in list_differences(read(after), "", record(read(before)))]
 
 
 def test_stating_every_default_changes_no_row():

@@ -107,7 +107,7 @@ def report(
     for number, scenario in enumerate(batch.scenarios):
         if number not in finished:
             why = turns.explain_missing(number)
-            finished[number] = Finished(render_missing(scenario.file, "INCONCLUSIVE", why), ())
+            finished[number] = Finished(render_missing(scenario.file, "INCONCLUSIVE", why), (), is_settled=False)
             print_stderr(f"{scenario.file}: INCONCLUSIVE: {why}")
     results = [finished[number] for number in sorted(finished)]
     invalid = [report_error(*each, batch.error_code) for each in batch.invalid.items()]
@@ -122,6 +122,9 @@ def report(
     else:
         click.echo("".join(f"{path}\n" for path in paths), nl=False)
 
+    if not is_interrupted and any(each.rendered.result.passed is None and not each.is_settled for each in results):
+        alternative = ", or omit --check to try one timing of each test" if settings["check"] else ""
+        _log_wrapped([f"Some tests ran out of time. Raise --within{alternative}."])
     passed = _log_total([scenario.file for scenario in batch.scenarios], results, batch.invalid)
     if is_interrupted:
         print_stderr(INTERRUPTED)
@@ -177,6 +180,10 @@ def _log_total(files: Sequence[str], tests: Sequence[Finished], invalid: Collect
         _log_wrapped(["Only one timing was tried. Add --check to test every timing, and the faults under 'may:'."])
     results = [test.rendered.result for test in tests]
     passed = combine_marked(results)
+    improved = [file for file, test in zip(files, tests, strict=True) if test.is_improved]
+    if improved and passed is not False:  # --accept would also accept the new failures
+        advice = "To protect this improvement, run: failsim init CLUSTER_FILE --suite --accept --check"
+        _log_wrapped([f"Expected failures no longer occur in {summarize_names(improved)}.", advice])
     first = ""
     if failed := next((test for test in tests if test.headline), None):
         first = f" First failure: {failed.headline}."

@@ -49,6 +49,7 @@ class Finished(NamedTuple):
     """A test's reports, and what the log says about it. `error_code`: 2 for invalid input, 4 for an internal error.
 
     `is_settled`: more time would not change the verdict.
+    `is_improved`: its table expects a failure, but no timing has one.
     """
 
     rendered: RenderedRun
@@ -60,6 +61,7 @@ class Finished(NamedTuple):
     is_settled: bool = True
     headline: str = ""
     cause: str = ""
+    is_improved: bool = False
 
 
 _Test = Callable[[Share | None], Finished | None]
@@ -194,8 +196,9 @@ def _run_test(
             if not settings.unchecked and limits.should_repeat(None if doubt else result.passed):
                 return None
             if doubt:
+                is_settled = not (settings.unchecked or limits.search_timeout())
                 lines = [f"{file}: INCONCLUSIVE: {doubt}"]
-                return Finished(render_missing(file, "INCONCLUSIVE", doubt), lines, is_settled=False)
+                return Finished(render_missing(file, "INCONCLUSIVE", doubt), lines, is_settled=is_settled)
             is_late = not result.passed and bool(limits.search_timeout())
             rendered, summary = render_run(result, name, forms), summarize_run(result)
             marked = rendered.result
@@ -211,6 +214,8 @@ def _run_test(
                 details.append("The scenario has no expectations; add 'expect:'.")
             if result.passed and settings.check and not scenario.check_timings:
                 details.append(result.describe_timings())
+            # A row can be for another timing, or for a warning that fails only with --strict.
+            is_proven = result.passed and result.check is not None and (settings.strict or not result.all_warnings)
             return Finished(
                 rendered,
                 [f"{file}: {marked.word}", *filter(None, (*details, marked.note))],
@@ -220,6 +225,7 @@ def _run_test(
                 is_settled=is_settled,
                 headline=str(build_headline(result, result.failure_lines)) if has_failed else "",
                 cause="".join(summary.causes[:1]),
+                is_improved=bool(is_proven and scenario.known_failures),
             )
     except _TooExpensive:
         return Finished(render_missing(file, "INCONCLUSIVE", ""), (), is_settled=False)

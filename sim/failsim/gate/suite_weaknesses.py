@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from failsim.cluster.generation import MINUTE
 from failsim.gate.suite_limits import LONG_OUTAGE, Measurement
+from failsim.history.events import EventLog
 from failsim.judge.failure import Subject
 from failsim.judge.stored_failures import get_failure, name_failure
 from failsim.judge.wording import format_elapsed, inflect, summarize_names
@@ -40,6 +41,10 @@ def find_weaknesses(test: Test, result: Measurement) -> Iterator[Weakness]:
             outages = () if run is None else run.availability.roles[role].outages
             example = outages[-1].reason if outages else str(failures[0])
             yield Weakness(f"can fail to stay online or to recover{condition}", cause, example, role, test.name)
+    elif run is not None and run.monitor.logged and run.begin.expect.events == ():
+        entry = next(each for each in run.history if isinstance(each, EventLog))
+        example = f"{entry.text.removesuffix('.')} (event {entry.event_id})"
+        yield Weakness(f"can log a failure{condition}", cause, example, test.role, test.name)
     elif failures or result.undecided:
         cause = f"Cause: {(failures or result.undecided)[0]}"
         yield Weakness(f"can miss an expectation{condition}", cause, "", test.role, test.name)

@@ -40,10 +40,13 @@ _MAY_RISE = (
     *("DynamicQuorum", "dynamic_witness", "redundant"),
 )
 _MAY_FALL = (
-    *("FailoverPeriod", "RestartPeriod", "RetryPeriodOnFailure", "RestartDelay", "QuarantineDuration"),
-    *("LooksAlivePollInterval", "IsAlivePollInterval", "ResiliencyPeriod", "ResiliencyDefaultPeriod"),
+    *("FailoverPeriod", "RestartPeriod", "RetryPeriodOnFailure", "QuarantineDuration"),
+    *("LooksAlivePollInterval", "IsAlivePollInterval"),
     *("WitnessRestartInterval", "MoveTypeThreshold", "HostRecordTTL"),
 )
+_WAITS = ("ResiliencyPeriod", "ResiliencyDefaultPeriod", "RestartDelay")
+"""Neither direction is harmless: a longer wait delays a recovery, and a shorter one outlasts fewer interruptions."""
+
 _CLASSES, _SITE, _WITNESS_HOST = "AntiAffinityClassNames", "PreferredSite", "the witness's host or storage"
 
 _OF_MACHINES = ("ResiliencyPeriod", *settings.ONLY_IN_DEFAULTS)
@@ -131,7 +134,7 @@ def _descend(section: JsonObject, *keys: str) -> JsonObject:
 def _format(name: str, value: object) -> str:
     if isinstance(value, list | tuple):
         return ", ".join(map(str, value))
-    if value is None or (value == NEVER and name in SETTINGS and name not in (*_MAY_RISE, *_MAY_FALL)):
+    if value is None or (value == NEVER and name in SETTINGS and name not in (*_MAY_RISE, *_MAY_FALL, *_WAITS)):
         return ""
     return str(int(value) if isinstance(value, bool) else value).strip()
 

@@ -171,8 +171,10 @@ def _judge_change(plan: ClusterPlan, old: Row, new: Row | None, recorded: list[R
             is_unknown = old.value == _NO_DOMAIN and not plan.fault_domains
             has_moved = not is_unknown and set(map(fold, new.nodes)).isdisjoint(map(fold, old.nodes))
             return has_moved, f"the witness now shares a site with {', '.join(new.nodes)}, so they can fail together"
+        case Kind.WITNESS if new:
+            return False, "the witness is now outside the nodes' sites"
         case Kind.WITNESS:
-            return False, "no witness is in a site with only some of the nodes"
+            return False, "the nodes are now in one site" if plan.quorum.has_witness else "the witness was removed"
     return True, _describe_loss(old, [new] if new else [])
 
 
