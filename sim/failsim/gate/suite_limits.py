@@ -9,7 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.api import run
-from failsim.cluster.generation import MINUTE, SECOND
+from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest
 from failsim.driver.core.choices import ChoiceSource
@@ -41,8 +41,6 @@ from failsim.scenario.suite.rows import fold
 
 MARGIN = 1.25
 """A downtime limit is the longest simulated downtime times this, rounded up to whole seconds."""
-
-LONG_OUTAGE = 15 * MINUTE  # three times as long as the fault in the test `retry`
 
 _MIN_MARGIN = 3 * SECOND  # for each outage, so that a small role can get another resource
 _MAX_OWNERS = 16
@@ -90,9 +88,8 @@ class Measurement(NamedTuple):
 
     @property
     def is_clean(self) -> bool:
-        """Whether it has no weakness, whose explanation would name its roles."""
-        is_slow = any(outage.length > LONG_OUTAGE for outage in self.longest.values())
-        return self.failed_run is None and not (self.failures or self.timing_failures or self.undecided or is_slow)
+        """Whether it has no failure, whose row would name its roles. One example explains all alike long outages."""
+        return self.failed_run is None and not (self.failures or self.timing_failures or self.undecided)
 
 
 class Measurer:
