@@ -9,8 +9,9 @@ from failsim.api import load_designs
 from failsim.cluster.generation import SECOND
 from failsim.design.components import find_unplaced_storage
 from failsim.design.failures import Order, list_combinations
-from failsim.design.lost import confirm_loss, find_lost_roles, loses_quorum
+from failsim.design.lost import find_lost_roles, loses_quorum
 from failsim.design.results import Survives
+from failsim.design.searches import confirm_loss
 from tests.design.builders import (
     CHANCE,
     DISK_ONLY,

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.components.blockers import find_blocker
 from failsim.cluster.state import initial_cluster
-from failsim.design.examples import build_scenario
+from failsim.design.examples import build_example
 from failsim.design.failures import Combination
 from failsim.design.model import Design
 from failsim.design.results import Cell, Survival, Survives
@@ -75,7 +75,7 @@ def _find_examples(design: Design, combination: Combination, cell: Cell) -> list
     if cell.survives is Survives.INCONCLUSIVE:
         return []
     # With this expectation, a seed also picks the witness's holder.
-    scenario = replace(build_scenario(design, combination), expect=Expect(quorum="kept"))
+    scenario = replace(build_example(design, combination), expect=Expect(quorum="kept"))
     examples: dict[bool, JsonObject] = {}
     for seed in range(MAX_SEEDS):
         examples.setdefault(*_run_example(scenario, design.roles, seed))

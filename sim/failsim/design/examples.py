@@ -10,7 +10,9 @@ from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import HEARTBEATS
 from failsim.design.failures import Combination, Kind, is_outside
+from failsim.design.lost import find_lost_roles, limit_failovers
 from failsim.design.model import Design
+from failsim.design.parts import find_quorum_part, split_design
 from failsim.driver.core.choices import ChoiceSource, SeededSource
 from failsim.explore.deciding import find_deciding
 from failsim.explore.runs.rerun import RunResult, run_scenario
@@ -52,6 +54,15 @@ def build_scenario(design: Design, combination: Combination, part: Scenario | No
     )
 
 
+def build_example(design: Design, combination: Combination) -> Scenario:
+    """Return the scenario of the whole cluster, with few failovers for the lost roles that affect nothing else."""
+    scenario, lost = build_scenario(design, combination), find_lost_roles(design.plan, combination)
+    if limit_failovers(scenario, lost) is scenario:
+        return scenario  # splitting a large design is slow
+    others = (part.plan.groups for role, part in split_design(design.scenario).items() if role not in lost)
+    return limit_failovers(scenario, lost.difference(find_quorum_part(design.scenario).plan.groups, *others))
+
+
 def choose_slowest(plan: ClusterPlan, combination: Combination, role: str, attempt: int = 0) -> ChoiceSource:
     """Return the choices with the slowest timers. Later attempts try each next owner, and vary the other choices."""
 
@@ -71,7 +82,7 @@ def run_example(design: Design, combination: Combination, slowest_for: str | Non
     """Return the default run, or the one with the slowest timers for a role. The design keeps it for later calls."""
     examples: dict[object, Example] = vars(design).setdefault("examples", {})
     if (key := (combination, slowest_for)) not in examples:
-        scenario = build_scenario(design, combination)
+        scenario = build_example(design, combination)
         run = run_scenario(
             scenario, source=choose_slowest(design.plan, combination, slowest_for) if slowest_for else None
         )

@@ -1,6 +1,7 @@
 """The losses that a failure causes at any timing, so that a review need not search for a recovery.
 
 Holds:    a role that needs a resource that no node can start stays down, so one run is enough to explain why.
+          That is true for any FailoverThreshold, so a run need not use up a high one.
 Checked:  `tests/design/test_against_check.py`.
 """
 
@@ -8,13 +9,12 @@ from msgspec.structs import replace
 
 from failsim.cluster.components.blockers import find_blocker
 from failsim.cluster.plan import ClusterPlan
+from failsim.cluster.properties import failover_threshold
 from failsim.cluster.state import State, initial_cluster, with_resources
 from failsim.cluster.votes import Model
 from failsim.design.failures import Combination, Kind
-from failsim.design.results import Answer, Survives
-from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
-
-POLICY = {Phrase.NOT_RESTARTED, Phrase.NOT_RESTARTED_AGAIN, Phrase.STAYED_FAILED, Phrase.OBSTACLES}
+from failsim.registry import Value
+from failsim.scenario.model import Scenario
 
 
 def find_lost_roles(plan: ClusterPlan, combination: Combination) -> set[str]:
@@ -43,14 +43,11 @@ def loses_quorum(plan: ClusterPlan, combination: Combination) -> bool:
     return failed.issuperset(plan.internal_networks) and len(voters) > 2 and plan.quorum.model is not Model.DISK_ONLY
 
 
-def confirm_loss(answer: Answer) -> Answer:
-    """Return `no` for something that is lost at any timing, if the runs agree.
-
-    The reason leaves out the restart policy, because no other policy would help.
-    """
-    if not answer.can_fail or answer.survives is Survives.CHANCE:
-        return answer
-    if Phrase.BLOCKED in list_kinds(answer.parts):
-        parts = tuple(part for part in answer.parts if POLICY.isdisjoint(list_kinds([part])))
-        answer = replace(answer, reason=describe_parts(parts), parts=parts, obstacles=())
-    return replace(answer, survives=Survives.NO)
+def limit_failovers(scenario: Scenario, lost: set[str]) -> Scenario:
+    """Return the scenario in which these lost roles give up once they have tried every node."""
+    plan, groups = scenario.cluster, dict(scenario.cluster.groups)
+    limit = {"FailoverThreshold": Value.dword(len(plan.nodes))}
+    for name, group in plan.groups.items():
+        if name in lost and failover_threshold(plan, name) > len(plan.nodes):
+            groups[name] = replace(group, properties=group.properties | limit)
+    return scenario if groups == plan.groups else replace(scenario, cluster=replace(plan, groups=groups))

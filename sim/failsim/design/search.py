@@ -76,7 +76,8 @@ def review(
     """
     rows: dict[Hashable, list[Combination]] = {}
     cells: list[Cell] = []
-    watch = (limits or Limits()).watching(progress)
+    limits = limits or Limits()
+    watch = limits.watching(progress)
     searches = Searches(jobs, lambda: watch(len(cells), len(rows) - len(cells)))
     cables: list[Cell] = []
     reviewer = _Reviewer(design, searches, at_most, reductions)
@@ -92,7 +93,8 @@ def review(
             cables.extend(reviewer.try_cables())
         return cross_check(Survival(design, (*cells, *cables), is_interrupted))
 
-    stopped = run_until_stopped(partial(answer_rows, adds_cables=adds_cables and not design.unplugs))
+    with limits.applied():
+        stopped = run_until_stopped(partial(answer_rows, adds_cables=adds_cables and not design.unplugs))
     if stopped == INTERRUPTED and not keep_interrupted:
         raise KeyboardInterrupt
     if stopped is not None:

@@ -8,7 +8,9 @@ from concurrent.futures import BrokenExecutor, Executor, Future, wait
 from contextlib import ExitStack, suppress
 from itertools import count
 
-from failsim.design.lost import confirm_loss
+from msgspec.structs import replace
+
+from failsim.design.lost import limit_failovers
 from failsim.design.results import Answer, Survives
 from failsim.design.sharing.courses import Courses
 from failsim.design.sharing.monitor import Sharing
@@ -19,6 +21,12 @@ from failsim.explore.checker.strategy import POLL, CheckJob
 from failsim.explore.runs.executors import process_pool
 from failsim.explore.runs.outcome import QUORUM
 from failsim.json_types import Frozen
+from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
+
+POLICY = {Phrase.NOT_RESTARTED, Phrase.NOT_RESTARTED_AGAIN, Phrase.STAYED_FAILED, Phrase.OBSTACLES}
+
+CAUSES = {Phrase.COMPONENT, Phrase.FAULTS, Phrase.MACHINE_PAUSED, Phrase.PAUSE_EXPIRED}
+"""The parts of a reason that are true however often the role fails over afterwards."""
 
 MERGES_AT = 100
 """The branches at which state merging starts, again from the beginning, if every role recovers in the first runs.
@@ -55,11 +63,22 @@ class PartSearch(Frozen):
 
     @gc_disabled()
     def run(self, on_branch: Callable[[], None] = lambda: None) -> Answers:
+        """Return the answers. Lost roles make only a few failovers, unless their reason could depend on that."""
+        scenario = self.work.scenario
+        roles = set(scenario.expect.roles)
+        if roles and roles <= self.lost and (short := limit_failovers(scenario, self.lost)) is not scenario:
+            answers = self._search(replace(self.work, scenario=short), on_branch)
+            kinds = {part.kind for answer in answers.values() for part in answer.parts}
+            if kinds <= CAUSES and all(answer.survives is Survives.NO for answer in answers.values()):
+                return answers
+        return self._search(self.work, on_branch)
+
+    def _search(self, work: CheckJob, on_branch: Callable[[], None]) -> Answers:
         """Search to the end, or until every role has a run in which it stays down and no more is needed.
 
         That is enough for a lost role, and after `patience` branches. With a run that recovers, it proves `chance`.
         """
-        scenario, sharing, branches = self.work.scenario, self.sharing, count(1)
+        scenario, sharing, branches = work.scenario, self.sharing, count(1)
         subjects = list(scenario.expect.roles) or [QUORUM]
         failing = {("problem", subject) for subject in subjects}
         decisive = failing.union((SPARED, subject) for subject in subjects if subject not in self.lost)
@@ -80,7 +99,7 @@ class PartSearch(Frozen):
             working(search)
             search.explore(lambda: working(search))
 
-        search, stopped = search_availability(self.work, explore, PATIENCE)
+        search, stopped = search_availability(work, explore, PATIENCE)
         if stopped == INTERRUPTED:
             raise KeyboardInterrupt
         doubts = tuple(map(str, incomplete_reasons(0, search.reasons, self.at_most, stopped)))
@@ -140,6 +159,19 @@ class Searches(ExitStack):
             with suppress(BrokenExecutor):
                 self._pool = pool = self.enter_context(process_pool(min(self.jobs, len(self.waiting))))
                 self._futures = {key: pool.submit(build().run) for key, build in self.waiting.items()}
+
+
+def confirm_loss(answer: Answer) -> Answer:
+    """Return `no` for something that is lost at any timing, if the runs agree.
+
+    The reason leaves out the restart policy, because no other policy would help.
+    """
+    if not answer.can_fail or answer.survives is Survives.CHANCE:
+        return answer
+    if Phrase.BLOCKED in list_kinds(answer.parts):
+        parts = tuple(part for part in answer.parts if POLICY.isdisjoint(list_kinds([part])))
+        answer = replace(answer, reason=describe_parts(parts), parts=parts, obstacles=())
+    return replace(answer, survives=Survives.NO)
 
 
 def _read_answers(
