@@ -136,6 +136,21 @@ def test_a_restart_loop_is_an_expected_failure_without_a_search(choose_tests, mo
     assert (searched, "Shop,fails,cannot-start: Shop App," in read(), report().exit_code) == (["Mail"], True, 0)
 
 
+def test_a_long_outage_of_alike_roles_is_searched_once(choose_tests, monkeypatch):
+    def search(_self, _scenario, roles, _known):
+        searched.extend(roles)
+        return []
+
+    searched = []
+    monkeypatch.setattr(suite_limits.Measurer, "_search", search)
+    choose_tests("retry")
+    roles = "".join(f"    Role{number:02}: {{resources: {{App{number:02}: }}}}\n" for number in range(12))
+    output = init(CLUSTER.partition("    Shop:")[0] + roles)
+    assert searched == ["Role00"]
+    assert "Role00 and 11 more can be down for about 60 minutes" in output
+    assert report().exit_code == 0
+
+
 def test_a_skipped_role_that_is_gone_is_not_called_new() -> None:
     init(options="--role Shop")
     assert "Mail: no longer in the cluster" in init(CLUSTER.partition("    Mail")[0], "--accept")
