@@ -69,6 +69,11 @@ NEW_KEY = r"New-Item HKLM:\SOFTWARE\Log"
 ADD = r"Add-ClusterCheckpoint -ResourceName Svc -RegistryCheckpoint SOFTWARE\Log"
 ADD_ONCE = f"if (-not (Get-ClusterCheckpoint -ResourceName Svc | ? Name -like '*Log')) {{ {ADD} }}"
 STOP_IF_RUNS = "if ($service.Status -eq 'Running') { Stop-ClusterResource Svc }"
+STOP = "Stop-ClusterResource Svc"
+OWNER_STOPS = f"{EDIT}; {ON_OWNER} {{ {STOP} }}"
+GET = "$g = Get-ClusterGroup App"
+IF_OWNER = "if ($g.OwnerNode.Name -eq $env:COMPUTERNAME)"
+MOVE_AWAY = f"{{ {EDIT}; Move-ClusterGroup App -Node N3 }}"
 HIDDEN_RACES = {
     "the first copy stops the role": (f"{EDIT}; {STOP_ONCE}", True),
     "the same without an edit": (STOP_ONCE, False),
@@ -85,19 +90,49 @@ HIDDEN_RACES = {
     "each asks for its own service": (f"{EDIT}; $service = Get-Service Svc; {STOP_IF_RUNS}", False),
     "each asks for the owner's service": (f"{EDIT}; $service = Get-Service Svc -ComputerName N1; {STOP_IF_RUNS}", True),
     "the owner adds it": (f"{NEW_KEY}; {ON_OWNER} {{ {ADD}; {RESTART} }}", False),
+    "a stored owner": (f"{EDIT}; {GET}; {IF_OWNER} {{ {STOP} }}", False),
+    "a stored node name": (
+        f"{EDIT}; {GET}; $me = hostname; if ($g.OwnerNode -eq $me) {{ {STOP} }}",
+        False,
+    ),
+    "a stored group is stopped": (f"{EDIT}; {GET}; {IF_OWNER} {{ $g | Stop-ClusterGroup }}", False),
+    "it is stopped by name": (f"{EDIT}; {GET}; {IF_OWNER} {{ Stop-ClusterGroup $g.Name }}", False),
+    "a stored state": (f"{EDIT}; {GET}; $h = $g; if ($h.State -eq 'Online') {{ {STOP} }}", True),
+    "a filter on the state": (f"{EDIT}; Get-ClusterGroup App | ? State -eq Online | Stop-ClusterGroup", True),
+    "a selected state": (f"{EDIT}; {GET}; if (($g | select -Expand State) -eq 'Online') {{ {STOP} }}", True),
+    "the state as text": (f"""{EDIT}; {GET}; if ("$($g.State)" -eq 'Online') {{ {STOP} }}""", True),
+    "a table of a piped group": (f"{OWNER_STOPS}; {GET}; $g | Get-ClusterResource | select Name, State", False),
+    "the groups of a piped node": (f"if (Get-ClusterNode N1 | Get-ClusterGroup) {MOVE_AWAY}", True),
+    "a stop in a column": (f"{EDIT}; {GET}; $g | select @{{n='a'; e={{ if ($_.State -eq 0) {{ {STOP} }} }} }}", True),
+    "a table after a stop": (f"{OWNER_STOPS}; Get-ClusterResource Svc | ft", False),
+    "a message after a stop": (f'{OWNER_STOPS}; {GET}; Write-Host "It is $($g.State)"', False),
+    "the owner moves it to a third node": (f"{ON_OWNER} {MOVE_AWAY}", False),
+    "any copy moves it there": (f"{GET}; if ($g.OwnerNode.Name -eq 'N1') {MOVE_AWAY}", True),
 }
 
 
+@pytest.mark.parametrize("order", ["N1, N2", "N2, N1"])
+def test_the_owner_may_start_a_role_before_its_edit(order):
+    text = f"{STOP}; Invoke-Command {order} {{ {GET}; {IF_OWNER} {{ Start-ClusterResource Svc; {EDIT} }} }}"
+    assert check(text).passed
+
+
+@pytest.mark.parametrize("order", ["N1, N2", "N2, N1"])
 @pytest.mark.parametrize(("block", "races"), HIDDEN_RACES.values(), ids=HIDDEN_RACES)
-def test_the_simulated_order_of_copies_hides_no_race(block, races):
+def test_the_simulated_order_of_copies_hides_no_race(block, races, order):
     resources = {"APPNET": {"type": "Network Name"}, "Svc": {"checkpoints": [r"SOFTWARE\App"]}}
     cluster = {
         "scenario": "A role with a network name",
-        "cluster": {"release": 2019, "nodes": ["N1", "N2"], "groups": {"App": {"resources": resources}}},
+        "cluster": {"release": 2019, "nodes": ["N1", "N2", "N3"], "groups": {"App": {"resources": resources}}},
         "registry": {"all": {r"HKLM\SOFTWARE\App": {"Port": 80}}},
     }
-    text = f"Invoke-Command N1, N2 {{ {block} }}; Start-ClusterResource Svc"
-    unresolved = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).unresolved
+    text = f"Invoke-Command {order} {{ {block} }}; Start-ClusterResource Svc"
+    result = failsim.run(failsim.runbook("a.ps1", cluster, text=text))
+    if order == "N2, N1" and f"else {{ {ADD}" in block:  # this order loses the race: the key does not exist yet
+        assert result.passed is False
+        assert any("ERROR_FILE_NOT_FOUND" in reason for reason in result.reasons)
+        return
+    unresolved = result.unresolved
     assert {"on all nodes at once" in each.why for each in unresolved} == ({True} if races else set())
 
 

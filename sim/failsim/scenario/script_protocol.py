@@ -8,6 +8,7 @@ read the time except through a request.
 from __future__ import annotations
 
 from collections.abc import Callable
+from enum import IntEnum
 from typing import Any, NamedTuple, NoReturn, Protocol
 
 from msgspec.structs import replace
@@ -133,6 +134,15 @@ class ParallelCopy(NamedTuple):
     copy: int
 
 
+class RoleUse(IntEnum):
+    """What a script's decisions can depend on, in the answer to a query about a role. Each includes those before it."""
+
+    NOTHING = 0
+    IS_OWNER = 1  # whether the node that asks is the owner
+    OWNER = 2
+    STATE = 3
+
+
 class Execute(Frozen):
     """A request to run a command, answered when the command returns.
 
@@ -164,9 +174,9 @@ class Query(Frozen):
     the other values, so that its cost does not grow with the key.
     `objects_only`: the script sees only the `things` of a successful answer, whose properties may be `Withheld`.
     `about`: the names of the only groups or resources of a listing that the script will see; None: all of them.
-    `selected`: the name of the only registry value or property that the script will see, if there is just one.
+    `selected`: the name of the only value of the key that the script will see, if there is just one.
     `is_internal`: a cmdlet needs the answer for its own change, and the script does not see it.
-    `parallel`: as in `Execute`, once the block has run a command.
+    `parallel`: as in `Execute`, once the block has run a command. `use`: what that copy does with the answer.
     `service_on`: the script sees only whether the resource's service runs on this node.
     """
 
@@ -180,6 +190,7 @@ class Query(Frozen):
     is_internal: bool = False
     parallel: ParallelCopy | None = None
     service_on: str = ""
+    use: RoleUse = RoleUse.STATE
 
 
 class Pause(Frozen):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from enum import Enum
 from typing import Any, NamedTuple
 
 from msgspec import Struct
@@ -15,17 +16,37 @@ from failsim.registry import KeyPath, Value, Win32
 from failsim.scenario.script_protocol import Answer, Execute, LoadedScript, Print, ShellRequest
 
 
+class Subject(Enum):
+    """What a command changes."""
+
+    REGISTRY = 1
+    CHECKPOINTS = 2
+    SERVICE = 3
+    STATE = 4  # whether and where a group or resource is online
+    DESTINATION = 5  # a node as the destination of any role
+
+
+class Action(NamedTuple):
+    """One effect of a command. `role` None: no particular role. `node` None: any node.
+
+    `operation`: the verb and its arguments. Equal operations have the same result in either order.
+    """
+
+    subject: Subject
+    role: str | None
+    node: str | None
+    operation: object = None
+
+
 class RoleAccess(NamedTuple):
-    """What a command in one copy of a parallel block does to a role, and on which node."""
+    """An action in one copy of a parallel block, with the role's owner and stopped resources before it."""
 
     call: int
     copy: int
-    role: str
-    node: str
-    action: str
+    action: Action
     label: str
-    owner_before: str
-    started_before: tuple[str, ...]
+    owner: str
+    stopped: tuple[str, ...]
 
 
 class RunningScript(Struct, eq=False):

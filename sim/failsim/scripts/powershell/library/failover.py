@@ -45,6 +45,7 @@ from failsim.registry import Value
 from failsim.scenario import script_protocol as protocol
 from failsim.scenario.script_protocol import Execute, Query
 from failsim.scripts.powershell.library import outcomes
+from failsim.scripts.powershell.library.analysis.searches import RoleUses
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage
 from failsim.scripts.powershell.library.providers.registry_values import to_ps_data
@@ -261,9 +262,12 @@ def _send_queries(shell: PSState, stage: PipelineStage, given: dict[str, PSValue
     patterns = None if wanted is None else [to_ps_string(name) for name in unroll(wanted)]
     lists_roles = stage.command_name in ("Get-ClusterResource", "Get-ClusterGroup")
     about = _list_relevant_names(shell.names, patterns, owner) if lists_roles else None
-    member = shell.evidence[stage.call.source].source.selected.get(stage.call.point)
+    use = protocol.RoleUse.STATE
+    # The listing of a piped node shows the owners by what it omits.
+    if stage.call.point and shell.find_remote() and not (owner and owner.property == "OwnerNode"):
+        use = RoleUses(shell, stage).find_use()
     for request in reversed(requests):
-        query = Query(_make_command("", request, given), shell.node, about=about, objects_only=True, selected=member)
+        query = Query(_make_command("", request, given), shell.node, about=about, objects_only=True, use=use)
         shell.then(_queried_then, stage, patterns, owner, ask=query)
 
 

@@ -242,9 +242,11 @@ def _invoke_elsewhere(shell: PSState, stage: frames.PipelineStage, block: Script
 
 def tag_parallel(shell: PSState, asked: Execute | Skipped) -> Execute | Skipped:
     """Tag a command with its remote session, and the copy of a parallel block that runs it. Copies count down to 0."""
-    if isinstance(asked, Execute) and (remote := shell.find_remote()):
+    if isinstance(asked, Skipped):
+        return asked
+    if remote := shell.find_remote():
         asked = replace(asked, session=remote[1].node)
-    return replace(asked, parallel=find_parallel_copy(shell, is_command=True)) if isinstance(asked, Execute) else asked
+    return replace(asked, parallel=find_parallel_copy(shell, is_command=True))
 
 
 def find_parallel_copy(shell: PSState, *, is_command: bool) -> ParallelCopy | None:

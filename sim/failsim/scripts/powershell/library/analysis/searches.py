@@ -3,12 +3,15 @@
 The output is followed from the command to each of its uses. A use ignores the omitted rows if it only displays them,
 or searches for a listed property. Every use that is not recognized here may notice them, so a missing rule costs
 only precision: the script is then checked with an unknown row.
+
+`RoleUses` follows the output of a query about roles in the same way.
 """
 
 from collections.abc import Sequence
 from enum import Enum, auto
 
 from failsim.commands.cmdlet_specs import ALIASES
+from failsim.scenario.script_protocol import RoleUse
 from failsim.scripts.powershell.library.analysis.traits import sets_matches
 from failsim.scripts.powershell.runtime.command_sites import list_statements, strip_scope_prefix
 from failsim.scripts.powershell.runtime.frames import PipelineStage
@@ -18,6 +21,8 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 
 _DISPLAYS = ("out-host", "out-null", "write-host", "write-verbose", "write-warning")
+_FORMATS = ("format-list", "format-table", "out-string", "select-object")
+_NEEDS_ONLY_NAME = re.compile(r"(get|move|start|stop)-cluster(group|resource)")
 _FILTERS = ("select-string", "find", "findstr")
 _CONVERSIONS = ("split", "tolower", "tostring", "toupper", "trim", "trimend", "trimstart")
 _SEARCH_METHODS = ("contains", "startswith", "endswith")
@@ -55,7 +60,7 @@ def seeks_only_names(shell: PSState, stage: PipelineStage, names: Sequence[str])
 class _Uses:
     """The uses of one command's output. Each `_ignores` method says whether a use ignores the omitted rows."""
 
-    def __init__(self, shell: PSState, stage: PipelineStage, names: Sequence[str]) -> None:
+    def __init__(self, shell: PSState, stage: PipelineStage, names: Sequence[str] = ()) -> None:
         self.shell = shell
         self.names = names
         self.inventory = shell.evidence[stage.call.source].source.inventory
@@ -328,6 +333,39 @@ class _Uses:
         while (parent := self.parents.get(id(statement))) and not list_statements(parent):
             statement = parent
         return self.inventory.assignments.get(name, 0) <= 1 or self.program in statement.walk()
+
+
+class RoleUses(_Uses):
+    """The uses of group or resource objects. ROWS are the objects, and PARTS is anything computed from them."""
+
+    def find_use(self) -> RoleUse:
+        """Return the least that covers every use. One that is not recognized may depend on the state."""
+        for use in RoleUse:
+            self.allowed = use
+            self.followed.clear()
+            if self.ignore_omitted_rows():
+                break
+        return use
+
+    def _ignores_operand(self, parent: ast.Node, node: ast.Node, shape: _Shape) -> bool:
+        match parent:
+            case ast.Member() if shape is _Shape.ROWS:
+                name = ast.constant_name(parent.name)
+                if name == "name" or (name == "ownernode" and self.allowed >= RoleUse.OWNER):
+                    return True
+            case ast.Binary(operators=["eq" | "ne"]) if "env:computername" in map(ast.written_name, parent.operands):
+                return self.allowed >= RoleUse.IS_OWNER
+        return isinstance(parent, ast.Member | ast.ExpandableString) and self._ignores(parent, _Shape.PARTS)
+
+    def _ignores_piped(self, pipeline: ast.Pipeline, start: int, shape: _Shape) -> bool:
+        for command in pipeline.elements[start:]:
+            name = _get_name(command)
+            if name in _DISPLAYS or (shape is _Shape.ROWS and _NEEDS_ONLY_NAME.fullmatch(name)):
+                return True
+            if name not in _FORMATS or ast.ScriptBlock in map(type, command.walk()):
+                return False
+            shape = _Shape.PARTS
+        return self._ignores(pipeline, shape)
 
 
 def _get_name(node: ast.Node) -> str:
