@@ -137,15 +137,16 @@ def test_a_restart_loop_is_an_expected_failure_without_a_search(choose_tests, mo
 
 
 def test_a_long_outage_of_alike_roles_is_searched_once(choose_tests, monkeypatch):
-    def search(_self, _scenario, roles, _known):
+    def search(self, scenario, roles, known):
         searched.extend(roles)
-        return []
+        return real_search(self, scenario, roles, known)
 
     searched = []
+    real_search = suite_limits.Measurer._search
     monkeypatch.setattr(suite_limits.Measurer, "_search", search)
     choose_tests("retry")
     roles = "".join(f"    Role{number:02}: {{resources: {{App{number:02}: }}}}\n" for number in range(12))
-    output = init(CLUSTER.partition("    Shop:")[0] + roles)
+    output = init(CLUSTER.replace("2022", "2019").partition("    Shop:")[0] + roles)  # it retries after an hour
     assert searched == ["Role00"]
     assert "Role00 and 11 more can be down for about 60 minutes" in output
     assert report().exit_code == 0
