@@ -86,7 +86,7 @@ HIDDEN_RACES = {
     "the same without a move": (f"Suspend-ClusterNode; {EDIT}; Resume-ClusterNode", False),
     "another copy adds a checkpoint": (f"{ON_N1} {{ {NEW_KEY} }} else {{ {ADD}; {RESTART} }}", True),
     "the first copy adds it offline": (f"{ON_N1} {{ Stop-ClusterResource Svc }}; {NEW_KEY}; {ADD_ONCE}", True),
-    "the first copy adds it online": (f"{NEW_KEY}; {ADD_ONCE}", False),
+    "the first copy adds it online": (f"{NEW_KEY}; {ADD_ONCE}", True),
     "each asks for its own service": (f"{EDIT}; $service = Get-Service Svc; {STOP_IF_RUNS}", False),
     "each asks for the owner's service": (f"{EDIT}; $service = Get-Service Svc -ComputerName N1; {STOP_IF_RUNS}", True),
     "the owner adds it": (f"{NEW_KEY}; {ON_OWNER} {{ {ADD}; {RESTART} }}", False),
@@ -118,6 +118,12 @@ def test_the_owner_may_start_a_role_before_its_edit(order):
 
 
 @pytest.mark.parametrize("order", ["N1, N2", "N2, N1"])
+def test_any_copy_may_list_a_new_checkpoint_of_an_existing_key(order):
+    block = f"{EDIT}; {ON_OWNER} {{ {ADD} }}; Get-ClusterCheckpoint -ResourceName Svc"
+    assert check(f"{NEW_KEY}; Invoke-Command {order} {{ {block} }}").passed
+
+
+@pytest.mark.parametrize("order", ["N1, N2", "N2, N1"])
 @pytest.mark.parametrize(("block", "races"), HIDDEN_RACES.values(), ids=HIDDEN_RACES)
 def test_the_simulated_order_of_copies_hides_no_race(block, races, order):
     resources = {"APPNET": {"type": "Network Name"}, "Svc": {"checkpoints": [r"SOFTWARE\App"]}}
@@ -128,7 +134,8 @@ def test_the_simulated_order_of_copies_hides_no_race(block, races, order):
     }
     text = f"Invoke-Command {order} {{ {block} }}; Start-ClusterResource Svc"
     result = failsim.run(failsim.runbook("a.ps1", cluster, text=text))
-    if order == "N2, N1" and f"else {{ {ADD}" in block:  # this order loses the race: the key does not exist yet
+    n2_adds = f"else {{ {ADD}" in block or block == f"{NEW_KEY}; {ADD_ONCE}"
+    if order == "N2, N1" and n2_adds:  # this order loses the race: the key does not exist yet
         assert result.passed is False
         assert any("ERROR_FILE_NOT_FOUND" in reason for reason in result.reasons)
         return

@@ -30,12 +30,14 @@ class Action(NamedTuple):
     """One effect of a command. `role` None: no particular role. `node` None: any node.
 
     `operation`: the verb and its arguments. Equal operations have the same result in either order.
+    `creates_key`: the edit may create a registry key.
     """
 
     subject: Subject
     role: str | None
     node: str | None
     operation: object = None
+    creates_key: bool = False
 
 
 class RoleAccess(NamedTuple):

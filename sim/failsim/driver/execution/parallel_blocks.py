@@ -91,8 +91,10 @@ def _list_seen_changes(world: World, query: Query, earlier: list[RoleAccess]) ->
     """Yield the cluster commands without which the copy could have decided otherwise after this query."""
     match query.command.request:
         case OnResource(verb=ResourceVerb.CHECKPOINTS):
-            # While the role is online, a new checkpoint gets an edit in either order.
-            yield from (each for each in earlier if each.action.operation is AddCheckpoints and each.stopped)
+            # While the role is online, a new checkpoint gets an edit in either order, but its key must exist.
+            created_on = {each.action.node for each in earlier if each.action.creates_key}
+            additions = (each for each in earlier if each.action.operation is AddCheckpoints)
+            yield from (each for each in additions if each.stopped or each.owner in created_on)
 
     shown = list_shown_names(world, query)
     only_node = query.node if query.use is RoleUse.IS_OWNER else query.service_on
@@ -115,8 +117,11 @@ def _list_actions(world: World, request: Request, here: str) -> Iterator[Action]
             yield Action(Subject.DESTINATION, None, request.node, request.verb)
     if isinstance(request, RegistryRequest):
         target = getattr(request, "target", None)
+        edited = (target and target.node) or here
+        machine = world.machines.get(edited)
+        creates_key = target is None or machine is None or machine.registry.root.at(target.key) is None
         for role in tuple(list_edited_groups(world, request)) or (None,):
-            yield Action(Subject.REGISTRY, role, (target and target.node) or here)
+            yield Action(Subject.REGISTRY, role, edited, creates_key=creates_key)
 
     resources = world.plan.resources
     cluster = world.cluster
