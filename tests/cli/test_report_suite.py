@@ -251,6 +251,7 @@ def test_a_known_failure_whose_check_never_starts_is_inconclusive(monkeypatch):
     assert (result.exit_code, "a.yaml: PASS" in result.stderr) == (3, True)
     assert "b.yaml::cluster: INCONCLUSIVE: only expected failures were found" in result.stderr
     assert result.stderr.count("Raise --within, or omit --check") == 1
+    assert "add 'check_timings: false'" in " ".join(result.stderr.split())
 
 
 @pytest.mark.slow

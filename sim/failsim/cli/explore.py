@@ -26,6 +26,7 @@ from failsim.explore.runs.deadline import OutOfTimeError
 from failsim.explore.runs.executors import DaskError
 from failsim.explore.runs.executors import dask_executor as on_dask
 from failsim.explore.runs.outcome import Outcome
+from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.files.csv_text import to_csv
@@ -249,6 +250,7 @@ def check(
     at_most = at_most or AT_MOST
     if tolerate is not None:
         found = replace(found, tolerate=tolerate)
+    found = share_default_run(replace(found))  # a copy, so that the runs of a suite are not all kept
 
     with exit_on_run_error(found):
         result = None

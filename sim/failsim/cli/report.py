@@ -123,8 +123,8 @@ def report(
         click.echo("".join(f"{path}\n" for path in paths), nl=False)
 
     if not is_interrupted and any(each.rendered.result.passed is None and not each.is_settled for each in results):
-        alternative = ", or omit --check to try one timing of each test" if settings["check"] else ""
-        _log_wrapped([f"Some tests ran out of time. Raise --within{alternative}."])
+        alternative = ", or omit --check to try one timing of each test. For one file, add 'check_timings: false' to it"
+        _log_wrapped([f"Some tests ran out of time. Raise --within{alternative if settings['check'] else ''}."])
     passed = _log_total([scenario.file for scenario in batch.scenarios], results, batch.invalid)
     if is_interrupted:
         print_stderr(INTERRUPTED)

@@ -4,8 +4,9 @@ from functools import cached_property
 from itertools import count
 
 from failsim.driver.run import make_choice_source
-from failsim.explore.checker.search import Progress
-from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.checker.search import LONG_RUN, Progress
+from failsim.explore.checker.strategy import CheckJob, RunCache
+from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario
 
 SEEDS = 32
@@ -24,7 +25,10 @@ class Samples:
     def runs(self) -> tuple[RunResult, ...]:
         """The distinct runs, those with the fewest non-default choices first."""
         work, by_choices = self._work, {}
+        default = RunCache(work)
         for seed in range(SEEDS):
+            if is_out_of_time() and len(default.made({}).history) > LONG_RUN:
+                break
             source = make_choice_source(work.scenario, seed)
             result = run_scenario(work.scenario, policy=work.policy, until=work.until, source=source)
             by_choices[frozenset(result.taken.items())] = result

@@ -46,6 +46,7 @@ from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.symbolic_time import InexactTimeError, SymbolicTime
 from failsim.explore.checker.write_runs import WriteRuns
+from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.history.events import AnyEvent
@@ -104,6 +105,9 @@ TIED = 3
 
 FEW_STEPS = 3
 """Running this many scenario steps is cheaper than checking whether another path has run them."""
+
+LONG_RUN = 1_000
+"""A run with more events than this is not worth finishing after the time limit."""
 
 AT_MOST = 100_000
 """The default limit on explored schedules."""
@@ -241,6 +245,13 @@ class PathSearch:
                 leaf = self._follow(branch)
             except PathPruned:
                 leaf = None
+            except OutOfTimeError as reason:
+                self._add(branch)
+                yield None  # most callers stop here, because they watch the same limit
+                if self.left:
+                    self.reasons[str(reason)] = self.left
+                self._open.clear()
+                return
             except InexactTimeError as reason:
                 if not self.path.region.is_empty:
                     self.reasons[str(reason)] = self.reasons.get(str(reason), 0) + 1
@@ -296,6 +307,8 @@ class PathSearch:
         forks, steps_done, checked_cluster = 0, len(world.done), None
         may_converge = False  # at this instant; two orders can converge only after both operations have run
         while self._step(run):
+            if world.recorder.last > LONG_RUN:
+                require_time()
             self._has_stepped = True
             hold(self.assumptions, world, checked_cluster)
             checked_cluster = world.cluster

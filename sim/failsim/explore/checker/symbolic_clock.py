@@ -262,7 +262,7 @@ class SymbolicClock:
 
     def _choose_next_due(self, until: int) -> list[PendingEffect]:
         """Return the effects that are due first, all at one instant; empty if none is due by `until`."""
-        scheduled, end = self._list_scheduled(), instant(until)
+        scheduled, end = _list_earliest(self._list_scheduled()), instant(until)
         dues = [instant(_due(flight)) for flight in scheduled]
         certain = self._find_certain_first([*dues, end])
         if certain is not None:
@@ -288,6 +288,16 @@ class SymbolicClock:
         if self.path.borders:
             return [first, *(scheduled[index] for index in may_tie if self._always_equal(due, dues[index]))]
         return [first, *(scheduled[index] for index in may_tie if scheduled[index].due == first.due)]
+
+
+def _list_earliest(scheduled: list[PendingEffect]) -> list[PendingEffect]:
+    """Drop each effect that is due a fixed time after another: it is never first, and adds no constraint.
+
+    The rest are compared in pairs, and a role that keeps failing has hundreds of timers.
+    """
+    dues = [instant(_due(flight)) for flight in scheduled]
+    least = dict(sorted(dues, reverse=True))
+    return [flight for flight, (variable, offset) in zip(scheduled, dues, strict=True) if offset == least[variable]]
 
 
 def _due(flight: PendingEffect) -> int:
