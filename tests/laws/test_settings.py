@@ -198,3 +198,37 @@ def test_commands_use_the_stated_node_ids(ids, lower):
         setter = {"script": f"(Get-Cluster).LowerQuorumPriorityNodeID = {value}", "shell": "powershell"}
         steps = [setter, {"at": "60s", "fault": "crash", "node": "A"}]
         assert failsim.run({"cluster": cluster, "steps": steps, "expect": {"quorum": "kept"}}).passed is (lower == "A")
+
+
+def describe_with_ids(nodes, ids):
+    roles = {
+        "Web": {"service": "W", "owner": "A"},
+        "Mail": {"service": "M", "owner": "B", "possible_owners": ["B", "C"]},
+    }
+    stated = {node: {"Id": number} for node, number in ids.items()}
+    return {"release": 2016, "nodes": list(nodes), "node_properties": stated, "roles": roles}
+
+
+@pytest.mark.parametrize("nodes", ["ABC", "ACB", "CBA"])
+def test_stated_ids_decide_the_next_owner_in_any_listed_order(nodes):
+    scenario = {
+        "cluster": describe_with_ids(nodes, {"A": 1, "C": 2, "B": 4}),
+        "steps": [{"fault": "unavailable", "resource": "W", "node": "A"}, {"wait": "5min"}],
+        "expect": {"roles": {"Web": {"online": True, "node": "C"}}},
+    }
+    checked = failsim.check(scenario)
+    assert checked.passed is True
+    assert "list-order" not in [each.code for each in checked.assumptions]
+
+
+@pytest.mark.slow
+def test_a_review_with_stated_ids_equals_that_of_the_sorted_list():
+    def review(nodes, ids):
+        (found,) = failsim.survive({"cluster": describe_with_ids(nodes, ids)})
+        return {
+            (each.order, frozenset(map(str, each.failures)), cell.survives, cell.downtime)
+            for cell in found.cells
+            for each in (cell.combination, *cell.equivalent)
+        }
+
+    assert review("ABC", {"A": 1, "C": 2, "B": 3}) == review("ACB", {})

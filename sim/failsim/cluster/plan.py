@@ -313,10 +313,10 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         witness_site = self.witness_site or self.sites.get(self.witness_host or "") or next(iter(holder.sites), None)
         return Layout(self.sites, witness_site)
 
-    @property
+    @cached_property
     def nodes_by_id(self) -> tuple[str, ...]:
         """The nodes in the order that completes each group's node list (fact 151)."""
-        return self.reordered or self.nodes
+        return self.reordered or tuple(sorted(self.nodes, key=self.node_ids.__getitem__))
 
     @cached_property
     def quorum(self) -> QuorumConfiguration:

@@ -104,7 +104,7 @@ class Part:
 
 def _lay_out(plan: ClusterPlan, *, is_ordered: bool) -> _Layout:
     described = {node: repr((plan.sites.get(node), _describe_node(plan, node))) for node in plan.nodes}
-    nodes = list(plan.nodes)
+    nodes = list(plan.nodes_by_id)
     if not is_ordered:
         nodes.sort(key=described.__getitem__)
     elif len(plan.groups) == 1 and not _depends_on_node_ids(plan):

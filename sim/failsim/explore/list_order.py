@@ -86,8 +86,10 @@ def _may_change_preferred_owners(scenario: Scenario, role: str) -> bool:
 
 
 def _have_ids_decided(checked: Check) -> bool:
-    """Whether the IDs of the nodes may have chosen an owner in some run."""
+    """Whether assumed IDs of the nodes may have chosen an owner in some run."""
     plan = checked.scenario.cluster
+    if len(plan.stated_ids) == len(plan.nodes):
+        return False  # nothing is assumed
     # The search has not seen the runs that it left open, or those of its worker processes.
     is_unknown = bool(checked.unfinished) or checked.schedules >= ALONE
     for name, group in plan.groups.items():
@@ -105,7 +107,7 @@ def _list_other_orders(checked: Check) -> Iterator[tuple[str, tuple[str, ...], C
     plan = checked.scenario.cluster
     is_old = plan.profile is Profile.NT4
     if is_old or _have_ids_decided(checked):
-        for order in _reorder(plan.nodes):
+        for order in _reorder(plan.nodes if is_old else plan.nodes_by_id):
             yield DISK_OWNER if is_old else NODE_IDS, order, replace(plan, reordered=order)
 
     queued = {resource.group for resource in plan.resources.values() if resource.checkpoints}

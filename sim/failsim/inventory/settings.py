@@ -132,9 +132,11 @@ def _convert_quorum(cluster: Cluster) -> JsonObject:
 
 
 def convert_node_ids(cluster: Cluster, nodes: list[str]) -> JsonObject:
-    """Return the `node_properties` of the nodes whose ID is not their position in `nodes`."""
+    """Return the `node_properties` with the collected IDs, unless these are the positions in `nodes`."""
     ids = {node.name: as_number(node.id) for node in cluster.nodes}
-    return {node: {"Id": ids[node]} for position, node in enumerate(nodes, 1) if ids.get(node) not in (None, position)}
+    if all(ids.get(node) in (None, position) for position, node in enumerate(nodes, 1)):
+        return {}
+    return {node: {"Id": ids[node]} for node in nodes if ids.get(node) is not None}
 
 
 def oldest_build(cluster: Cluster) -> int:

@@ -68,7 +68,7 @@ def list_holders(scenario: Scenario) -> tuple[str, ...]:
     if stated is not None and may_have_witness(plan, scenario.acts):
         return (stated,)
     if not may_holder_matter(plan, list_acts(scenario), scenario.expect):
-        return plan.nodes_by_id[:1]
+        return (plan.reordered or plan.nodes)[:1]  # a stated ID does not say who holds it
     placed = tuple(group.owner for name, group in plan.groups.items() if name.lower() == CORE_GROUP and group.owner)
     return placed or plan.nodes
 

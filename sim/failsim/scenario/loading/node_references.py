@@ -19,7 +19,7 @@ _ALL_OTHERS = "<other-nodes>"
 
 def list_other_owners(plan: ClusterPlan, role: str) -> list[str]:
     """Return the nodes to which a role can move without data loss: automatic replicas and preferred owners first."""
-    ordered = dict.fromkeys((*plan.groups[role].preferred_owners, *plan.nodes))
+    ordered = dict.fromkeys((*plan.groups[role].preferred_owners, *plan.nodes_by_id))
     others = [node for node in ordered if node != plan.first_owner(role)]
     if modes := plan.replica_modes.get(role):
         replicas = filter(plan.get_limits(role).can_run_on, others)
