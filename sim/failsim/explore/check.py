@@ -75,6 +75,7 @@ from failsim.explore.runs.outcome import (
     OutcomeValues,
     describe_problems,
     group_outcomes,
+    is_placeholder,
     list_causes,
     list_fates,
     list_unlabeled_losses,
@@ -613,7 +614,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
 
     if found := own.availability:
         # Of the other roles, only what the default run shows is known.
-        comes_back = dict.fromkeys(verdict.availability.roles, UNKNOWN)
+        comes_back = {role: UNKNOWN for role in verdict.availability.roles if not is_placeholder(whole, role)}
         if problems := describe_problems(verdict.availability):
             shown = _show_run(work, default)
             for role in problems.keys() & comes_back.keys():

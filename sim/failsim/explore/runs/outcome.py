@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
+from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
@@ -148,16 +149,23 @@ class SweepJob(Frozen):
             return (
                 replace(outcome, failures=(*outcome.failures, *timed)),
                 (*verdict.unresolved, *ignored),
-                _measure_run(verdict),
+                _measure_run(self.scenario, verdict),
             )
         except AssertionError as error:
             error.add_note(f"with seed {seed}")
             raise
 
 
-def _measure_run(verdict: Verdict) -> RunFigures:
-    roles = verdict.availability.roles
-    problems = describe_problems(verdict.availability)
+def is_placeholder(scenario: Scenario, role: str) -> bool:
+    """Whether this is the core group, listed only for its owner or properties. Its availability is then unknown."""
+    if role.lower() != CORE_GROUP or role in scenario.expect.roles:
+        return False
+    return all(resource.group != role for resource in scenario.cluster.resources.values())
+
+
+def _measure_run(scenario: Scenario, verdict: Verdict) -> RunFigures:
+    roles = {name: role for name, role in verdict.availability.roles.items() if not is_placeholder(scenario, name)}
+    problems = describe_problems(replace(verdict.availability, roles=roles))
     fault_sets = {}
     for subject in problems:
         if outage := verdict.availability.find_problem(subject):
