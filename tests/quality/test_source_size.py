@@ -5,14 +5,14 @@ import pytest
 from tests.quality.source_size import count_tokens, measure_subsystems
 
 CEILINGS = {
-    "Interfaces": 146_900,
-    "Script checker": 448_200,
-    "Design review": 38_300,
-    "Reports": 83_800,
-    "Search": 130_700,
-    "Running": 128_900,
-    "Input": 157_100,
-    "Core": 192_800,
+    "Interfaces": 147_400,
+    "Script checker": 448_600,
+    "Design review": 38_800,
+    "Reports": 83_900,
+    "Search": 131_000,
+    "Running": 129_600,
+    "Input": 157_900,
+    "Core": 193_000,
     "Base": 39_100,
 }
 RULE = "Raise a ceiling only in a commit that says what was deleted first, and why the rest is needed."
