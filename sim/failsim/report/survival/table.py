@@ -18,7 +18,11 @@ TERMS = {
 }
 """The parts of the legend, each by the text in a row that needs it."""
 
-BRIEF_TERMS = {"yes, ": "Times are downtimes.", "chance": "chance: timing or a tie decides.", "(+": "(+N): N similar."}
+BRIEF_TERMS = {
+    "yes, ": "Each row has its longest downtime.",
+    "chance": "chance: timing or a tie decides.",
+    "(+": "(+N): N similar.",
+}
 
 
 class Entry(NamedTuple):
