@@ -12,7 +12,7 @@ ALIKE: dict[str, Number] = {
     "application_exit": Number(10 * MILLISECOND, "one experiment saw no delay in noticing an exit (fact 208)", True),
     "replica_synchronization": Number(0, "the time for a replica to catch up depends on the workload (fact 222)", True),
     "pending_timeout": Number(3 * MINUTE, "MSDN resources-pendingtimeout (fact 64)"),
-    "node_boot": Number(60 * SECOND, "varies by computer; if it is not set, a whole restart takes 2 min", True),
+    "node_boot": Number(60 * SECOND, "not documented; if it is not set, a whole restart takes 2 min", True),
     "call_timeout": Number(60 * SECOND, "how long a command waits for a blocked reply is not documented", True),
     "join_timeout": Number(3 * MINUTE, "how long a command waits for a node that cannot join is not documented", True),
     "service_start": Number(5 * SECOND, "the start time of the Cluster service is not documented", True),
