@@ -135,7 +135,7 @@ class ParallelCopy(NamedTuple):
 
 
 class RoleUse(IntEnum):
-    """What a script's decisions can depend on, in the answer to a query about a role. Each includes those before it."""
+    """The facts about a queried role on which a script's decisions can depend. Each includes those before it."""
 
     NOTHING = 0
     IS_OWNER = 1  # whether the node that asks is the owner

@@ -17,7 +17,7 @@ from failsim.scenario.script_protocol import Answer, Execute, LoadedScript, Prin
 
 
 class Subject(Enum):
-    """What a command changes."""
+    """The part of the cluster that a command changes."""
 
     REGISTRY = 1
     CHECKPOINTS = 2
