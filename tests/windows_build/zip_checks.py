@@ -137,12 +137,10 @@ def outline(result: Result) -> tuple[int, list[str]]:
 def test_readme_commands(windows: System) -> None:
     system = windows._replace(folder=windows.folder / "readme")
     system.folder.mkdir()
-    codes = []
-    for command, shown in follow_readme(system.folder):
+    for (command, shown), code in zip(follow_readme(system.folder), (0, 0, 0, 1), strict=True):
         result = system.run(*shlex.split(command)[1:])
-        codes.append(result.code)
+        assert result.code == code, result
         assert shown.rpartition("...\n")[2] in result.out + result.err, result
-    assert codes == [0, 0, 0, 1]
 
 
 def test_python_drives_a_simulation(windows: System, linux: System, unpacked: Path) -> None:
