@@ -210,9 +210,10 @@ def describe_with_ids(nodes, ids):
 
 
 @pytest.mark.parametrize("nodes", ["ABC", "ACB", "CBA"])
-def test_stated_ids_decide_the_next_owner_in_any_listed_order(nodes):
+@pytest.mark.parametrize("last", [3, 4])
+def test_stated_ids_decide_the_next_owner_in_any_listed_order(nodes, last):
     scenario = {
-        "cluster": describe_with_ids(nodes, {"A": 1, "C": 2, "B": 4}),
+        "cluster": describe_with_ids(nodes, {"A": 1, "C": 2, "B": last}),
         "steps": [{"fault": "unavailable", "resource": "W", "node": "A"}, {"wait": "5min"}],
         "expect": {"roles": {"Web": {"online": True, "node": "C"}}},
     }

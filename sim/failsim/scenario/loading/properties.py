@@ -149,8 +149,7 @@ def with_stated_properties(source: Source, cluster: YamlNode, plan: ClusterPlan)
         properties.pop(name, None)
     nodes = source.known_keys(cluster.get("node_properties") or NO_SETTINGS, plan.nodes, "node")
     ids = {node: str(get_value(listed, "Id")) for node, listed in nodes if "Id" in listed.value}
-    if any(text != str(plan.node_ids[node]) for node, text in ids.items()):
-        plan = replace(plan, stated_ids={node: int(text) for node, text in ids.items() if text.isdecimal()})
+    plan = replace(plan, stated_ids={node: int(text) for node, text in ids.items() if text.isdecimal()})
     return with_cluster_properties(replace(plan, stated_quorum=_with_votes(source, cluster, plan)), properties)
 
 
