@@ -15,6 +15,7 @@ from failsim.design.model import Design
 from failsim.design.parts import find_quorum_part, split_design
 from failsim.driver.core.choices import ChoiceSource, SeededSource
 from failsim.explore.deciding import find_deciding
+from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.notes import ScenarioNote
 from failsim.judge.verdict import Verdict
@@ -57,10 +58,18 @@ def build_scenario(design: Design, combination: Combination, part: Scenario | No
 def build_example(design: Design, combination: Combination) -> Scenario:
     """Return the scenario of the whole cluster, with few failovers for the lost roles that affect nothing else."""
     scenario, lost = build_scenario(design, combination), find_lost_roles(design.plan, combination)
-    if limit_failovers(scenario, lost) is scenario:
-        return scenario  # splitting a large design is slow
-    others = (part.plan.groups for role, part in split_design(design.scenario).items() if role not in lost)
-    return limit_failovers(scenario, lost.difference(find_quorum_part(design.scenario).plan.groups, *others))
+    if lost:
+        lost = lost.difference(*(groups for subject, groups in _find_needs(design).items() if subject not in lost))
+    return limit_failovers(scenario, lost)
+
+
+def _find_needs(design: Design) -> dict[str, frozenset[str]]:
+    """Return the roles that can affect each role, and quorum. The design keeps them, because splitting it is slow."""
+    needs: dict[str, frozenset[str]] = vars(design).setdefault("needs", {})
+    if not needs:
+        parts = split_design(design.scenario) | {QUORUM: find_quorum_part(design.scenario)}
+        needs.update({subject: frozenset(part.plan.groups) for subject, part in parts.items()})
+    return needs
 
 
 def choose_slowest(plan: ClusterPlan, combination: Combination, role: str, attempt: int = 0) -> ChoiceSource:
