@@ -47,27 +47,39 @@ def find_race(world: World, script: RunningScript, asked: Execute | Query, locat
         return None
     call, copy = asked.parallel
     earlier = [each for each in script.accesses if each.call == call]
-    edits = [each for each in earlier if each.action.subject is Subject.REGISTRY]
     if isinstance(asked, Query) or is_read_only(asked.command):
         query = asked if isinstance(asked, Query) else Query(asked.command)
         actions = [each.action for each in _list_seen_changes(world, query, earlier)]
-        earlier = edits
+        rivals = _select_edits(earlier)
     else:
-        here = asked.node or script.node
-        request = resolve_network_names(world, here, asked.command)[0].request
-        actions = list(_list_actions(world, request, here))
-        if actions and isinstance(request, AddCheckpoints):  # it may cover the edits that had no checkpoint
-            role = actions[0].role
-            earlier += [each._replace(action=each.action._replace(role=role)) for each in edits if not each.action.role]
+        actions, rivals = _describe_change(world, asked, asked.node or script.node, earlier)
         own = [RoleAccess(call, copy, each, asked.label, *_read_role(world, each.role)) for each in actions]
-        script.accesses = tuple(dict.fromkeys(earlier + own))
+        script.accesses = tuple(dict.fromkeys(rivals + own))
 
-    for other in earlier:
+    for other in rivals:
         if other.copy != copy and any(_conflicts(other.action, each) for each in actions):
             why = needs_edit_reason(Reason.of("race.parallel", other=other.label), _REMEDY)
             text = asked.command.text or f"the query about {other.action.role}"
             return Skipped(location.main_line, text, why, location, why.remedy, why.code).to_entry()
     return None
+
+
+def _describe_change(
+    world: World, asked: Execute, node: str, earlier: list[RoleAccess]
+) -> tuple[list[Action], list[RoleAccess]]:
+    """Return the command's actions, and the accesses that they can race with."""
+    request = resolve_network_names(world, node, asked.command)[0].request
+    actions = list(_list_actions(world, request, node))
+    if not actions or not isinstance(request, AddCheckpoints):
+        return actions, earlier
+
+    # The new checkpoint may cover the edits that had none.
+    uncovered = (each for each in _select_edits(earlier) if not each.action.role)
+    return actions, earlier + [each._replace(action=each.action._replace(role=actions[0].role)) for each in uncovered]
+
+
+def _select_edits(accesses: list[RoleAccess]) -> list[RoleAccess]:
+    return [each for each in accesses if each.action.subject is Subject.REGISTRY]
 
 
 def _conflicts(one: Action, other: Action) -> bool:
