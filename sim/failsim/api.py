@@ -45,7 +45,7 @@ from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import list_yaml_files
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import Ledger
-from failsim.history.risks import check_accepted
+from failsim.history.risks import parse_accepted
 from failsim.inventory.model import ClusterError, is_collected
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.monitor import Monitor
@@ -534,8 +534,7 @@ def survive(
     from failsim.design.risks import with_risks  # noqa: PLC0415 - only for a review
     from failsim.design.search import review  # noqa: PLC0415 - only for a review
 
-    accept = [accept] if isinstance(accept, str) else accept
-    check_accepted(accept)
+    accept = parse_accepted(accept)
     if at_most < 1:
         raise ValueError(f"at_most must be at least 1, not {at_most}")
     if jobs < 1:

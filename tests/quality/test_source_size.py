@@ -10,8 +10,8 @@ CEILINGS = {
     "Design review": 38_800,
     "Reports": 83_900,
     "Search": 131_000,
-    "Running": 129_600,
-    "Input": 157_900,
+    "Running": 129_700,
+    "Input": 157_800,
     "Core": 193_000,
     "Base": 39_100,
 }

@@ -17,7 +17,7 @@ from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import SKIPPED, list_yaml_files, read_keys
 from failsim.gate.internal_errors import describe_internal_error
 from failsim.gate.shared_options import FLAGS, VALUES
-from failsim.history.risks import check_accepted
+from failsim.history.risks import parse_accepted
 from failsim.limits.memory_limit import parse_size
 from failsim.scenario.discovery import has_events as has_events  # noqa: PLC0414 - a released name
 from failsim.scenario.discovery import load_discovered
@@ -43,10 +43,9 @@ def _size(_context: click.Context, _option: click.Parameter, text: str | None) -
 
 def _check_accept_option(_ctx: click.Context, _param: click.Parameter, entries: tuple[str, ...]) -> tuple[str, ...]:
     try:
-        check_accepted(entries)
+        return parse_accepted(entries)
     except ValueError as error:
         raise click.BadParameter(str(error)) from None
-    return entries
 
 
 def parse_time_option(_context: click.Context, option: click.Parameter, text: str | None) -> int | None:

@@ -10,7 +10,7 @@ from failsim.design.model import Design
 from failsim.design.requirements import select_classes
 from failsim.design.risks import with_risks
 from failsim.design.search import review
-from failsim.history.risks import accept_risks, check_accepted
+from failsim.history.risks import accept_risks, parse_accepted
 from failsim.inventory.audit import Audit, audited
 from failsim.inventory.model import Cluster, ClusterError
 from failsim.inventory.reader import read_cluster
@@ -29,8 +29,7 @@ def audit(path: str | Path, *, strict: bool = False, accept: Collection[str] = (
     `path` is the collector's output folder, or a `.zip` of it. Raises ClusterError if it cannot be read.
     With `strict`, a fault or risk fails the audit, unless its id is in `accept`.
     """
-    accept = [accept] if isinstance(accept, str) else accept
-    check_accepted(accept)
+    accept = parse_accepted(accept)
     return review_collected(read_cluster(path), strict=strict, accept=accept)
 
 

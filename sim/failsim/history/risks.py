@@ -64,12 +64,14 @@ class Risk(Frozen):
         return not self.accepted and self.urgency is not Urgency.MARGIN
 
 
-def check_accepted(entries: Iterable[str]) -> None:
-    """Raise ValueError unless each entry is `ID` or `ID:NAME` with a known id."""
+def parse_accepted(given: str | Iterable[str]) -> tuple[str, ...]:
+    """Return the entry or entries. Raises ValueError unless each is `ID` or `ID:NAME` with a known id."""
+    entries = (given,) if isinstance(given, str) else tuple(given)
     known = (*RISK_RULES, RISKY_SETTING)
     for entry in entries:
         if entry not in known and not re.match(NAMED_RISK, entry):
             raise ValueError(f"unknown finding {entry!r}; use ID or ID:NAME, where ID is one of {', '.join(known)}")
+    return entries
 
 
 def accept_risks(risks: Iterable[Risk], entries: Collection[str], excluded_roles: Collection[str] = ()) -> list[Risk]:
