@@ -5,11 +5,11 @@ import pytest
 from tests.quality.source_size import count_tokens, measure_subsystems
 
 CEILINGS = {
-    "Interfaces": 147_400,
-    "Script checker": 448_600,
+    "Interfaces": 147_500,
+    "Script checker": 448_700,
     "Design review": 38_800,
     "Reports": 83_900,
-    "Search": 131_000,
+    "Search": 131_100,
     "Running": 129_700,
     "Input": 157_800,
     "Core": 193_000,

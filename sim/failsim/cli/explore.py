@@ -245,9 +245,9 @@ def check(
 
     Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
     """
-    limits = Limits(within, max_memory, jobs or 1)
+    at_most, jobs = at_most or AT_MOST, jobs or 1
+    limits = Limits(within, max_memory, jobs)
     click.get_current_context().with_resource(limits.applied())
-    at_most = at_most or AT_MOST
     if tolerate is not None:
         found = replace(found, tolerate=tolerate)
     found = share_default_run(replace(found))  # a copy, so that the runs of a suite are not all kept
@@ -256,7 +256,7 @@ def check(
         result = None
         if page is not None or not windows:  # a map replaces the list of outcomes, except on the page
             reductions = HISTORIES if search == "histories" else DEFAULT_REDUCTIONS
-            result = search_all(found, policy, until, at_most, jobs or 1, within, reductions, limits.since, max_memory)
+            result = search_all(found, policy, until, at_most, jobs, within, reductions, limits.since, max_memory)
         stopped = result is not None and result.interrupted
         drawing = _compute_map(found, windows, policy, until, at_most, limits) if windows and not stopped else None
 

@@ -172,17 +172,7 @@ def survive(
     tried = () if full or as_json or has_files else classes
     add_risks = partial(with_risks, accepted=accepted, only_failures=bool(tried or baseline) and not strict)
     reviews = _Reviews(Limits(within), jobs or cpu_count(), add_risks, verbose=verbose)
-    designs = _load_designs(clusters, classes)
-    baselines = []
-    if baseline is not None:
-        earlier = _load_designs([baseline], ())
-        with exit_on(ValueError, prefix="failsim: --baseline: "):
-            baselines = [find_baseline(design, earlier).with_classes(classes) for design in designs]
-    with exit_on(ValueError, prefix="failsim: --redundant: "):
-        both = with_redundant(designs + baselines, redundant)  # a name may occur in only one of them
-    with exit_on(ValueError, prefix="failsim: --role: "):
-        both = with_roles(both, roles)
-    designs, baselines = both[: len(designs)], both[len(designs) :]
+    designs, baselines = _load_with_baselines(clusters, baseline, classes, redundant, roles)
     if cell is not None and out is not None:
         _write_scenario(designs, cell, Path(out))
         return 0
@@ -229,6 +219,27 @@ def survive(
             _write_figure(figure, table)
 
     return reviews.finish(True if conclusion is None else conclusion[0])
+
+
+def _load_with_baselines(
+    clusters: Sequence[str],
+    baseline: str | None,
+    classes: Sequence[str],
+    redundant: Sequence[str],
+    roles: Sequence[str],
+) -> tuple[list[Design], list[Design]]:
+    """Return the designs, and the baseline of each if there is one. The options apply to both."""
+    designs = _load_designs(clusters, classes)
+    baselines = []
+    if baseline is not None:
+        earlier = _load_designs([baseline], ())
+        with exit_on(ValueError, prefix="failsim: --baseline: "):
+            baselines = [find_baseline(design, earlier).with_classes(classes) for design in designs]
+    with exit_on(ValueError, prefix="failsim: --redundant: "):
+        both = with_redundant(designs + baselines, redundant)  # a name may occur in only one of them
+    with exit_on(ValueError, prefix="failsim: --role: "):
+        both = with_roles(both, roles)
+    return both[: len(designs)], both[len(designs) :]
 
 
 class _Reviews:

@@ -548,13 +548,7 @@ def check(
         if scenario.assumed_checkpoints or scenario.inferred:
             checked = _with_alternatives(checked, check_variant, run_default().verdict())
     checked = replace(checked, moves=frozenset(moves))
-    if scenario.expect.changes is None and not checked.interrupted:
-        checked = _with_unlabeled_losses(checked, CheckJob(scenario, policy, until))
-    if scenario.case is None and checked.schedules and not checked.interrupted:
-        default = run_default().verdict()
-        checked = _with_warnings(checked, default)
-        if checked.passed and scenario.expect.changes is not None:
-            checked = _require_a_checked_change(checked, default)
+    checked = _with_other_findings(checked, CheckJob(scenario, policy, until), run_default)
 
     if not original.failure_rates:
         return checked
@@ -564,6 +558,19 @@ def check(
         left=(*checked.left, RATES_NOT_COVERED.describe()),
         unresolved=(*checked.unresolved, RATES_NOT_COVERED),
     )
+
+
+def _with_other_findings(checked: Check, work: CheckJob, run_default: Callable[[], RunResult]) -> Check:
+    """Add what no expectation reports: unlabeled losses, warnings, and a pass that has checked no change."""
+    scenario = work.scenario
+    if scenario.expect.changes is None and not checked.interrupted:
+        checked = _with_unlabeled_losses(checked, work)
+    if scenario.case is None and checked.schedules and not checked.interrupted:
+        default = run_default().verdict()
+        checked = _with_warnings(checked, default)
+        if checked.passed and scenario.expect.changes is not None:
+            checked = _require_a_checked_change(checked, default)
+    return checked
 
 
 class _Undecided(Exception):  # noqa: N818 - control flow, not an error

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import ISOLATED_VM, WITH_ALTERNATIVES
-from failsim.driver.core.choices import PinnedSource
+from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
 from failsim.explore.assumed_settings import DURATION_KEYS, AssumedSetting, list_assumed_settings
 from failsim.explore.chance import describe_outcome
@@ -57,12 +57,7 @@ def find_deciding(
     `compare_further` receives a changed scenario whose runs have the same result, and describes any other effect.
     `check_again` describes a failure in any timing. It returns "" if every run passes, and None if it cannot tell.
     """
-    sources, stated = [], []
-    for example in islice(examples, MAX_EXAMPLES):
-        sources.append(PinnedSource({**scenario.choices, **example}) if isinstance(example, Mapping) else example)
-        stated.append((only_run or run_scenario(scenario, policy=policy, until=until, source=sources[-1])).verdict())
-        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
-            break
+    sources, stated = _run_examples(scenario, examples, policy, until, only_run)
 
     def repeat(changed: Scenario, until: int | None = until) -> list[Verdict]:
         # A choice that only the changed scenario pins must reach these runs too.
@@ -102,15 +97,36 @@ def find_deciding(
             text = f"{setting.assumed}. {effect}. Set {setting.setting}."
             notes[setting.key] = make_assumption(setting.key, text)
 
+    if note := _explain_new_failure(scenario, stated, repeat, scope):
+        notes[note.key] = note
+    return tuple(notes.values())
+
+
+def _explain_new_failure(
+    scenario: Scenario, stated: Sequence[Verdict], repeat: Callable[[Scenario], list[Verdict]], scope: str
+) -> ScenarioNote | None:
+    """Return a note if an upgrade of failsim explains a failure that the scenario does not expect."""
+
     def fails(run: Verdict) -> bool:
         return any(name_failure(line) not in scenario.known_failures for line in run.failure_lines)
 
     def passes(changed: Scenario) -> bool:
         return not any(run.passed is None or fails(run) for run in repeat(changed))
 
-    if any(map(fails, stated)) and (note := explain_upgrade(scenario, passes, scope)):
-        notes[note.key] = note
-    return tuple(notes.values())
+    return explain_upgrade(scenario, passes, scope) if any(map(fails, stated)) else None
+
+
+def _run_examples(
+    scenario: Scenario, examples: Iterable[Timing], policy: Policy | None, until: int | None, only_run: RunResult | None
+) -> tuple[list[ChoiceSource], list[Verdict]]:
+    """Return the choices and the verdicts of the first examples, as many as are cheap to repeat."""
+    sources, stated = [], []
+    for example in islice(examples, MAX_EXAMPLES):
+        sources.append(PinnedSource({**scenario.choices, **example}) if isinstance(example, Mapping) else example)
+        stated.append((only_run or run_scenario(scenario, policy=policy, until=until, source=sources[-1])).verdict())
+        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
+            break
+    return sources, stated
 
 
 def without_repeats(deciding: Iterable[ScenarioNote], estimate: Estimate) -> tuple[ScenarioNote, ...]:

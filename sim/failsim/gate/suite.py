@@ -19,8 +19,13 @@ from typing import NamedTuple
 from failsim.driver.run import RunError
 from failsim.explore.runs.executors import cpu_count, process_pool
 from failsim.gate.internal_errors import describe_internal_error, print_requested_traceback
-from failsim.gate.scenario_tests import RunSettings, explain_result
+from failsim.gate.scenario_tests import (
+    ReportedRun,
+    RunSettings,
+    explain_result,
+)
 from failsim.gate.suite_parts import SharedPart, judge_test, share_parts
+from failsim.history.notes import ScenarioNote
 from failsim.judge.upgrade_notes import UPGRADE
 from failsim.limits.shared_time import MAX_PARTS, Share, Turns
 from failsim.limits.time_limit import Limits
@@ -208,12 +213,7 @@ def _run_test(
             if marked.is_expected_failure and not settings.is_alone:
                 return Finished(rendered, [marked.describe(file, summary.failures)], is_settled=is_settled)
 
-            notes = dict.fromkeys((*result.deciding, *(note for note in summary.shown if note.code == UPGRADE)))
-            details = [] if result.passed else [*explain_result(result), *(note.short_text for note in notes)]
-            if result.passed and not result.begin.expect.stated:
-                details.append("The scenario has no expectations; add 'expect:'.")
-            if result.passed and settings.check and not scenario.check_timings:
-                details.append(result.describe_timings())
+            details = _list_details(scenario, result, summary.shown, settings)
             # A row can be for another timing, or for a warning that fails only with --strict.
             is_proven = result.passed and result.check is not None and (settings.strict or not result.all_warnings)
             return Finished(
@@ -236,6 +236,19 @@ def _run_test(
     except Exception as error:
         print_requested_traceback(error)
         return report_error(file, describe_internal_error(error), 4)
+
+
+def _list_details(
+    scenario: Scenario, result: ReportedRun, shown: Sequence[ScenarioNote], settings: RunSettings
+) -> list[str]:
+    """Return the lines below a test's verdict: why it did not pass, or what its pass leaves out."""
+    notes = dict.fromkeys((*result.deciding, *(note for note in shown if note.code == UPGRADE)))
+    details = [] if result.passed else [*explain_result(result), *(note.short_text for note in notes)]
+    if result.passed and not result.begin.expect.stated:
+        details.append("The scenario has no expectations; add 'expect:'.")
+    if result.passed and settings.check and not scenario.check_timings:
+        details.append(result.describe_timings())
+    return details
 
 
 def report_error(file: str, message: str, code: int) -> Finished:

@@ -173,12 +173,7 @@ def _make_comparable(value: PSValue) -> tuple[str, bool] | None:
 
 def _compare(shell: PSState, stage: PipelineStage) -> None:
     """Output the objects that only one side has; each object matches at most once. Raises ScriptError."""
-    given, wanted = stage.arguments, stage.get_list("Property")
-    if any(isinstance(name, values.ScriptBlock | Hashtable) for name in wanted):
-        raise ScriptError("NotFollowed", "calculated properties in Compare-Object are not supported")
-    names = list(map(to_ps_string, wanted))
-    if any("*" in name or "?" in name for name in names):
-        raise values.not_modelled_error("-Property with a wildcard")
+    given, names = stage.arguments, _read_compared_names(stage)
     reference, difference = given.get("ReferenceObject"), given.get("DifferenceObject", stage.scratch)
     if "DifferenceObject" not in given and not difference:  # an empty pipeline
         return
@@ -225,6 +220,17 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
         sides |= {"=>": only_right, "<=": only_left}
     rows = ((*list_compared(item), ("SideIndicator", side)) for side, items in sides.items() for item in items)
     shell.write([PSObject(values.CUSTOM, row) for row in rows], stage.out)
+
+
+def _read_compared_names(stage: PipelineStage) -> list[str]:
+    """Return the names in -Property. Raises ScriptError unless all are plain."""
+    wanted = stage.get_list("Property")
+    if any(isinstance(name, values.ScriptBlock | Hashtable) for name in wanted):
+        raise ScriptError("NotFollowed", "calculated properties in Compare-Object are not supported")
+    names = list(map(to_ps_string, wanted))
+    if any("*" in name or "?" in name for name in names):
+        raise values.not_modelled_error("-Property with a wildcard")
+    return names
 
 
 CMDLETS = declare(

@@ -644,9 +644,7 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
             if assumed is not None:
                 frame.top = values.mark_assumed(frame.top, assumed)
             if _joins_elements(step) and type(frame.top) is str:
-                parts = [item for operand in operands for item in values.as_list(operand)]
-                for part in (_find_stand_in(parts), *parts):  # a timestamp does not mark a message, but `$HOME` does
-                    frame.top = values.mark_like(part, frame.top)
+                _mark_joined_text(frame, operands)
             if frame.values and timed.is_duration(operands, frame.top):
                 timed.mark_statement(shell)
             # `$result -is [string]` and `$result.Count` test an error. `$all + $result` only passes it on.
@@ -664,6 +662,13 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
         frame.scope.variables["matches"] = Unknown(result.why)  # it is replaced only if the pattern matches
     del frame.values[depth:]
     frame.push(result)
+
+
+def _mark_joined_text(frame: CallFrame, operands: list[PSValue]) -> None:
+    """Give the text on top of the stack the marks of the elements that it was joined from."""
+    parts = [item for operand in operands for item in values.as_list(operand)]
+    for part in (_find_stand_in(parts), *parts):  # a timestamp does not mark a message, but `$HOME` does
+        frame.top = values.mark_like(part, frame.top)
 
 
 def _joins_elements(step: ops.Op) -> bool:

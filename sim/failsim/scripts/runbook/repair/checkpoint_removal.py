@@ -160,14 +160,8 @@ def enclose_statements(
 
     text, added, is_untested = tree.text, commands.extras, False
     for part in parts:
-        statements, rest = tree.find_statements(part)
-        if not statements or _has_unusable_switch(tree, statements, _find_edits(tree, group)):
-            return None
-        if any(_calls_dry_run(barriers, each) for each in statements) or _edits_despite_switch(barriers, statements):
-            return None
-        if rest and "$?" in map(get_name, rest[0].walk()):  # `finally` would reset it
-            statements += rest[:1]
-        if barriers.has_skipped_move([line for each in statements for line in tree.lines_of(each)]):
+        statements = _find_enclosable(barriers, part, group)
+        if statements is None:
             return None
         start, end = find_start(statements[0]), tree.find_end(statements[-1])
         in_handler = tree.find_around(part[0], tree.is_handler)
@@ -202,6 +196,21 @@ def enclose_statements(
     if rewrites.FAILED_FLAG in text and rewrites.FAILED_FLAG not in tree.text:  # once for all changes
         text = _exit_if_failed(text)
     return Enclosed(_insert_lookup(text, commands), added, is_untested) if parts else None
+
+
+def _find_enclosable(barriers: FixBarriers, part: Sequence[ast.Node], group: Sequence[int]) -> ast.Nodes | None:
+    """Return the statements to enclose for these edits, or None if the added commands would not be safe there."""
+    tree = barriers.tree
+    statements, rest = tree.find_statements(part)
+    if not statements or _has_unusable_switch(tree, statements, _find_edits(tree, group)):
+        return None
+    if any(_calls_dry_run(barriers, each) for each in statements) or _edits_despite_switch(barriers, statements):
+        return None
+    if rest and "$?" in map(get_name, rest[0].walk()):  # `finally` would reset it
+        statements += rest[:1]
+    if barriers.has_skipped_move([line for each in statements for line in tree.lines_of(each)]):
+        return None
+    return statements
 
 
 def _has_unusable_switch(tree: ScriptTree, statements: Sequence[ast.Node], edits: Sequence[ast.Node]) -> bool:
