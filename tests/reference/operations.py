@@ -360,7 +360,10 @@ class Step:
             self.state.online |= dict.fromkeys(self.with_providers(r), True)
 
     def start_wanted(self, g: str) -> None:
-        self.start([r for r in self.resources_of(g) if self.database.wanted[r]])
+        wanted, online = self.database.wanted, self.state.online
+        stopped = [r for r in self.resources_of(g) if not wanted[r] and not online[r]]
+        self.start([r for r in self.resources_of(g) if wanted[r]])
+        wanted |= {r: self.maybe() for r in stopped if online[r]}  # providers, as after a command
 
     def place(self, g: str, node: str) -> None:
         """[move]: the role stops, changes its owner, and returns to its persistent state."""

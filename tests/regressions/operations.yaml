@@ -204,3 +204,21 @@ a role with No Auto Start starts after its node has stopped and no node could ta
     - [{kind: Stop-ClusterNode, node: N1, at: 46980, 'on': N1}]
   start: 46800
   ends: [47580]
+
+# Here the reference was too strict.
+a provider that starts after a move may keep that persistent state:
+  nodes: [N1, N2]
+  release: '2016'
+  quorum: {model: NodeMajority, dynamic: true}
+  enforced: false
+  roles: {C: {owner: N1, preferred: [], priority: 2000, classes: [], failback: false, window: [-1, -1], resources: [C1, C2]}}
+  resources:
+    C1: {role: C, depends: [], possible: [N1, N2], online: true, seconds: 3}
+    C2: {role: C, depends: [C1], possible: [N1, N2], online: true, seconds: 1}
+  steps:
+    - [{kind: Stop-ClusterResource, resource: C1, at: 180, 'on': N1}]
+    - [{kind: Move-ClusterGroup, role: C, node: N2, at: 780, 'on': N1}]
+    - [{kind: Stop-ClusterResource, resource: C2, at: 1380, 'on': N1}]
+    - [{kind: Move-ClusterGroup, role: C, node: N1, at: 1980, 'on': N1}]
+  start: 0
+  ends: [780, 1380, 1980, 2580]
