@@ -103,6 +103,10 @@ class VotingModel(Model):
     def reaches(self, node: str, other: str) -> bool:
         return self.is_active(other) and (node, other) not in self.cuts
 
+    def is_cut_off(self, g: str, node: str) -> bool:
+        beyond = {other for other in self.members() if (node, other) in self.cuts}
+        return bool(beyond) and beyond.issuperset(self.candidates(g, besides=node, after=None))
+
     def members(self) -> list[str]:
         return [node for node in self.nodes if node in self.view and self.service[node] == "Up"]
 

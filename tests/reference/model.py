@@ -594,16 +594,30 @@ class Model(Scheduler):
                 return
             self.restart_resource(r, dependents, node)
         else:
-            target = self.best_after_failure(g, node)
-            if target is not None and self.failovers[g] < self.most:
-                self.failed_on[g].add(node)
-                self.failovers[g] += 1
-                self.availability.roles[g].note("failed over")
-                self.start(self.move(g, node, target, commanded=False), node, ("move", g))
-            elif self.retry_period:
-                yield self.retry_period + self.delay
-                if self.state[r] == "Failed" and self.failed_ever[r] == failure and not self.moving[g]:
-                    self.restart_resource(r, dependents, node)
+            yield from self.fail_over_or_retry(r, node, dependents)
+
+    def fail_over_or_retry(self, r: str, node: str, dependents: list[str]) -> Process:
+        g, failure = self.res[r]["group"], self.failed_ever[r]
+
+        def is_due() -> bool:
+            return self.state[r] == "Failed" and self.failed_ever[r] == failure and not self.moving[g]
+
+        if self.is_cut_off(g, node):  # as in assumptions.md: the failover waits, and does not count yet
+            yield lambda: not self.is_cut_off(g, node)
+        target = self.best_after_failure(g, node) if is_due() and self.wanted[r] else None
+        if target is not None and self.failovers[g] < self.most:
+            self.failed_on[g].add(node)
+            self.failovers[g] += 1
+            self.availability.roles[g].note("failed over")
+            self.start(self.move(g, node, target, commanded=False), node, ("move", g))
+        elif self.retry_period:
+            yield self.retry_period + self.delay
+            if is_due():
+                self.restart_resource(r, dependents, node)
+
+    def is_cut_off(self, g: str, node: str) -> bool:
+        """Whether a partition keeps the node from every member that could take the group."""
+        return False
 
     def is_startable(self, r: str) -> bool:
         needs = self.closure(r, up=False)[1:]

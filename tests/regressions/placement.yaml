@@ -396,3 +396,28 @@ a stop ends when its hung process dies:
     - {at: 14869140, label: a2, kind: move, group: H, node: N4}
     - {at: 15179141, label: a3, kind: fail, resource: Q}
   until: 248436146
+
+a failover waits while its owner is cut off:
+  nodes: [N1, N2, N3, N4]
+  release: '2022'
+  quorum: {model: NodeMajority}
+  sites: {East: [N1], West: [N2, N3], North: [N4]}
+  site_aware: true
+  properties: {PreferredSite: North, CrossSiteThreshold: 15}
+  groups:
+    G: {preferred: [N2], resources: [R], properties: {AntiAffinityClassNames: [sql], Priority: 1000}}
+    H: {preferred: [N4], resources: [Q], properties: {AntiAffinityClassNames: [dc], Priority: 2000}}
+  resources:
+    R: {group: G, checkpoints: [software\app], depends: [], detects_hang: true}
+    Q: {group: H, checkpoints: [], depends: [], detects_hang: true}
+  registry: {N1: {software\app: {v: 0}}, N2: {software\app: {v: 0}}, N3: {software\app: {v: 0}}, N4: {software\app: {v: 0}}}
+  saves_at_offline: false
+  acts:
+    - {at: 38802138, label: a0, kind: partition, sides: [[N1], [N2, N3], [N4]], between: [East, West, North]}
+    - {at: 48665139, label: a1, kind: start-service, nodes: [N2, N3, N4, N1]}
+    - {at: 72136140, label: a2, kind: fail, resource: Q}
+    - {at: 97777141, label: a3, kind: fail, resource: Q}
+    - {at: 98065142, label: a4, kind: fail, resource: Q}
+    - {at: 99118143, label: a5, kind: partition, sides: [[N3, N4, N1], [N2]]}
+    - {at: 116808144, label: a6, kind: heal}
+  until: 266808145
