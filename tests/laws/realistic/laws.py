@@ -124,8 +124,11 @@ def failback(scenario, seed):
     held = {name for storage in local for name in storage["holds"]}
     for name, role in cluster["groups"].items():
         properties, resources = role.get("properties", {}), role["resources"]
+        stored = role.get("storage", ())
+        volumes = [stored] if isinstance(stored, str) else stored
         has_rivals = "AntiAffinityClassNames" in properties and "ClusterEnforcedAntiAffinity" in cluster["properties"]
-        if properties.get("AutoFailbackType") != 1 or has_rivals or held & resources.keys() or not seen.is_online(name):
+        is_held = not held.isdisjoint((*resources, *volumes))
+        if properties.get("AutoFailbackType") != 1 or has_rivals or is_held or not seen.is_online(name):
             continue
         needed = [each for each in resources.values() if each.get("type") != "IP Address"]
         able = (
@@ -133,8 +136,17 @@ def failback(scenario, seed):
             for node in role.get("preferred_owners", ())
             if seen.nodes[node] == "Up" and all(node in each.get("possible_owners", [node]) for each in needed)
         )
-        if (best := next(able, None)) in joined and seen.owners[name] != best:
+        if (best := next(able, None)) in joined and seen.owners[name] != best and _were_online(history, volumes, best):
             yield f"{name} ends on {seen.owners[name]}, although {best} has returned"
+
+
+def _were_online(history, volumes, node):
+    """Whether the shared volumes were online when the node last came up. A failback without them fails, and ends."""
+    were_online = True
+    for event, seen in replay(history):
+        if isinstance(event, events.NodeState) and (event.node, event.state) == (node, "Up"):
+            were_online = all(seen.states.get(name, "Online") == "Online" for name in volumes)
+    return were_online
 
 
 # --- later steps --------------------------------------------------------------------------------------------
