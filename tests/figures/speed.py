@@ -134,7 +134,7 @@ def crashes(writes: int, calls: int, rounds: int) -> Table:
         blocks = crash_points.count_blocks(script, writes, calls)
     # Caches of a fixed size fill and empty, so compare the peaks.
     first, last = max(blocks[: calls // 4]), max(blocks[calls // 4 :])
-    row[f"Memory growth in {3 * writes * calls:,} points"] = f"{last / first - 1:.1%}"
+    row[f"Memory growth in {3 * writes * calls:,} points"] = f"{last / first - 1:z.1%}"
     limits = {"the ratio is above 1.5": row["Ratio"] > 1.5, "memory grows by more than 1%": last > 1.01 * first}
     return Table([row], [text for text, is_exceeded in limits.items() if is_exceeded])
 
