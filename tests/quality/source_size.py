@@ -1,4 +1,4 @@
-"""Count the tokens of each subsystem: `python -m tests.quality.source_size` prints the rows for `CEILINGS`.
+"""Count the tokens of each subsystem: `python -m tests.quality.source_size` prints them and their total.
 
 Imports, comments and line breaks cost nothing, and a docstring costs one token, so squeezing the layout gains nothing.
 """
@@ -52,5 +52,6 @@ def measure_subsystems() -> dict[str, int]:
 
 
 if __name__ == "__main__":
-    for subsystem, size in measure_subsystems().items():
-        print(f'    "{subsystem}": {size:_},')
+    measured = measure_subsystems()
+    for subsystem, size in (*measured.items(), ("Total", sum(measured.values()))):
+        print(f"{subsystem:<16}{size:>10,}")

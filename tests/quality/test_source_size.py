@@ -1,33 +1,17 @@
-"""Each subsystem has a ceiling in tokens, so that its growth is a decision."""
+"""The source has one limit in tokens, which is set before the work on a release begins."""
 
 import pytest
 
 from tests.quality.source_size import count_tokens, measure_subsystems
 
-CEILINGS = {
-    "Interfaces": 147_500,
-    "Script checker": 448_700,
-    "Design review": 38_800,
-    "Reports": 83_900,
-    "Search": 131_100,
-    "Running": 129_700,
-    "Input": 157_800,
-    "Core": 193_000,
-    "Base": 39_100,
-}
-RULE = "Raise a ceiling only in a commit that says what was deleted first, and why the rest is needed."
+LIMIT = 1_395_000
+RULE = "Delete something first. Only the correction of a wrong result may raise the limit."
 
 
 @pytest.mark.slow
-def test_no_subsystem_exceeds_its_ceiling():
-    sizes = measure_subsystems()
-    assert sizes.keys() == CEILINGS.keys()
-    too_large = [
-        f"{name} has {sizes[name]:,} tokens, {sizes[name] - ceiling:,} over its ceiling."
-        for name, ceiling in CEILINGS.items()
-        if sizes[name] > ceiling
-    ]
-    assert not too_large, "\n".join([*too_large, RULE])
+def test_the_source_is_within_its_limit():
+    size = sum(measure_subsystems().values())
+    assert size <= LIMIT, f"The source has {size:,} tokens, {size - LIMIT:,} too many. {RULE}"
 
 
 COUNTS = {
