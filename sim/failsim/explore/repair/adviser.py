@@ -258,7 +258,8 @@ def _needs_foresight(case: LossCase, lines: _Lines) -> bool:
 
 def _suggest_reordering(case: LossCase) -> str:
     """The fix that needs no extra command; none for a procedure, whose recommendation is that of `--fix`."""
-    fix = suggest_edit_before_stop(case) if case.verdict.begin.expect.changes is None else ""
+    is_procedure = case.verdict.begin.expect.changes is not None and not case.run.scenario.recorded
+    fix = "" if is_procedure else suggest_edit_before_stop(case)
     return f"{fix} (tested with this timing only)" if fix and _has_other_schedules(case) else fix
 
 

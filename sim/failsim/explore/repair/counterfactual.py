@@ -34,6 +34,9 @@ from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
 from failsim.scenario.script_loader import detect_shell
 from failsim.simulated.run import start_run
 
+EXTRA_TIME = 1_800_000_000
+"""The reruns of a recording continue this long after its end."""
+
 
 class ScenarioChange(Frozen, kw_only=True):
     """A change to one step. `at`: the time of its write. `before`, `after`, `instead`: other commands."""
@@ -101,6 +104,12 @@ class RepeatableRun(Baseline):
         self, scenario: Scenario, verdict: Verdict, taken: dict[str, int], policy: Policy | None, until: int | None
     ) -> None:
         super().__init__(verdict, taken, policy, until)
+        if scenario.recorded and scenario.until is not None:
+            # A recording ends when the test asks for the result, often at the instant of the edit. That is no deadline:
+            # a fix needs time to run and to be saved. The control gets the same time, so that a fix is not blamed for
+            # what would have happened anyway, such as the outage after a recent fault.
+            scenario = replace(scenario, until=scenario.until + EXTRA_TIME)
+            self.control = self.trial(replace(scenario, choices=taken)).verdict
         self.scenario = _fix_windows(scenario, taken, shortest)
         self.open = _fix_windows(scenario, scenario.choices, lambda span: span)
 
@@ -135,7 +144,7 @@ class LossCase:
         self.index = find_step_index(self.verdict, lost[0])
         self.when = self.command(lost[0]).at
         self.runs = 0
-        self._other_steps = _OtherSteps(self.verdict, self.index, 1)
+        self._other_steps = _OtherSteps(run.control, self.index, 1)
 
         # What the step wrote successfully. A change must not lose that instead.
         own = (write for write in self.verdict.writes if find_step_index(self.verdict, write) == self.index)
@@ -182,7 +191,7 @@ class LossCase:
             if leaf.broken:
                 raise leaf.broken
             rerun = Verdict(leaf.history())
-            if self._find_new_fate(rerun, change.steps) is not Fate.KEPT or Trial(self.verdict, rerun).outdates:
+            if self._find_new_fate(rerun, change.steps) is not Fate.KEPT or Trial(self.run.control, rerun).outdates:
                 return Verification(schedules=done, complete=False, breaks=describe_deviations(changed, leaf.choices()))
             accounts.add(leaf.monitor)
             if done >= at_most or is_out_of_time():

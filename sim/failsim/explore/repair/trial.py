@@ -33,6 +33,7 @@ class Baseline:
         self, verdict: Verdict, taken: Mapping[str, int], policy: Policy | None = None, until: int | None = None
     ) -> None:
         self.verdict, self.taken, self.policy, self.until = verdict, dict(taken), policy, until
+        self.control = verdict  # the unchanged run against which a trial's side effects are measured
 
     def trial(self, changed: Scenario, policy: Policy | None = None) -> Trial:
         """Run the changed scenario with this run's choices. `policy` replaces this run's policy.
@@ -41,7 +42,7 @@ class Baseline:
         """
         result = self.repeat(changed, policy)
         alternatives = judge_alternatives(result, changed, policy or self.policy, self.until)
-        return Trial(self.verdict, result.verdict(alternatives))
+        return Trial(self.control, result.verdict(alternatives))
 
     def repeat(self, changed: Scenario, policy: Policy | None = None, *, traced: bool = False) -> RunResult:
         """Return the run of `trial`, without its alternatives."""
