@@ -22,7 +22,8 @@ SECTIONS = {
     "Drive a simulation": """Simulation harness.views.Role harness.views.Node harness.views.CommandResult
         harness.views.RegistryView""",
     "Programs and crashes": "Program SharedFolder crashes Stopping",
-    "Hypothesis": "strategies.runs strategies.schedules strategies.scenarios strategies.ClusterMachine",
+    "Hypothesis": """strategies.runs strategies.schedules strategies.scenarios strategies.ClusterMachine
+        strategies.OperatorMachine""",
     "The pytest fixture": "pytest_plugin.hooks.Failsim",
     "Results": "Run Verdict judge.verdict.WriteGroup Check Sweep Survival ProcedureResult",
 }
@@ -52,6 +53,7 @@ CREATED_BY_USERS = {"Simulation", "Program", "SharedFolder"}
 
 ONLY_MEMBERS = {
     "ClusterMachine": "cluster applications editable settling_time new_value seeds shared",
+    "OperatorMachine": "",
     "Run": "reasons chances deciding at plot",
     "Verdict": "passed failures writes outages resources replay all_warnings unresolved as_strict to_json",
     "Check": "passed complete reasons counterexample writes availability all_warnings as_strict to_json",

@@ -1,4 +1,4 @@
-"""Hypothesis strategies for runs, schedules and scenarios, and a state machine for simulations.
+"""Hypothesis strategies for runs, schedules and scenarios, and state machines for simulations.
 
     from hypothesis import given
     import failsim
@@ -25,12 +25,12 @@ except ImportError:  # pragma: no cover - the tests have it
 
 from failsim.api import ScenarioOrPath, as_scenario, loads, run
 from failsim.explore.runs.rerun import make_token, run_scenario
-from failsim.harness.machine import ClusterMachine
+from failsim.harness.machine import ClusterMachine, OperatorMachine
 from failsim.results import Run
 from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_writer import write
 
-__all__ = ["ClusterMachine", "Schedule", "documents", "runs", "scenarios", "schedules"]
+__all__ = ["ClusterMachine", "OperatorMachine", "Schedule", "documents", "runs", "scenarios", "schedules"]
 
 
 PARTS = 256

@@ -1,7 +1,8 @@
-"""A Hypothesis state machine that disturbs a simulated cluster and looks for lost updates.
+"""Hypothesis state machines that disturb a simulated cluster and look for lost updates.
 
-Holds:    its own rules lose no edit. They edit only on the owner of an online role, never during a partition, and wait
-          for the save. So a failure is caused by an application, by a rule of the user, or by the cluster's design.
+Holds:    the rules of `ClusterMachine` lose no edit. They edit only on the owner of an online role, never during a
+          partition, and wait for the save. So a failure is caused by an application, by a rule of the user, or by the
+          cluster's design.
 """
 
 import sys
@@ -42,6 +43,7 @@ _NODES = _one_of(lambda machine: machine.sim.nodes)
 _ROLES = _one_of(lambda machine: machine.sim.roles)
 _APPLICATIONS = _one_of(lambda machine: machine.applications)
 _EDITABLE = _one_of(lambda machine: machine._editable)
+_PASSIVE_NODES_FIRST = _one_of(lambda machine: machine._list_passive_nodes_first())
 
 
 def _rule(when: Callable[[Any], Any] | None = None, **arguments: Any) -> Callable[[Callable[..., None]], Any]:
@@ -197,7 +199,9 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @invariant()
     def check_updates(self) -> None:
-        if problem := next(_describe_problems(self.sim.result()), None):
+        # Testing a fix takes up to hundreds of reruns, and Hypothesis shows only the example that it has shrunk.
+        is_shown = not self._is_example or current_build_context().is_final
+        if problem := next(_describe_problems(self.sim.result(), with_fix=is_shown), None):
             raise AssertionError(problem)
 
     def _list_values(self) -> Iterator[tuple[str, str, str, str]]:
@@ -213,7 +217,7 @@ class ClusterMachine(RuleBasedStateMachine):
                     yield from ((role, resource, path, name) for name in names)
 
     def _edit_value(self, node: str, resource: str, path: str, name: str) -> None:
-        if name not in self.sim.registry(node).get(path, {}):
+        if not self.sim.node(node).running or name not in self.sim.registry(node).get(path, {}):
             return
         subkey, access = path.partition("\\")[2], winreg.KEY_READ | winreg.KEY_WRITE
         with self.sim.on(node, label="edit"), winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, subkey, 0, access) as key:
@@ -227,17 +231,56 @@ class ClusterMachine(RuleBasedStateMachine):
         )
 
 
+class OperatorMachine(ClusterMachine):
+    """A `ClusterMachine` whose operator also stops and starts roles, and edits values on any node.
+
+    It adds the rules `stop`, `start`, `edit_on` and `stop_and_edit`. The last two can lose an edit.
+    """
+
+    @_rule(lambda self: self.sim.roles, role=_ROLES)
+    def stop(self, role: str) -> None:
+        self.sim.do(f"Stop-ClusterGroup {_quote(role)}")
+
+    @_rule(lambda self: self.sim.roles, role=_ROLES)
+    def start(self, role: str) -> None:
+        self.sim.do(f"Start-ClusterGroup {_quote(role)}")
+
+    @_rule(lambda self: self._editable, name=_EDITABLE, node=_PASSIVE_NODES_FIRST)
+    def edit_on(self, name: str, node: str) -> None:
+        """Change a value on a running node, whether or not the role is online there."""
+        for _, resource, path, found in list(self._list_values()):
+            if found == name:
+                self._edit_value(node, resource, path, name)
+
+    @_rule(lambda self: self._editable, name=_EDITABLE)
+    def stop_and_edit(self, name: str) -> None:
+        """Make the mistake of KB 174070. Hypothesis rarely chooses this pair from the two separate rules."""
+        for role, resource, path, found in list(self._list_values()):
+            if found == name:
+                OperatorMachine.stop(self, role)
+                self._edit_value(self.sim.role(role).owner, resource, path, name)
+
+    def _list_passive_nodes_first(self) -> list[str]:
+        # Hypothesis shrinks toward the first value and the first node. If that node is passive, the edit is lost
+        # without any earlier step, so Hypothesis can delete them all.
+        owners = [self.sim.role(role).owner for role, *_, name in self._list_values() if name == self._editable[0]]
+        return sorted(self.sim.nodes, key=lambda node: node in owners)
+
+
 def _quote(name: str) -> str:
     return "'" + name.replace("'", "''") + "'"
 
 
-def _describe_problems(result: Run) -> Iterator[str]:
+def _describe_problems(result: Run, *, with_fix: bool) -> Iterator[str]:
     """Yield the lost updates, the findings about applications, and whatever was not analyzed."""
     yield from (each.text for each in result.overwrites)
     for write in result.monitor.records:
         judged = result.judged(write)
         if judged.fate in (Fate.LOST, Fate.STRANDED) and not is_unavoidable_loss(result.monitor, write, judged):
-            yield "\n".join((f"Lost update: a change is {judged.fate} ({judged.cause}).", *result.story(write)))
+            lines = [f"Lost update: a change is {judged.fate} ({judged.cause}).", *result.story(write, advice=with_fix)]
+            if with_fix and (advice := result.advised(write)).commands:
+                lines += advice.heading(judged.fate), *(f"  {command}" for command in advice.commands)
+            yield "\n".join(lines)
     for each in result.application_warnings:
         if each.code == RISKY_SETTING:  # the test's own choice, such as freezegun
             warnings.warn(each.message, stacklevel=1)
