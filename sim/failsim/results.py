@@ -189,14 +189,16 @@ class LossMap(lossmap.LossMap, kw_only=True):
         return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None, *, write: str | None = None) -> Axes:
-        """Draw the region of each fate, in seconds. With one time range, each fate has its own row.
+        """Draw the region of each fate, in seconds. With one time range, the resource's states are above the fates.
 
-        `write` is the label to show, and is required if there are several. Where fates overlap, the outcome also
-        depends on something other than these times.
+        `write` is the label to show, and is required for two time ranges if there are several. Where fates overlap,
+        the outcome also depends on something other than these times.
         """
-        from failsim.report.figures import Region, loss_map  # noqa: PLC0415 - matplotlib, for those who draw
+        from failsim.report.figures import Region, loss_map, loss_picture  # noqa: PLC0415 - matplotlib is optional
         from failsim.report.regions import compute_polygon  # noqa: PLC0415
 
+        if self.picture and (write is None or self._shown(write) == self.picture.label):
+            return loss_picture(self.picture, ax, title=self.scenario.title)
         label, document = self._shown(write), self._named()
         names = list(document["windows"])
         regions = [

@@ -2,17 +2,18 @@
 
 from collections.abc import Mapping
 from contextlib import nullcontext
+from functools import partial
 from typing import Any
 
 import click
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
-from failsim import api
+from failsim import api, results
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
 from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import exit_on_run_error, load
-from failsim.cli.output import echo_json, write
+from failsim.cli.output import check_figure, echo_json, write, write_figure
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.cli.variants import SWEEPS, each_variant, is_one_of_several, print_result, show_briefly
 from failsim.explore.blame import SCHEDULES
@@ -22,6 +23,7 @@ from failsim.explore.checker.search_position import describe_position
 from failsim.explore.checker.strategy import StartMerging
 from failsim.explore.danger.failing_times import MAX_BRANCHES
 from failsim.explore.lossmap import LossMap, MapError, loss_map
+from failsim.explore.runs import open_choices
 from failsim.explore.runs.deadline import OutOfTimeError
 from failsim.explore.runs.executors import DaskError
 from failsim.explore.runs.executors import dask_executor as on_dask
@@ -179,7 +181,8 @@ def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool
 @options.command(
     ("failsim check my.yaml", "find out whether any timing loses a change"),
     ("failsim check my.yaml --page check.html", "write a report for the approver"),
-    ("failsim check my.yaml --map port --map step/2", "show at which times the change is lost"),
+    ("failsim check my.yaml --figure lost.png", "draw at which times the change is lost"),
+    ("failsim check my.yaml --map port --map step/2", "map that for two time ranges"),
 )
 @options.scenarios
 @options.at_most
@@ -205,6 +208,7 @@ def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool
     help="Show the times in WINDOW at which a change is lost. Use it twice for a two-dimensional map.",
 )
 @output_file("--page", help="Write an HTML report with the simplest run for each outcome.")
+@output_file("--figure", help="Draw when the change is lost, in a .png or .svg file (needs matplotlib).")
 @verbose_option
 @options.as_json
 @each_variant
@@ -221,6 +225,7 @@ def check(
     until: int | None,
     windows: tuple[str, ...],
     page: str | None,
+    figure: str | None,
     verbose: bool,
     as_json: bool,
 ) -> int:
@@ -228,12 +233,14 @@ def check(
 
     Covers every time in each 'between:' range to the microsecond, every order of simultaneous events, and the faults
     under 'may:' at any moment. Timings that behave the same are counted once. For each outcome, the result shows the
-    simplest timing that produces it. For each failure, it says at which times it occurs.
+    simplest timing that produces it. For each failure, it says at which times it occurs. If one time range decides
+    whether a change is lost, a picture shows the resource's state and the fate of the change at each time.
 
     SCENARIO can also be a folder. To check a script or a ticket, use 'failsim runbook --check'.
 
-    --map prints a map of the outcomes by time instead of the list of outcomes. With --page, failsim produces both the
-    list and the map. WINDOW names a time range in one of these forms (numbers start at 1):
+    --map prints a map of the outcomes by time instead of the list of outcomes, even if nothing fails. So does --figure,
+    by default for the steps that have a time range. With --page, failsim produces both the list and the map.
+    WINDOW names a time range in one of these forms (numbers start at 1):
 
     \b
       port        the step with the label 'port'
@@ -248,6 +255,9 @@ def check(
     at_most, jobs = at_most or AT_MOST, jobs or 1
     limits = Limits(within, max_memory, jobs)
     click.get_current_context().with_resource(limits.applied())
+    if figure is not None:
+        check_figure(figure)
+        windows = windows or _list_step_windows(found)
     if tolerate is not None:
         found = replace(found, tolerate=tolerate)
     found = share_default_run(replace(found))  # a copy, so that the runs of a suite are not all kept
@@ -275,6 +285,8 @@ def check(
         _show(found, document, drawing, policy, verbose=verbose)
     if page is not None and result is not None:
         _write_page(page, document, found, document.get("map") or _map_danger(result, limits))
+    if figure is not None and drawing is not None:
+        _write_map_figure(figure, drawing)
     if doubt and not stopped:
         print_stderr(f"{found.file}: INCONCLUSIVE: {doubt}")
         return exit_code(None)
@@ -360,12 +372,32 @@ def _compute_map(
         fail(f"{scenario.file}: {error}")
 
 
+def _list_step_windows(scenario: Scenario) -> tuple[str, ...]:
+    """The time ranges that --figure maps unless --map names any."""
+    names = tuple(name for name, _ in open_choices.windows(scenario) if name.startswith("step/"))
+    if len(names) not in (1, 2):
+        fail(f"{scenario.file}: --figure needs one or two steps with 'at: {{between: [...]}}', or --map to name them")
+    return names
+
+
+def _write_map_figure(name: str, drawing: LossMap) -> None:
+    from failsim.report.figures import MAP_SIZE, loss_picture_size  # noqa: PLC0415 - matplotlib is optional
+
+    size = loss_picture_size(drawing.picture) if drawing.picture else MAP_SIZE
+    labels = [label for part in drawing.parts for label, _ in part.fates]
+    if not labels:
+        fail(f"{name}: not written, because no step with a label changes the registry; add one, such as 'as: edit'")
+    write_figure(
+        name, partial(results.LossMap(**asdict(drawing)).plot, write=None if drawing.picture else labels[0]), size
+    )
+
+
 def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:
     """Map the times at which a write fails, for a page without --map. None unless the whole map is cheap."""
     # Only a search of all timings gives exact windows, and the map repeats that search.
     of_writes = (each.windows for line, each in checked.failing.items() if get_failure(line).subject is Subject.WRITES)
     windows = next(of_writes, ())
-    if not windows or checked.interrupted:
+    if not windows or checked.interrupted or checked.picture:
         return None
     drawing = _compute_map(checked.scenario, windows, checked.policy, checked.until, 5 * MAX_BRANCHES, limits)
     return drawing.to_json() if drawing.complete else None
@@ -404,6 +436,8 @@ def _show(
 ) -> None:
     """Print the map, the check, or both."""
     out, expect = console(), scenario.expect
+    if drawing is not None and drawing.picture and "map" in document:
+        drawing = None  # the check shows the picture
     if drawing is not None and drawing.parts:
         cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
         show_map(to_document(drawing), cells, expect, out, overlapping=drawing.overlapping)

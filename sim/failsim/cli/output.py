@@ -3,10 +3,10 @@
 import json
 import os
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import BinaryIO
+from typing import Any, BinaryIO
 
 import click
 
@@ -104,6 +104,23 @@ def choose_formats(asked: Sequence[str], scenarios: int) -> set[folder.ReportFor
         print_stderr(f"failsim: figures were skipped: {MATPLOTLIB_MISSING}")
         forms.remove(folder.ReportFormat.FIGURE)
     return forms
+
+
+def check_figure(name: str) -> None:
+    """Exit unless a figure with this name can be drawn."""
+    if Path(name).suffix.lower() not in (".png", ".svg"):
+        fail(f"{name}: the name of a figure must end in .png or .svg")
+    if not folder.can_draw():
+        fail(f"failsim: {MATPLOTLIB_MISSING}")
+
+
+def write_figure(name: str, draw: Callable[[Any], object], size: tuple[float, float]) -> None:
+    """`draw` receives the axes. `size` is in inches."""
+    from failsim.report.figures import as_png, as_svg, drawn, style  # noqa: PLC0415 - matplotlib is optional
+
+    with style():
+        figure = drawn(draw, size)
+        write(name, as_png(figure) if name.lower().endswith(".png") else as_svg(figure))
 
 
 def refuse_inputs(name: str, reports: Iterable[str]) -> None:

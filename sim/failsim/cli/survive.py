@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from failsim.api import load_designs
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_on, fail, print_stderr
-from failsim.cli.output import echo_json, write
+from failsim.cli.output import check_figure, echo_json, write, write_figure
 from failsim.cli.output_paths import SCENARIOS, output_file
 from failsim.design.baseline import compare, describe_slow_ends
 from failsim.design.components import list_hints, with_redundant, with_roles
@@ -55,8 +55,6 @@ from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import progress_bar
 from failsim.report.console.summary import show_last_line
 from failsim.report.console.terminal import console
-from failsim.report.folder import can_draw
-from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING
 from failsim.report.survival.comparison import Comparison, conclude_comparisons, list_markdown, show_comparison
 from failsim.report.survival.console import show_changes, show_survival
 from failsim.report.survival.page import render_survival_page
@@ -167,7 +165,7 @@ def survive(
     if max_downtime is not None and not classes:
         raise click.UsageError("--max-downtime needs a class of failures, such as --require one-node")
     if figure is not None:
-        _check_figure(figure)
+        check_figure(figure)
 
     tried = () if full or as_json or has_files else classes
     add_risks = partial(with_risks, accepted=accepted, only_failures=bool(tried or baseline) and not strict)
@@ -351,13 +349,6 @@ def _check_cell_options(cell: str | None, out: str | None, excluded: list[object
         raise click.UsageError("--cell and --out must be used together, and without other output or --require")
 
 
-def _check_figure(figure: str) -> None:
-    if Path(figure).suffix.lower() not in (".png", ".svg"):
-        fail(f"{figure}: the name of a figure must end in .png or .svg")
-    if not can_draw():
-        fail(f"failsim: {MATPLOTLIB_MISSING}")
-
-
 def _check_baseline_options(baseline: str | None, files: list[str | None], *, markdown: bool, as_json: bool) -> None:
     if baseline is not None and any(files):
         raise click.UsageError("--baseline cannot be used with --cell, --page, --figure or --csv")
@@ -500,9 +491,6 @@ def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:
 
 
 def _write_figure(name: str, table: SurvivalTable) -> None:
-    from failsim.report.figures import as_png, as_svg, drawn, style  # noqa: PLC0415 - matplotlib is optional
-    from failsim.report.figures.survival import survival_size, survival_table  # noqa: PLC0415
+    from failsim.report.figures.survival import survival_size, survival_table  # noqa: PLC0415 - matplotlib is optional
 
-    with style():
-        figure = drawn(lambda ax: survival_table(table, ax), survival_size(table))
-        write(name, as_png(figure) if name.lower().endswith(".png") else as_svg(figure))
+    write_figure(name, partial(survival_table, table), survival_size(table))

@@ -84,7 +84,7 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
         if batch.is_single:
             return exit_code(run_one(variants[0], options).counted)
         is_matrix = len(scenarios) == 1 and not Path(scenarios[0]).is_dir()
-        for option in ("page", "csv", "out"):
+        for option in ("page", "csv", "figure", "out"):
             if options.get(option) and not is_matrix:
                 fail(f"failsim: --{option} accepts only one scenario; run each scenario separately")
 
@@ -127,7 +127,7 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
 def _options_for(variant: str, options: dict[str, Any]) -> dict[str, Any]:
     """Give a variant its own files and folder."""
     own = dict(options)
-    for option in ("page", "csv"):
+    for option in ("page", "csv", "figure"):
         if file := options.get(option):
             own[option] = f"{file.removesuffix(Path(file).suffix)}-{variant}{Path(file).suffix}"
     if folder := options.get("out"):

@@ -101,6 +101,7 @@ from failsim.history.trail import get_trail
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.estimate import NO_ESTIMATE, Estimate
 from failsim.judge.failure import fail_warnings
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.loss_window import (
     LossWindow,
     WindowKind,
@@ -194,6 +195,7 @@ class Check(Frozen, kw_only=True, dict=True):
     `loss_windows`: those of the losses, if they were measured. `failing` lacks the tolerated ones.
     `moves`: the changes of owner that the search has seen.
     `part`: the check of the scenario's own part, if that has answered. Nothing is then proven of the other roles.
+    `picture`: when a write fails its expectation, if one time range decides that. `str()` gives it as text.
     """
 
     scenario: Scenario
@@ -226,6 +228,7 @@ class Check(Frozen, kw_only=True, dict=True):
     loss_windows: tuple[LossWindow, ...] = ()
     moves: frozenset[Move] = frozenset()
     part: Check | None = None
+    picture: LossPicture | None = None
 
     @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
@@ -453,6 +456,8 @@ class Check(Frozen, kw_only=True, dict=True):
         }
         if self.danger:
             document["danger"] = self.danger.to_json()
+        if self.picture:
+            document["picture"] = self.picture.to_json()
         if self.unlabeled:
             document["unlabeled"] = _to_json(self.unlabeled)
         if self.unjudged and self.scenario.expect.stated:
@@ -610,7 +615,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
             expected, run.verdict(), with_times=False
         ):
             raise _Undecided
-        return _show_run(work, run)
+        return show_run(work, run)
 
     def confirm(example: _Example) -> _Example:
         shown = repeat(example.replay) if example.replay else example
@@ -623,7 +628,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
         # Of the other roles, only what the default run shows is known.
         comes_back = {role: UNKNOWN for role in verdict.availability.roles if not is_placeholder(whole, role)}
         if problems := describe_problems(verdict.availability):
-            shown = _show_run(work, default)
+            shown = show_run(work, default)
             for role in problems.keys() & comes_back.keys():
                 comes_back[role] = Guarantee(False, problems[role], shown.replay, shown.departures)
         comes_back |= confirm_all(found.comes_back)
@@ -644,7 +649,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
     )
 
 
-def _show_run(work: CheckJob, result: RunResult) -> Shown:
+def show_run(work: CheckJob, result: RunResult) -> Shown:
     """Describe a run that the search did not count."""
     deviations = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
     token = make_token(work.scenario, result, policy=work.policy, until=work.until)
@@ -657,7 +662,7 @@ def _with_sampled_failures(checked: Check, work: CheckJob, samples: Samples) -> 
     for result in samples.runs:
         for line in summarize_outcome(result.verdict()).failures:
             if line not in failing:
-                failing[line] = _show_run(work, result)
+                failing[line] = show_run(work, result)
     return replace(checked, failing=failing)
 
 
@@ -733,7 +738,7 @@ def _with_unlabeled_losses(checked: Check, work: CheckJob) -> Check:
     for result in runs:
         for line in list_unlabeled_losses(result.verdict()):
             if line not in losses:
-                losses[line] = _show_run(work, result)
+                losses[line] = show_run(work, result)
     return replace(checked, unlabeled=losses)
 
 

@@ -16,6 +16,7 @@ from failsim.judge.loss_window import list_window_notes
 from failsim.judge.result import decide
 from failsim.judge.wording import summarize_names
 from failsim.limits.time_limit import Limits
+from failsim.log_text import blank_unprintable
 from failsim.report.entry_text import use_step_keys
 from failsim.report.failure_text import explain_failures
 from failsim.report.result_summary import summarize_run
@@ -221,4 +222,8 @@ def explain_result(result: ReportedRun) -> list[str]:
     if result.is_other_timing or result.begin.seed is not None:
         hint = f"To repeat this run: failsim replay {result.replay}"
     advice = filter(None, (summary.next_step, result.suggest_accepting(), hint))
-    return [*explain_failures(result, result.failure_lines), *unresolved, "", *advice]
+    lines = [*explain_failures(result, result.failure_lines), *unresolved, ""]
+    if result.check is not None and (picture := result.check.picture):
+        table = (f"    {line}" for line in picture.format_table())
+        lines += map(blank_unprintable, (picture.caption, *table, *filter(None, (picture.window, picture.fix)), ""))
+    return [*lines, *advice]

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from failsim.history.fates import Fate
+from failsim.judge.loss_picture import LossPicture, read_picture
 from failsim.judge.verdict import Verdict, WriteGroup, WriteVerdict
 from failsim.judge.wording import RESULT_WORDS, format_clock, format_release
 from failsim.report.availability.explored import describe_explored
@@ -15,6 +16,8 @@ from failsim.report.colors import COLOURS
 from failsim.report.console.check_result import describe_bounds, summarize_fates
 from failsim.report.console.sweep_result import percent
 from failsim.report.notebook_html import escape_text, render_table
+from failsim.report.page.document import read_asset
+from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import describe_region
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary, summarize_run
 
@@ -46,6 +49,7 @@ def render_check(document: Document) -> str:
     """Render each fate with its simplest example."""
     every = "complete" if document["complete"] else "incomplete"
     parts = [_title(document["scenario"], f"Timings checked: {document['schedules']:,} ({every} search)")]
+    parts += [_picture(picture)] if (picture := read_picture(document)) else []
     parts += [_list(line for line in describe_bounds(dict(document["bounds"])) if line != DEFAULT_END)]
     for label, writes in document["writes"].items():
         summary = summarize_fates(writes, complete=document["complete"])
@@ -80,7 +84,12 @@ def render_sweep(document: Document) -> str:
 
 
 def render_loss_map(document: Document) -> str:
-    """The regions of each fate, in words."""
+    """The picture of one time range, or else the regions of each fate in words."""
+    if picture := read_picture(document):
+        lines = () if document["failures"] else (picture.window, picture.fix)  # else the summary has them
+        parts = [_title(document["scenario"], ""), _picture(picture), _list(filter(None, lines))]
+        return "\n".join([*parts, *_results(get_summary(document))])
+
     # The caller may have renamed the windows, so the axes are matched by position.
     document = {**document, "axes": dict(zip(document["windows"], document["axes"].values(), strict=True))}
     axes = " and ".join(axis["name"] for axis in document["axes"].values())
@@ -110,6 +119,10 @@ def _write(write: WriteGroup | WriteVerdict) -> str:
         parts.append(f"<p>{escape_text(write.advised.heading(write.fate))}</p>")
         parts.append(f"<pre>{_lines(write.advice, chr(10))}</pre>")
     return "\n".join(parts)
+
+
+def _picture(picture: LossPicture) -> str:
+    return f"<style>{read_asset('loss-table.css')}</style>{render_loss_table(picture)}"
 
 
 def _title(title: str, settings: str) -> str:

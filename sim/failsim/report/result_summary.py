@@ -44,6 +44,7 @@ from failsim.judge.estimate_wording import (
 )
 from failsim.judge.failure import fail_warnings
 from failsim.judge.failure_wording import Wanted
+from failsim.judge.loss_picture import list_explained, read_picture
 from failsim.judge.shown_failures import merge_failures, name_misplaced_role, word_failure
 from failsim.judge.stored_failures import get_failure
 from failsim.judge.upgrade_notes import explain_new_warnings
@@ -349,6 +350,10 @@ def add_summary(
             reason = f"{headline}; {summary.reason}" if len(summary.failures) > 1 else f"{headline}."
             summary = replace(summary, reason=reason)
         summary = replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
+    if (picture := read_picture(document)) and (explained := list_explained(picture, summary.failures)):
+        others = count_expectations([line for line in summary.failures if line not in explained])
+        more = f" {format_count(others, 'other expectation')} can fail." if others else ""
+        summary = replace(summary, reason=picture.window + more, next_step=picture.fix or summary.next_step)
     summary = _label_regression_limits(summary, scenario.regression_keys)
     summarized = _SummarizedDocument(document, summary=summary.to_json())
     summarized.summary = summary

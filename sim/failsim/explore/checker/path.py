@@ -37,7 +37,8 @@ class SymbolicPath:
     `forks`: the number of forks since the path was resumed. `borders`: a coincidental tie gets no branch of its own,
     and counts as the boundary of both orders. `asleep`: the sleep set, i.e. due operations that another path ran first
     and that nothing since conflicts with; None if unused. `forking`, `worth`: callbacks of `before_fork` and
-    `after_fork`. `write_runs`: None if that reduction is off. `is_maintenance`: `recovery` applies.
+    `after_fork`. `is_mergeable`: times stay symbolic even where they are known, as state merging needs.
+    `write_runs`: None if that reduction is off. `is_maintenance`: `recovery` applies.
     """
 
     __slots__ = (
@@ -47,6 +48,7 @@ class SymbolicPath:
         "forking",
         "forks",
         "is_maintenance",
+        "is_mergeable",
         "made",
         "now",
         "open",
@@ -59,7 +61,7 @@ class SymbolicPath:
     def __init__(self, *, borders: bool = False) -> None:
         self.forking: Callable[[], None] | None = None
         self.worth: Callable[[], bool] | None = None
-        self.borders = borders
+        self.borders = self.is_mergeable = borders
         self.is_maintenance = False
         self.write_runs: WriteRuns | None = None
         self.world: World | None = None
@@ -124,8 +126,8 @@ class SymbolicPath:
     def multiple(self, i: int, j: int, constant: int, interval: int) -> int | SymbolicTime:
         """Return the largest multiple of `interval` that is not above `x[i] - x[j] + constant`.
 
-        If several are possible, the result is a symbolic time on a grid. With `borders` it always is, so that runs at
-        different beats can be merged.
+        If several are possible, the result is a symbolic time on a grid. If `is_mergeable`, it always is, so that runs
+        at different beats can be merged.
         """
         region = self.region
         zone = region.zone
@@ -140,7 +142,7 @@ class SymbolicPath:
             candidates.append((last - first, anchor, first))
         spread, anchor, first = min(candidates)
 
-        if spread or (self.borders and anchor == j):
+        if spread or (self.is_mergeable and anchor == j):
             beat = zone.add()
             zone.require(beat, i, constant)
             zone.require(i, beat, interval - 1 - constant)

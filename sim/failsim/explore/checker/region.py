@@ -184,7 +184,7 @@ class PathRegion:
                 is_default = shortest == duration.low
                 if shortest == longest or (defaults_only and not is_default):
                     continue
-                length = shortest if is_default else _roundest(shortest, longest)
+                length = shortest if is_default else find_roundest(shortest, longest)
                 start, offset = duration.since
                 trial = zone.copy() if grids else zone  # without grids, every trial succeeds
                 trial.fix(duration.variable, start, length + offset)
@@ -205,6 +205,10 @@ class PathRegion:
     def placings(self, skip: Callable[[Zone], bool] | None = None) -> Iterator[Zone]:
         """Yield a zone for each way to place the beats on their grids, except within the zones to `skip`."""
         return _place_beats(self.zone, list(self.grids.values()), skip)
+
+    def placings_for(self, asked: set[int]) -> Iterator[Zone]:
+        """As `placings`, but only for the beats that constrain these variables."""
+        return _place_beats(self.zone, self.binding(asked))
 
 
 def count_deviations(names: Iterable[str]) -> int:
@@ -284,7 +288,7 @@ ROUND = (60_000_000, 10_000_000, 1_000_000, 500_000, 100_000, 10_000, 1_000, 100
 """Granularities of round times, in microseconds."""
 
 
-def _roundest(low: int, high: int) -> int:
+def find_roundest(low: int, high: int) -> int:
     """Return the lowest of the roundest values in [low, high]."""
     candidates = (_round_up(low, step) for step in ROUND)
     return next(value for value in candidates if value <= high)

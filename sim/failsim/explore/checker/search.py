@@ -290,7 +290,7 @@ class PathSearch:
         path.write_runs = WriteRuns() if Reduction.WRITES in self.reductions else None
         try:
             run = self._begin() if mark.run is None else mark.run.copy()
-            path.worth = None if self.worth is None else lambda: self._is_worth(self._state, path.region)
+            path.worth = lambda: self._is_worth(self._state, path.region)
             path.world, path.forking = run.world, save_resume_point
             self._has_stepped = mark.run is None  # a new run has no snapshot yet
             has_ended = self._run_to_end(run, take_branch)

@@ -17,9 +17,11 @@ Never:    a proof that an outcome occurs, because widened bounds may include tim
 import heapq
 from collections.abc import Iterator
 from operator import ge
+from typing import TypeVar
 
 from msgspec import Struct
 
+from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.failure_reduction import forget_failures, forget_flushes
 from failsim.explore.checker.fingerprint import Bounds, Fingerprint, Times
@@ -32,6 +34,8 @@ from failsim.explore.runs.rerun import get_run_monitor
 from failsim.judge.failure_wording import Wanted
 from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
+
+T = TypeVar("T")
 
 Aspect = tuple[str, ...]
 """One component of an outcome."""
@@ -54,11 +58,21 @@ def split_outcome(outcome: Outcome) -> Iterator[Aspect]:
 
 
 def judge_ended_run(run: ActiveRun, accounts: MergedAccounts) -> Iterator[Aspect]:
-    """Add a run to the accounts, and return its aspects. Its history may have been discarded."""
+    return split_outcome(judge_ended_outcome(run, accounts))
+
+
+def judge_ended_outcome(run: ActiveRun, accounts: MergedAccounts) -> Outcome:
+    """Add a run to the accounts, and return its outcome. Its history may have been discarded."""
     monitor = get_run_monitor(run.world)
     assert monitor.end is not None, "a run that is finished has ended"
     accounts.add(monitor)
-    return split_outcome(summarize_outcome(Verdict([monitor.end], monitor=monitor)))
+    return summarize_outcome(Verdict([monitor.end], monitor=monitor))
+
+
+def forget_unread(world: World) -> None:
+    """Drop the state that no outcome depends on, so that more states are equal."""
+    forget_failures(world)
+    forget_flushes(world)
 
 
 class MergedState(Struct):
@@ -148,18 +162,26 @@ class MergingSearch(PathSearch):
     def _fingerprint(self, run: ActiveRun) -> Fingerprint:
         return self.fingerprints.of(run, self.path.region)
 
+    def _may_join(self, state: MergedState) -> bool:
+        """Whether the runs of the current path may merge into a state with their fingerprint."""
+        return True
+
     def covers(self, found: Fingerprint) -> bool:
         """Return whether a merged state includes all these runs. If not, their gist's outcomes may be incomplete."""
         return any(all(map(ge, state.bounds, found.bounds)) for state in self._states.get(found.key, ()))
 
     def outcomes(self) -> dict[int, frozenset[Aspect]]:
         """Return the aspects reachable from each state, by the gist of its fingerprint."""
+        return self.reach(self._final_aspects)
+
+    def reach(self, final: dict[int, set[T]]) -> dict[int, frozenset[T]]:
+        """Return what is reachable from each state. `final`: what the runs that end directly from each state have."""
         predecessors: dict[int, list[int]] = {}
         for state, others in self._successors.items():
             for other in others:
                 predecessors.setdefault(other, []).append(state)
 
-        reachable = {state: set(self._final_aspects.get(state, ())) for state in (START, *predecessors)}
+        reachable = {state: set(final.get(state, ())) for state in (START, *predecessors)}
         grown = [state for state, aspects in reachable.items() if aspects]
         while grown:  # propagate backward until nothing changes, because the states can form cycles
             state = grown.pop()
@@ -174,8 +196,7 @@ class MergingSearch(PathSearch):
     def _should_continue(self, run: ActiveRun) -> bool:
         """Queue the state so that other paths can merge into it, and return False."""
         region = self.path.region
-        forget_failures(run.world)
-        forget_flushes(run.world)
+        forget_unread(run.world)
         run.world.recorder.take()  # discard the history, which is never reported
 
         fingerprint = self._fingerprint(run)
@@ -185,7 +206,7 @@ class MergingSearch(PathSearch):
 
         # Merge into the first state that can take these runs, and queue it again with its wider bounds.
         states = self._states.setdefault(fingerprint.key, [])
-        state = next((known for known in states if known.join(run, region, fingerprint)), None)
+        state = next((known for known in filter(self._may_join, states) if known.join(run, region, fingerprint)), None)
         if state is None:
             state = MergedState(run, region, fingerprint.times, fingerprint.bounds)
             states.append(state)

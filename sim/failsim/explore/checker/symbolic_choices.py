@@ -78,9 +78,10 @@ class SymbolicChoices(Choices):
     @property
     def to_come(self) -> tuple[int, ...]:
         """For each named choice, the number of choices on its subject that remain up to it."""
-        if not self.pinned and not self.only:
-            return ()
-        named = (name.rpartition("/") for name in (*self.pinned, *sorted(self.only or ())))
+        return self.count_until((*self.pinned, *sorted(self.only or ())))
+
+    def count_until(self, names: Sequence[str]) -> tuple[int, ...]:
+        named = (name.rpartition("/") for name in names)
         return tuple(
             max(0, int(count) - self._counts.get(subject, 0)) for subject, _, count in named if count.isdecimal()
         )

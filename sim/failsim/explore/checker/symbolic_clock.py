@@ -173,8 +173,8 @@ class SymbolicClock:
         self.drain()
 
     def _keep_time_symbolic(self, flight: PendingEffect) -> None:
-        """With `borders`, prefer a symbolic current time to a number, because only symbolic times can be merged."""
-        if self.path.borders and isinstance(self.instant, int):
+        """Prefer a symbolic current time to a number, because only symbolic times can be merged."""
+        if self.path.is_mergeable and isinstance(self.instant, int):
             self.instant = self.path.now = _due(flight)
 
     def _may_come_between(self, flight: PendingEffect) -> bool:
@@ -185,7 +185,7 @@ class SymbolicClock:
     def drain(self) -> None:
         """Give the disk to the next transfer, and complete the effects that take no time."""
         self._has_run = True
-        if self.path.is_maintenance or self.path.borders:
+        if self.path.is_maintenance or self.path.is_mergeable:
             for flight in self.flights:  # a beat that no longer matters would only be parked when it is due
                 flight.parked |= not flight.matters
         while True:

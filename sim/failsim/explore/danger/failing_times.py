@@ -1,25 +1,40 @@
 """Adds to a failed check the times at which each failure occurs, such as `between 10 s and 10.2 s`.
 
-Method:   a check drops equivalent schedules, so its regions do not add up to a range. This search keeps them all, as
-          that of a loss map does, and projects those that fail onto each axis. If there are too many, it varies only
-          the times of the steps and faults, and takes all other choices from the failure's example.
+Method:   a check drops equivalent schedules, so its regions do not add up to a range. With one or two windows, a loss
+          map has them. Otherwise, this search keeps all schedules, and projects those that fail onto each axis. If
+          there are too many, it varies only the times of the steps and faults, and takes all other choices from the
+          failure's example.
 Holds:    every time in a range has a failing run. A condition says "only if" just when no other time has one. The
           verdict never changes, even if a limit stops this search.
 Units:    microseconds.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from itertools import combinations
+from itertools import combinations, count, product
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
-from failsim.explore.check import Check
-from failsim.explore.checker.search import INTERRUPTED, Leaf, PathSearch, Progress, Reduction, run_until_stopped
+from failsim.explore.check import Check, Shown, show_run
+from failsim.explore.checker.areas import merge_ranges, negate
+from failsim.explore.checker.drawing import OFF_MAP, Drawing, MapError
+from failsim.explore.checker.map_search import draw_map
+from failsim.explore.checker.search import (
+    AT_MOST,
+    INTERRUPTED,
+    Leaf,
+    PathSearch,
+    Progress,
+    Reduction,
+    run_until_stopped,
+)
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.loss_window import WindowMap
 from failsim.explore.runs.deviations import describe_axis, describe_optional_fault
 from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
+from failsim.explore.runs.outcome import list_fates, summarize_outcome
 from failsim.explore.runs.token import decode_token
 from failsim.judge.expectations import availability_failures
 from failsim.judge.range_wording import describe_offset, describe_range
@@ -33,7 +48,8 @@ Range = tuple[int, int]
 MAX_BRANCHES, EFFORT = 200, 2_000
 """One search ends after the first number of branches, or after the second divided by the cluster's resources."""
 
-MILLISECOND, MAX_TIES = 1_000, 5
+MAP_EFFORT = 200_000
+"""A map ends after this many branches, divided by the cluster's resources. Most of them merge states."""
 
 MAX_EXAMPLES = 3
 """The later failures usually follow from the first ones, so their examples are not varied."""
@@ -48,7 +64,10 @@ class _Axis(NamedTuple):
 
 
 def locate_failures(checked: Check, progress: Progress | None) -> Check:
-    """Return the check with a `condition` for each failure that depends on the time of a step or a fault."""
+    """Return the check with a `condition` for each failure that depends on the time of a step or a fault.
+
+    If there is only one such time, the check also gets its `picture`, and a typical failure as its first example.
+    """
     if checked.interrupted or checked.scenario.case is not None:
         return checked
     search = _FailingTimes(checked, progress)
@@ -63,7 +82,33 @@ def locate_failures(checked: Check, progress: Progress | None) -> Check:
             condition = _describe(search.scenario, search.get_example(line), axis, ranges, is_exact=search.is_exact)
             names = tuple(filter(None, (axis.after, axis.name))) if search.is_exact else ()
             failing[line] = replace(failing[line], condition=condition, windows=names)
-    return replace(checked, failing=failing, interrupted=stop_reason == INTERRUPTED)
+    checked = replace(checked, failing=failing, interrupted=stop_reason == INTERRUPTED)
+    if search.drawing is None or len(search.names) > 1:
+        return checked
+    return _with_picture(checked, WindowMap(search.drawing, search.work))
+
+
+def _with_picture(checked: Check, window: WindowMap) -> Check:
+    """Add the picture. The shortest example of a loss is at its edge, so replace it with one from the middle."""
+    picture, worst = window.draw(), window.worst
+    if not (picture and worst and worst.is_failure):
+        return checked
+    outcome, shown = summarize_outcome(window.example.verdict()), show_run(window.work, window.example)
+    if list_fates(worst.label, outcome) != [worst.fate]:  # it needs other timers
+        return replace(checked, picture=picture)
+
+    def illustrate(examples: dict[str, Shown], names: Iterable[str]) -> dict[str, Shown]:
+        typical = {
+            name: replace(examples[name], replay=shown.replay, departures=shown.departures)
+            for name in names
+            if name in examples
+        }
+        return {**typical, **examples, **typical}  # they come first
+
+    writes = checked.writes[worst.label]
+    writes = replace(writes, fates={**writes.fates, **illustrate(writes.fates, [worst.fate])})
+    failing = illustrate(checked.failing, outcome.failures)
+    return replace(checked, picture=picture, failing=failing, writes={**checked.writes, worst.label: writes})
 
 
 class _FailingTimes:
@@ -82,15 +127,20 @@ class _FailingTimes:
         ]
         self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
         self.is_exact = False
+        self.work = CheckJob(scenario, checked.policy, checked.until)
+        self.drawing: Drawing | None = None
 
     def get_example(self, line: str) -> Mapping[str, int]:
         return decode_token(self.checked.failing[line].replay, self.checked.scenario).choices
 
     def explore(self) -> None:
         scenario = self.scenario
-        # An optional fault multiplies the schedules, and another variant of the cluster can fail at other times.
-        if self.checked.complete and not (scenario.may or scenario.assumed_checkpoints or scenario.inferred):
-            self.is_exact = self._search(scenario, None, self.lines)
+        if self.checked.complete and not scenario.may:  # an optional fault multiplies the schedules
+            has_variants = scenario.assumed_checkpoints or scenario.inferred  # another can fail at other times
+            if self._draw_map():
+                self.is_exact = not has_variants
+                return
+            self.is_exact = not has_variants and self._search(scenario, None, self.lines)
         if self.is_exact:
             return
 
@@ -102,6 +152,39 @@ class _FailingTimes:
         for others, lines in list(by_example.items())[:MAX_EXAMPLES]:
             with suppress(RunError):  # at another time, a choice of the example may have fewer options
                 self._search(replace(scenario, choices={**scenario.choices, **dict(others)}), self.names, lines)
+
+    def _draw_map(self) -> bool:
+        """Draw a map if that is possible, and return whether it has the ranges of all failures."""
+        # A failure of availability has no schedules, and merging does not keep it.
+        mapped = [line for line in self.lines if self.checked.failing[line].schedules]
+        drawing, branches = Drawing(self.names), count()
+        if len(self.names) > 2 or not mapped:
+            return False
+
+        def watch(_: int, left: int) -> None:
+            if self.progress is not None:
+                self.progress(self.checked.schedules, left)
+            if next(branches) * len(self.scenario.cluster.resources) > MAP_EFFORT:
+                raise MapError
+
+        try:
+            draw_map(drawing, self.work, AT_MOST, watch)
+        except MapError:
+            return False
+        if drawing.left or drawing.reasons or any(OFF_MAP in pieces for pieces in drawing.pieces.values()):
+            return False
+        self.drawing = drawing
+        if mapped != self.lines:
+            return False
+
+        axes = [_Axis(name, high - low) for name, (low, high) in zip(self.names, drawing.bounds, strict=True)]
+        if len(axes) == 2 and all(describe_axis(self.scenario, name)["instant"] for name in self.names):
+            axes.append(_Axis(axes[1].name, axes[0].length + axes[1].length, axes[0].name))
+        for ending, piece in drawing.list_pieces():
+            ranges = negate(piece.first) if drawing.summed else piece.first, piece.second, piece.apart
+            for line, (axis, bounds) in product(ending.outcome.failures, zip(axes, ranges, strict=False)):
+                self.ranges.setdefault(line, {}).setdefault(axis, []).append(bounds)
+        return True
 
     def _search(self, scenario: Scenario, only: list[str] | None, lines: list[str]) -> bool:
         """Add the ranges of these failures, and return whether every schedule was seen."""
@@ -149,26 +232,13 @@ class _FailingTimes:
 
     def choose_axis(self, line: str) -> tuple[_Axis, list[Range]] | None:
         """Return the axis that confines the failure most, with its ranges. None if any value can fail."""
-        merged = ((axis, _merge(ranges)) for axis, ranges in self.ranges.get(line, {}).items())
+        merged = ((axis, merge_ranges(ranges)) for axis, ranges in self.ranges.get(line, {}).items())
         confining = ((axis, ranges) for axis, ranges in merged if ranges and _measure(ranges) < axis.length)
         # If the example needs an optional fault, a condition that does not name the fault would mislead.
         if faults := [name for name in self.get_example(line) if name in fault_choices(self.scenario)]:
             times = {"/at/".join(name.rsplit("/", 1)) for name in faults}
             confining = (each for each in confining if each[0].name in times)
         return min(confining, key=lambda each: _measure(each[1]) / each[0].length, default=None)
-
-
-def _merge(ranges: list[Range]) -> list[Range]:
-    """Join the ranges that touch. A tie moves an end by a microsecond, which is rounded away."""
-    joined: list[Range] = []
-    for low, high in sorted(ranges):
-        start = low - low % MILLISECOND if low % MILLISECOND < MAX_TIES else low
-        end = high + -high % MILLISECOND if -high % MILLISECOND < MAX_TIES else high
-        if joined and start <= joined[-1][1] + 1:
-            start, earlier_end = joined.pop()
-            end = max(end, earlier_end)
-        joined.append((start, end))
-    return joined
 
 
 def _measure(ranges: list[Range]) -> int:

@@ -15,6 +15,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.estimate_wording import advise_measuring
 from failsim.judge.failure import Failure, Subject
 from failsim.judge.failure_wording import Found, Wanted
+from failsim.judge.loss_picture import read_picture
 from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, convert_long_times, describe_choice, format_count, format_seconds
@@ -23,6 +24,7 @@ from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_availability
 from failsim.report.console import exploration_summary
 from failsim.report.console.exploration_summary import fate_style, is_expected_loss
+from failsim.report.console.lossmap import show_picture
 from failsim.report.console.summary import ReplayPrinter, show_summary
 from failsim.report.console.terminal import (
     choose_symbols,
@@ -59,18 +61,26 @@ def show_check(
     print_paragraph(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
     summary = get_summary(document, expect)
     example = replay(document["counterexample"]) if document["counterexample"] else None
-    if example is not None and example.failed:
+    picture, failures = read_picture(document), summary.failures
+    if picture:
+        unexplained = show_picture(picture, failures, out)
+        failures = failures if verbose else unexplained
+    elif example is not None and example.failed:
         headline = build_headline(example, example.failure_lines)
         show_answer((headline.what, headline.story, *summary.causes, summary.next_step), out)
         summary = replace(summary, causes=(), next_step="")
         if any(line != DEFAULT_END for line in describe_bounds(document["bounds"])):
             out.print()
     for line in describe_bounds(document["bounds"]):
-        if line != DEFAULT_END:  # the summary counts it
+        if line != DEFAULT_END and (verbose or not picture):  # the summary counts the end
             print_item(out, convert_long_times(line), style="dim")
 
     tokens = ReplayPrinter(out, verbose=verbose)
     for label, writes in document["writes"].items():
+        if picture and picture.fix and label == picture.label and example is not None and failures != summary.failures:
+            _show_typical(label, example, out)
+            tokens.show(document["counterexample"], indent=2)
+            continue
         # In a test of availability, a label can just name a step, such as a reboot.
         if writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
             out.print()
@@ -88,7 +98,7 @@ def show_check(
     if is_brief:
         summary, outage = _shorten_pass(summary, outage, document, expect)
     exploration_summary.show_availability(document, tokens, out, outage, with_coverage=not is_brief)
-    _show_failures(summary.failures, document, example, tokens, out)
+    _show_failures(failures, document, example, tokens, out)
 
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
     # Only the search for availability follows every role.
@@ -189,6 +199,13 @@ def _show_label(
 
     if fates and writes["without"]:
         print_item(out, "makes no change in some timings")
+
+
+def _show_typical(label: str, example: Verdict, out: Console) -> None:
+    """The picture has the fates, and a fix for every timing, so one example of the loss is enough."""
+    print_paragraph(out, "For example:")
+    for sentence in example.writes[label].why:
+        print_item(out, f"{choose_symbols(out)['bullet']} {sentence}")
 
 
 def _show_departures(departures: list[str], out: Console) -> None:

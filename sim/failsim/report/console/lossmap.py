@@ -1,6 +1,6 @@
-"""Prints a loss map in the terminal: a character grid over one or two timing windows, then the exact regions.
+"""Prints a loss map in the terminal: the picture of one timing window, or else a character grid and the exact regions.
 
-Each cell shows the letter of the label's fate, or `+` if several fates occur in it.
+Each cell of the grid shows the letter of the label's fate, or `+` if several fates occur in it.
 """
 
 from collections.abc import Sequence
@@ -11,9 +11,10 @@ from rich.text import Text
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
+from failsim.judge.loss_picture import LossPicture, format_cell, list_explained, read_picture
 from failsim.judge.wording import format_seconds
 from failsim.report.console.exploration_summary import is_expected_loss
-from failsim.report.console.terminal import STYLES, choose_symbols, print_item, print_paragraph
+from failsim.report.console.terminal import STYLES, choose_symbols, make_printable, print_item, print_paragraph
 from failsim.report.regions import ANYWHERE, describe_region
 from failsim.report.result_summary import fates_by_label, get_summary
 
@@ -41,6 +42,33 @@ MAX_REGIONS = 12
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
     """Print each label's map, the regions, and any failures."""
     print_paragraph(out, document["scenario"], style="bold")
+    failures = get_summary(document, expect).failures
+    if picture := read_picture(document):
+        failures = show_picture(picture, failures, out)
+    else:
+        _show_grid(document, cells, expect, out, overlapping=overlapping)
+    for failure in failures:
+        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
+
+
+def show_picture(picture: LossPicture, failures: Sequence[str], out: Console) -> tuple[str, ...]:
+    """Print the picture, and return the failures that it does not explain."""
+    out.print()
+    print_paragraph(out, picture.caption, style="dim")
+    out.print()
+    for line in picture.format_table(out.width):
+        text = Text(make_printable(line, out))
+        for fate, style in STYLES.items():
+            text.highlight_regex(rf"(?<= ){format_cell((fate,))}\b", style)
+        out.print(text, soft_wrap=True)
+    out.print()
+    explained = list_explained(picture, failures)
+    for line in filter(None, () if explained else (picture.window, picture.fix)):  # else they end the result
+        print_paragraph(out, line)
+    return tuple(line for line in failures if line not in explained)
+
+
+def _show_grid(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
     for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
         window = f"{document['axes'][name]['name']}, {format_seconds(low)} to {format_seconds(high)}"
         print_paragraph(out, f"{direction}: {window}", style="dim")
@@ -58,8 +86,6 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     if overlapping:
         note = "Some regions overlap. There, the outcome also depends on a timing that is not mapped."
         print_paragraph(out, note, style="dim")
-    for failure in get_summary(document, expect).failures:
-        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
 
 
 def _get_fates(cell: set[tuple[tuple[str, str], ...]], label: str) -> set[str]:

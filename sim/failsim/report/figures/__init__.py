@@ -9,7 +9,7 @@ Units:    time axes are in seconds at any scale, so that callers can draw into t
 from failsim.report.figures.canvas import HATCHES, as_png, as_svg, drawn, style
 from failsim.report.figures.downtime import downtime_shares
 from failsim.report.figures.guarantees import guarantees
-from failsim.report.figures.lossmap import MAP_SIZE, STRIP_WIDTH, Region, loss_map
+from failsim.report.figures.lossmap import MAP_SIZE, STRIP_WIDTH, Region, loss_map, loss_picture, loss_picture_size
 from failsim.report.figures.shares import outcome_shares, shares_size
 from failsim.report.figures.timeline import SHAPES, draw_timeline, thumbnail, timeline, timeline_files, timeline_size
 
@@ -26,6 +26,8 @@ __all__ = [
     "drawn",
     "guarantees",
     "loss_map",
+    "loss_picture",
+    "loss_picture_size",
     "outcome_shares",
     "shares_size",
     "style",

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from math import ceil
+from textwrap import fill
 from typing import Any
 
 import numpy as np
@@ -11,7 +12,9 @@ from matplotlib.patches import Patch, Polygon, Rectangle
 from matplotlib.ticker import MaxNLocator
 
 from failsim.json_types import Frozen
+from failsim.judge.loss_picture import Cell, LossPicture, format_cell
 from failsim.judge.wording import format_elapsed
+from failsim.report.colors import COLOURS, GREY, PALE, SKY, YELLOW
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
@@ -57,6 +60,44 @@ def loss_map(
         return ax
 
     return into(ax, size, draw)
+
+
+def loss_picture(picture: LossPicture, ax: Axes | None = None, *, title: str = "") -> Axes:
+    """Draw the resource's states above the fates of the writes. The axis is in seconds, but not to scale."""
+    # A column for one instant needs two different ends.
+    times = np.array(picture.times) / 1e6 + np.arange(len(picture.times)) * 1e-9
+    places = np.arange(len(times))
+
+    def draw(ax: Axes) -> Axes:
+        for number, row in enumerate(picture.rows):
+            for first, end, cell in row.list_spans():
+                look = {"facecolor": _choose_color(cell), "edgecolor": "black", "linewidth": 0.7}
+                ax.add_patch(Rectangle((times[first], number - 0.42), times[end] - times[first], 0.84, **look))
+                middle = np.interp((first + end) / 2, places, times)
+                text = fill(format_cell(cell), 10 * (end - first))
+                ax.text(middle, number, text, ha="center", va="center", weight="bold" if row.label else "normal")
+        ax.set_xscale(
+            "function", functions=(lambda at: np.interp(at, times, places), lambda x: np.interp(x, places, times))
+        )
+        ax.set(xlim=(times[0], times[-1]), ylim=(len(picture.rows) - 0.5, -0.5), frame_on=False)
+        ax.set_xticks(times, [fill(heading, 12) for heading in picture.headings])
+        ax.set_yticks(range(len(picture.rows)), [shown(row.name) for row in picture.rows])
+        ax.tick_params(axis="y", length=0)
+        ax.set_xlabel(wrapped(f"{picture.caption.removesuffix(':')} (not to scale)", 100), loc="left")
+        ax.set_title(wrapped(picture.window or title, 75))
+        return ax
+
+    return into(ax, loss_picture_size(picture), draw)
+
+
+def _choose_color(cell: Cell) -> str:
+    """Several fates are yellow. The color is translucent, so that black text on it is easy to read."""
+    colors = {"online": SKY, "starting": PALE, "stopping": PALE} | COLOURS
+    return f"{colors.get(cell[0], GREY) if len(cell) == 1 else YELLOW}99"
+
+
+def loss_picture_size(picture: LossPicture) -> tuple[float, float]:
+    return max(6.5, 1.5 + 0.85 * len(picture.times)), 1.2 + 0.4 * len(picture.rows)
 
 
 MAP_SIZE, STRIP_WIDTH = (4.2, 3.9), 5.2

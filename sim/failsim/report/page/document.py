@@ -201,7 +201,7 @@ def _document(
     title: str, content: JsonObject, before: str = "", heading: str = TITLE, style: str = "", script: str = ""
 ) -> str:
     script = "".join(read_asset(f"{name}.js") for name in SCRIPTS) + script
-    style = read_asset("outage-bar.css") + style
+    style = read_asset("outage-bar.css") + read_asset("loss-table.css") + style
     title = escape_html(title)
     return fill_template(
         "page.html", script, style, title=title, data=embed_json(content), before=before, heading=heading

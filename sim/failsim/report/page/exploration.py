@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from failsim.json_types import JsonObject
+from failsim.judge.loss_picture import read_picture
 from failsim.judge.shown_failures import merge_failures
 from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import convert_long_times, summarize_departures
@@ -17,7 +18,8 @@ from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.check_result import describe_bounds, summarize_fates
 from failsim.report.page.answer import render_answer, render_list, render_notes
-from failsim.report.page.escaping import escape_invisible
+from failsim.report.page.escaping import escape_html, escape_invisible
+from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import compute_polygon, describe_region, format_window_name
 from failsim.report.result_summary import Summary, get_summary
 
@@ -29,9 +31,9 @@ MAX_HEADLINE_FAILURES = 3
 
 def render_result(document: Document, *, has_loss: bool) -> str:
     """The verdict as HTML. With a failing example, all but the first failures go in an aside, to follow that run."""
-    summary, rest = get_summary(document), ""
+    summary, rest, picture = get_summary(document), "", read_picture(document)
     if document.get("counterexample"):
-        count = 0 if _is_explained_outage(document) else MAX_HEADLINE_FAILURES
+        count = 0 if picture or _is_explained_outage(document) else MAX_HEADLINE_FAILURES
         failures, others = summary.failures[:count], summary.failures[count:]
         lines = filter(None, (*others, *summary.causes[1:], *summary.unresolved, summary.next_step))
         rest = render_list(map(convert_long_times, lines)) + render_notes(summary)
@@ -40,6 +42,9 @@ def render_result(document: Document, *, has_loss: bool) -> str:
         )
 
     answer = render_answer(summary, has_loss=has_loss, has_expectations=document["expected"])
+    if picture:
+        fix = picture.fix and f"<p>{escape_html(picture.fix)}</p>"
+        answer += f'<section class="answer" aria-label="Picture">{render_loss_table(picture)}{fix}</section>\n'
     return answer + (rest and f'<aside class="panel more-results" aria-label="More about the result">{rest}</aside>\n')
 
 
@@ -105,7 +110,7 @@ def _checked(document: Document) -> JsonObject:
     departures = document.get("counterexample_departures")  # a result that an earlier release saved has none
     example = "" if departures is None or _is_explained_outage(document) else f": {summarize_departures(departures)}"
     return {
-        "example": escape_invisible(f"Simplest failing run{example}"),
+        "example": escape_invisible(f"{'Typical' if 'picture' in document else 'Simplest'} failing run{example}"),
         "unit": "schedule",
         "total": document["schedules"],
         "complete": complete,
