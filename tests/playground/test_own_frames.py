@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from failsim.playground import own_frames
 from failsim.playground.own_actions import OwnAction, OwnRequest
 from failsim.playground.own_game import OwnGame
 from failsim.playground.protocol import answer
@@ -48,7 +49,7 @@ def end(player, verb, **fields):
 
 def test_a_role_that_stays_down_has_a_reason(play):
     frame = end(play(REPLICAS), "crash", node="DB1")
-    assert (frame["event"], frame["sentence"]) == ("down", "DB1 crashed. Still down: Sales.")
+    assert (frame["event"], frame["sentence"]) == ("down", "DB1 crashed. Sales is down.")
     assert "DB2 gets its data by asynchronous commit" in dict(frame["result"]["reasons"])["Sales"]
     assert [each["modes"].split(",")[0] for each in frame["picture"]["replicas"]] == ["synchronous", "asynchronous"]
 
@@ -110,3 +111,28 @@ def test_a_stranded_edit_has_its_consequence_and_no_label(play):
     output = end(player, "set", node="B", setting=player.menu["settings"][0] | {"data": "81"})["output"]
     assert output.startswith("The change to Port on B at ")
     assert output.endswith("on a passive node. No other node gets it, and the cluster can revert it.")
+
+
+def test_a_loss_and_its_tested_fix_are_shown_once(play):
+    registry = r"registry: {all: {'HKLM\SOFTWARE\Shop': {Port: 80}}}"
+    cluster = ARRAY.replace("Web: {", r"Web: {checkpoints: ['SOFTWARE\Shop'], ") + registry
+    player = play(cluster)
+    assert "Fix" not in end(player, "set", node="B", setting=player.menu["settings"][0] | {"data": "81"})["output"]
+    assert end(player, "witness-offline")["output"] == ""
+
+    *_, loss, heading, command, _ = end(player, "move", role="Orders", node="B")["output"].splitlines()
+    assert "is lost (wrong-node)" in loss
+    assert heading == "Fix: run this instead in PowerShell:"  # an untested fix would say so here
+    assert end(player, "witness-online")["output"] == ""
+
+    player = play(cluster)
+    assert end(player, "command", node="B", text=command.strip())["output"].endswith("is kept")
+    assert "lost" not in end(player, "move", role="Orders", node="B")["output"]
+
+
+def test_a_fix_that_needs_too_many_runs_is_marked_as_not_tested(play, monkeypatch):
+    monkeypatch.setattr(own_frames, "_MAX_TRIALS", 0)
+    registry = r"registry: {all: {'HKLM\SOFTWARE\Shop': {Port: 80}}}"
+    player = play(ARRAY.replace("Web: {", r"Web: {checkpoints: ['SOFTWARE\Shop'], ") + registry)
+    player.do("set", node="B", setting=player.menu["settings"][0] | {"data": "81"})
+    assert "(not tested):" in end(player, "move", role="Orders", node="B")["output"]

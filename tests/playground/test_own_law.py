@@ -32,11 +32,14 @@ def test_the_download_passes_with_the_outcome_that_was_shown(cluster, seed, tmp_
     picture = add_equipment(tell(result)[-1].picture, failsim.load(path).cluster)
     assert msgspec.json.decode(msgspec.json.encode(picture)) == player.picture
 
-    results = player.list_shown("output")
+    # A fate is shown only when it changes, so the last one shown must be the final one.
+    output = "\n".join(filter(None, player.list_shown("output")))
     for write in result.told:
-        assert (
-            f"{write.value or write.key} on {write.node} at {format_elapsed(write.at)} is {write.fate}" in results[-1]
+        _, found, rest = output.rpartition(
+            f"{write.value or write.key} on {write.node} at {format_elapsed(write.at)} is "
         )
+        assert found
+        assert rest.startswith(write.fate)
     bars = [bar for shown in player.list_shown("result") if shown for bar in shown["bars"]]
     for name, role in result.availability.roles.items():
         # An outage is drawn again after each action, until it ends.

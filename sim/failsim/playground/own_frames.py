@@ -1,23 +1,26 @@
 """Explains the last action on the user's own cluster: its events, its outages and their reasons."""
 
 from collections.abc import Collection, Iterator, Sequence
+from itertools import count
 
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.replica_modes import Failover
+from failsim.explore.runs.deadline import use_deadline
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.history.notes import INEFFECTIVE_FAULT, REJECTED_COMMAND, SCRIPT_ERROR, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.outages import Outage, parts
-from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_elapsed, join_with_and
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import format_elapsed, inflect, join_with_and
 from failsim.report.outage_bars import list_outage_bars
 from failsim.report.picture.model import Part, Picture, Replica
 from failsim.report.picture.story import MAX_NAMES, summarize_action, tell
 from failsim.rules import RULES
 
+_MAX_TRIALS = 20  # the runs for one fix, because the user is waiting
 _FAILURES = REJECTED_COMMAND, SCRIPT_ERROR, INEFFECTIVE_FAULT
 _REPLICA_MODES = {
     Failover.AUTOMATIC: "synchronous, automatic failover",
@@ -26,8 +29,13 @@ _REPLICA_MODES = {
 }
 
 
-def list_frames(verdict: Verdict, plan: ClusterPlan, start: int, notes: Sequence[ScenarioNote]) -> Iterator[JsonObject]:
-    """Yield the main events since `start`, which is negative before the first action, the new notes, and the result."""
+def list_frames(
+    verdict: Verdict, plan: ClusterPlan, start: int, notes: Sequence[ScenarioNote], writes: Sequence[WriteVerdict]
+) -> Iterator[JsonObject]:
+    """Yield the main events since `start`, which is negative before the first action, the new notes, and the result.
+
+    `writes`: the edits that are new, or whose fate has changed.
+    """
     *scenes, end = tell(verdict, after=start)
     for scene in scenes if start >= 0 else ():
         saved = scene.picture.store and scene.picture.store.copy  # the value that a save or restore carries
@@ -52,9 +60,9 @@ def list_frames(verdict: Verdict, plan: ClusterPlan, start: int, notes: Sequence
     yield still | {
         "event": "down" if down else "refused" if failures else "result",
         "sentence": " ".join((action, *_describe_downtimes(outages, down))) if start >= 0 else "Choose an action.",
-        "output": "\n".join(_list_output(verdict, start)),
+        "output": "\n".join(_list_output(verdict, start, writes)),
         "result": {
-            "bars": [replace(bar, text="still down") if bar.roles[0] in down else bar for bar in bars],
+            "bars": [replace(bar, text="down") if bar.roles[0] in down else bar for bar in bars],
             "reasons": _list_reasons(outages),
             "notes": [word_warning(note) if note.is_warning else note.short_text for note in notes],
             "assumptions": [note.text for note in verdict.scenario_notes if note.is_assumption],
@@ -68,7 +76,7 @@ def _name_roles(roles: Collection[str]) -> str:
 
 def _describe_downtimes(outages: dict[str, list[Outage]], down: list[str]) -> Iterator[str]:
     if down:
-        yield f"Still down: {_name_roles(down)}."
+        yield f"{_name_roles(down)} {inflect(len(down), 'is', 'are')} down."
     if back := {role: sum(each.length for each in found) for role, found in outages.items() if role not in down}:
         verb = "were down for up to" if len(back) > 1 else "was down for"
         yield f"{_name_roles(back)} {verb} {format_elapsed(max(back.values()))}."
@@ -113,16 +121,27 @@ def word_warning(note: ScenarioNote) -> str:
     return note.with_parts(place="", advice="").text
 
 
-def _list_output(verdict: Verdict, start: int) -> Iterator[str]:
-    """Yield what a typed command printed, and the fate of every edit."""
+def _list_output(verdict: Verdict, start: int, writes: Sequence[WriteVerdict]) -> Iterator[str]:
+    """Yield what a typed command printed, the fates of these edits, and the fixes for the lost ones."""
     for event in verdict.history:
         if event.at > start and isinstance(event, events.Command | events.Completed) and event.output:
             yield event.output.rstrip()
         elif isinstance(event, events.End):
             yield from (f"{step} is still running" for step in event.unfinished)
-    for write in verdict.told:
+    fixes: list[tuple[str, ...]] = []
+    for write in writes:
         cause = f" ({write.cause}). {RULES[write.cause].title}." if write.cause else ""
         if write.fate is Fate.STRANDED:
             cause += " No other node gets it, and the cluster can revert it."
         edit = f"The change to {write.value or write.key} on {write.node} at {format_elapsed(write.at)}"
         yield f"{edit} is {write.fate}{cause}"
+        if write.fate is Fate.LOST:
+            trials = count()
+            with use_deadline(lambda: "too many runs" if next(trials) >= _MAX_TRIALS else ""):  # noqa: B023
+                advice = write.advised
+            if next(trials) > _MAX_TRIALS:
+                advice = verdict.rules.advice(write.id)  # its heading says that it is not tested
+            fixes.append(advice.why_none() or (advice.heading(write.fate), *advice.commands))
+    yield from map("\n  ".join, dict.fromkeys(fixes))
+    if fixes:  # they name the nodes and states of that time
+        yield "To try a fix, first undo the lost change and the later actions."

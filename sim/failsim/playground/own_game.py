@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from failsim.api import import_cluster
 from failsim.cluster.profile import Profile
+from failsim.explore.repair.adviser import Adviser
 from failsim.harness.session import Session, SimulationError
 from failsim.history import events
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
@@ -63,7 +64,7 @@ class OwnGame:
 
         self._session: Session | None = None
         self._played: list[JsonObject | None] = []
-        self._notes: dict[Actions, list[ScenarioNote]] = {}
+        self._known: dict[Actions, list[object]] = {}  # the notes and the fates of the writes after these actions
 
     def describe(self) -> JsonObject:
         """Return the game as a level of the page: what it needs for its controls, and the first response."""
@@ -99,13 +100,15 @@ class OwnGame:
             return {"file": file, "scenario": yaml_writer.write(document), "problem": problem}
 
         earlier = actions[:-1]
-        if earlier not in self._notes:  # another process has answered so far
-            self._notes[earlier] = _list_notes(self._simulate(build_steps(earlier, list(self._sites))))
+        if earlier not in self._known:  # another process has answered so far
+            self._known[earlier] = _list_known(self._simulate(build_steps(earlier, list(self._sites))))
         verdict = self._simulate(steps)
-        self._notes[actions] = _list_notes(verdict)
-        new = [note for note in self._notes[actions] if not actions or note not in self._notes[earlier]]
+        self._known[actions] = _list_known(verdict)
+        known = self._known[earlier] if actions else []
+        new = [note for note in _list_notes(verdict) if note not in known]
+        writes = [write for write in verdict.told if (write.id, write.fate) not in known]
         assert self._session
-        frames = list(list_frames(verdict, self._session.world.plan, (len(actions) - 1) * TURN, new))
+        frames = list(list_frames(verdict, self._session.world.plan, (len(actions) - 1) * TURN, new, writes))
         return {"frames": frames, "command": ((steps and steps[-1]) or {}).get("do", "")}
 
     def _simulate(self, steps: list[JsonObject | None]) -> Verdict:
@@ -124,7 +127,9 @@ class OwnGame:
             session.advance((turn + 1) * TURN, lambda: False)
 
         monitor = session.monitor.copy()
-        verdict = Verdict(session.build_history(monitor), monitor=monitor)
+        # A fix is tested by running the game again as a scenario.
+        adviser = Adviser(replace(self._scenario, steps=session.world.steps, until=len(steps) * TURN), {}, None, None)
+        verdict = Verdict(session.build_history(monitor), adviser=adviser, monitor=monitor)
         # No test could pass after a command whose effect is unknown.
         for skipped in verdict.history:
             if isinstance(skipped, events.PassedOver) and skipped.step:
@@ -136,6 +141,10 @@ class OwnGame:
 def _list_warnings(verdict: Verdict) -> list[ScenarioNote]:
     """The scenario expects each write's fate, so it needs no warning about a write that nothing checks."""
     return [note for note in verdict.all_warnings if note.code != UNCHECKED_LOSS or note in verdict.step_warnings]
+
+
+def _list_known(verdict: Verdict) -> list[object]:
+    return [*_list_notes(verdict), *((write.id, write.fate) for write in verdict.told)]
 
 
 def _list_notes(verdict: Verdict) -> list[ScenarioNote]:
