@@ -517,7 +517,7 @@ def survive(
 
     It tries every failure of a node, site, link between sites, witness, storage and declared network, a restart of
     each resource, what an owner can lose alone (`local`), and every pair of the first four or of networks.
-    Each entry has `risks` (the ranked findings), `summary`, `cells`, `accepted`, `find_ranges(cell)`,
+    Each entry has `risks` (the ranked findings), `edits`, `summary`, `cells`, `accepted`, `find_ranges(cell)`,
     `scenario_text(cell.combination)` and `to_json()`.
 
     - `classes`: try only these classes of failures, such as `one-node` or `site`, as `--require` does.

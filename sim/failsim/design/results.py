@@ -7,6 +7,7 @@ from math import ceil, inf
 
 from msgspec import json
 
+from failsim.design.edits import KeyEdits
 from failsim.design.examples import Example, Margins, find_deciding_in, run_example
 from failsim.design.failures import Combination, Failure, Kind, Order, is_accepted, list_components
 from failsim.design.model import Design
@@ -177,7 +178,8 @@ class Survival(Frozen, dict=True):
 
     `is_interrupted`: Ctrl-C ended the review, so the remaining cells are inconclusive.
     `margins`, `limit_warnings` and `passed`: see `failsim.design.requirements.with_requirement`.
-    `risks`: the ranked findings; see `failsim.design.risks.with_risks`.
+    `risks`: the ranked findings; see `failsim.design.risks.with_risks`. It also sets `edits`, which is None if
+    no edits were tried.
     """
 
     design: Design
@@ -188,6 +190,7 @@ class Survival(Frozen, dict=True):
     is_strict: bool = False
     passed: bool | None = None
     risks: tuple[Risk, ...] = ()
+    edits: tuple[KeyEdits, ...] | None = None
 
     def __repr__(self) -> str:
         return (
@@ -329,6 +332,7 @@ class Survival(Frozen, dict=True):
         return {
             "design": self.design.name,
             "risks": json.decode(json.encode(self.risks)),
+            "edits": json.decode(json.encode(self.edits)),
             "summary": summary,
             "cells": [cell.to_json() | Estimate(self.find_ranges(cell)).to_json() for cell in self.cells],
             "accepted": self.accepted,

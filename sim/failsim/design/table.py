@@ -8,6 +8,7 @@ from failsim.declarations.durations import START
 from failsim.declarations.replica_modes import Failover
 from failsim.design.components import list_hints
 from failsim.design.conclusion import Conclusion, conclude
+from failsim.design.edits import describe_edits
 from failsim.design.failures import Combination, Kind, find_untried_adapter, list_cables
 from failsim.design.model import Design
 from failsim.design.names import list_features, name_designs
@@ -78,6 +79,7 @@ def build_table(
     sections = {
         "Designs": [f"{design.name}: {', '.join(list_features(design))}" for design in designs if shows_designs],
         WHY_NOT: reasons,
+        "Checkpoints": _list_edits(names, results),
         "Registry": _list_registry(names, designs, full=full, verbose=verbose),
         OTHER_CHANGES: [each.describe() for each in suggestions if each.change != conclusions[0].change],
         "Settings": notes["Settings"],
@@ -125,6 +127,13 @@ def _select_opening(
     if best := next((each for each in suggestions if each.change == conclusion.change), None):
         text[BEST_CHANGE] = best.describe()
     return text
+
+
+def _list_edits(names: list[str], results: Sequence[Survival]) -> list[str]:
+    texts = [" ".join(describe_edits(result.design, result.edits)) for result in results]
+    if len(set(texts)) > 1:
+        return [f"{name}: {text}" for name, text in zip(names, texts, strict=True) if text]
+    return _merge(filter(None, texts))
 
 
 def _list_registry(names: list[str], designs: list[Design], *, full: bool, verbose: bool) -> list[str]:

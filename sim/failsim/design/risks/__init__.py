@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Iterable
 
 from msgspec.structs import replace
 
+from failsim.design.edits import simulate_edits
 from failsim.design.failures import Failure, Kind
 from failsim.design.results import Survival
 from failsim.design.risks.collected import find_collected_risks
@@ -37,9 +38,11 @@ def with_risks(survival: Survival, accepted: Collection[str] = (), *, only_failu
     if not (only_failures or survival.is_interrupted):
         kept = vars(design)  # all reviews of a design share the runs
         if "risks" not in kept:
+            kept["edits"] = tuple(simulate_edits(design))
             kept["risks"] = find_risks(design.scenario)
             if design.collected:
                 kept["risks"][:0] = find_collected_risks(design.collected, design.scenario)
+        survival = replace(survival, edits=kept["edits"])
         risks += (risk for risk in kept["risks"] if not risk.roles or set(risk.roles).difference(design.excluded_roles))
     if any(risk.rule == QUORUM for risk in risks):  # it names the nodes of a recovery site that have no vote
         risks = [risk for risk in risks if risk.rule != "node-without-vote" or risk.urgency is Urgency.NOW]
