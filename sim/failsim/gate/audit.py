@@ -6,6 +6,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from failsim.api import scenario_imported
+from failsim.design.edits import describe_edits
 from failsim.design.model import Design
 from failsim.design.requirements import select_classes
 from failsim.design.risks import with_risks
@@ -42,7 +43,7 @@ def review_collected(cluster: Cluster, *, strict: bool, accept: Collection[str])
         # failure without the quorum settings.
         is_tried = select_classes(("one-node", "site", "link", "witness"))
         survival = review(design, only=lambda each: bool(cluster.quorum) and is_tried(each), at_most=MAX_BRANCHES)
-        risks = with_risks(survival, accept).risks
+        survival = with_risks(survival, accept)
     except (ScenarioError, ClusterError) as error:
         problem = error.problem if isinstance(error, ScenarioError) else error
         gap = f"Failures, next starts and margins were not reviewed. The cluster cannot be simulated: {problem}."
@@ -51,4 +52,5 @@ def review_collected(cluster: Cluster, *, strict: bool, accept: Collection[str])
     gaps = list(describe_unknown_settings(cluster))
     if not (cluster.quorum and survival.is_complete):
         gaps.append("Not every single failure has an answer. For details, run 'failsim survive' on this folder.")
-    return replace(found, risks=risks, unreviewed=tuple(gaps))
+    edits = tuple(describe_edits(design, survival.edits))
+    return replace(found, risks=survival.risks, unreviewed=tuple(gaps), edits=edits)

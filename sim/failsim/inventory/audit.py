@@ -144,7 +144,8 @@ class Audit(Frozen):
     baseline's findings that no longer occur.
 
     `risks`: the current faults, risks and margins, ranked. `unreviewed`: why that list may be incomplete. Both affect
-    the result only if `is_strict`. `has_keys`: whether any registry key was collected.
+    the result only if `is_strict`. `has_keys`: whether any registry key was collected. `edits`: when a new edit
+    would be lost.
     """
 
     cluster: str
@@ -159,6 +160,7 @@ class Audit(Frozen):
     unreviewed: tuple[str, ...] = ()
     is_strict: bool = False
     has_keys: bool = True
+    edits: tuple[str, ...] = ()
 
     @property
     def result(self) -> Result:
