@@ -79,6 +79,7 @@ SEARCHES: dict[str, Search] = {
     "both-orders": Search("Pruned orders of events reach the same state", "tests.explore.both_orders:check_seed"),
     "attack": Search("No random run contradicts check", "tests.explore.attack:check_seed"),
     "attack-crowded": Search("No run contradicts a sliced check", "tests.explore.attack:check_seed", bystanders=True),
+    "maps": Search("Loss maps agree with runs and with all paths", "tests.explore.generated_maps:check_seed"),
     "availability": Search("Reductions do not change availability", "tests.explore.test_availability:check_seed"),
     "designs": Search("survive agrees with check", "tests.design.test_against_check:compare"),
     "design-reductions": Search("Reductions change no answer of survive", "tests.design.test_reductions:compare_seed"),

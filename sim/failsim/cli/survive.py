@@ -20,6 +20,7 @@ from failsim.design.components import list_hints, with_redundant, with_roles
 from failsim.design.conclusion import conclude
 from failsim.design.counterparts import find_baseline
 from failsim.design.diagram import build_diagram
+from failsim.design.edits import list_pictures
 from failsim.design.failures import Combination, list_combinations, list_components
 from failsim.design.model import Design
 from failsim.design.ranges import collect_ranges
@@ -212,7 +213,7 @@ def survive(
         if page or figure:
             table = build_table(results, find_suggestions(), full=full, verbose=True)
         if page is not None:
-            write(page, render_survival_page(table, conclusion, map(build_diagram, results)).encode("ascii"))
+            _write_page(page, table, conclusion, results)
         if figure is not None:
             _write_figure(figure, table)
 
@@ -488,6 +489,13 @@ def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:
             with exit_on(OSError, prefix=f"{file}: cannot be written: "):
                 file.parent.mkdir(parents=True, exist_ok=True)
             write(str(file), data)
+
+
+def _write_page(
+    name: str, table: SurvivalTable, conclusion: tuple[bool | None, str] | None, results: Sequence[Survival]
+) -> None:
+    pictures = list_pictures(results[0].design, results[0].edits)
+    write(name, render_survival_page(table, conclusion, map(build_diagram, results), pictures).encode("ascii"))
 
 
 def _write_figure(name: str, table: SurvivalTable) -> None:

@@ -17,12 +17,17 @@ from msgspec.structs import replace
 from failsim.cluster.generation import SECOND
 from failsim.design.model import Design
 from failsim.design.parts import split_design
-from failsim.explore.runs.deadline import is_out_of_time
+from failsim.explore.checker.map_search import try_map
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.loss_window import WindowMap
+from failsim.explore.runs.deadline import is_out_of_time, require_time
+from failsim.explore.runs.open_choices import resolve_choice
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.events import ResourceState
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.node_references import list_other_owners
@@ -114,6 +119,15 @@ def _find_fates(part: Scenario, role: str, steps: list[JsonObject], count: int) 
     return [Fate.UNKNOWN] * count
 
 
+def draw_restart(design: Design, edits: KeyEdits) -> LossPicture | None:
+    """Return the picture of an edit during a restart of the role; None if it takes too long, or cannot be drawn."""
+    with suppress(Exception):  # as above
+        work = CheckJob(build_restart(design, edits))
+        drawing = try_map([resolve_choice(work.scenario, "edit")], work, lambda *_: require_time())
+        return None if drawing is None else WindowMap(drawing, work).draw("An edit")
+    return None
+
+
 def build_restart(design: Design, edits: KeyEdits) -> Scenario:
     """Return a stop and a start of the role, for a loss map. The step `edit` can come before, during or after them."""
     role = edits.role
@@ -148,6 +162,13 @@ def _with_steps(part: Scenario, role: str, steps: list[JsonObject]) -> Scenario:
     loader = StepLoader(Source(NO_FILE, None), plan)
     loaded = loader.steps(to_yaml_node(steps), None)
     return replace(part, cluster=plan, steps=loaded, expect=Expect(in_steps=loader.has_checks))
+
+
+def list_pictures(design: Design, edits: Sequence[KeyEdits] | None) -> Iterator[tuple[str, LossPicture]]:
+    """Yield a heading and a picture for the first key. Those of other keys would differ only in their times."""
+    for first in (edits or ())[:1]:
+        if picture := draw_restart(design, first):
+            yield f"An edit of {first.keys[0]} during a restart of {first.role}", picture
 
 
 def describe_edits(design: Design, edits: Sequence[KeyEdits] | None) -> Iterator[str]:

@@ -100,8 +100,8 @@ class WindowMap:
         occurs = {self.name.replace("/at/", "/"): 1} if self.name.startswith("may/") else {}
         return self.work.run({**occurs, self.name: at}, timers)
 
-    def draw(self) -> LossPicture | None:
-        """Return None if the example has no labeled write, or the map has too many periods."""
+    def draw(self, change: str = "") -> LossPicture | None:
+        """Return None if the example has no labeled write, or the map has too many periods. `change` names the edit."""
         verdict, worst = self.example.verdict(), self.worst
         labels = dict.fromkeys(label for outcome, _ in self.pieces for label, _, _ in outcome.writes)
         own = [write for write in verdict.writes if write.label == (worst.label if worst else next(iter(labels), ""))]
@@ -121,13 +121,16 @@ class WindowMap:
             PictureRow(f"{short} on {node}", tuple((_get_state(changes, start),) for start, _ in columns))
             for node, changes in states.items()
         ]
+        names = {label: change or _name_change(verdict, label) for label in labels}
         rows += (
-            PictureRow(_name_change(verdict, label), tuple(self._list_fates(label, each) for each in columns), label)
-            for label in labels
+            PictureRow(name, tuple(self._list_fates(label, each) for each in columns), label)
+            for label, name in names.items()
         )
 
         subject = f"{self.axis['name']} {'comes' if self.axis['instant'] else 'is'}"
         caption = f"result if {subject}{' at' * bool(self.axis['instant'])} each of these times"
+        if len(own) == 1 and write.value and write.at == self.time:
+            subject, caption = "it is made" if change else "it is set", "fate of the edit at each time"
         if states:
             timers = "" if states == slow.list_states(*self.bounds) else " (with the shortest start and stop times)"
             caption = f"state of {resource}{timers}, and the {caption}"
@@ -135,9 +138,7 @@ class WindowMap:
         if worst is None:
             return picture
 
-        if len(own) == 1 and write.value and write.at == self.time:
-            subject = "it is set"
-        window = self._describe(worst, _name_change(verdict, worst.label), subject, fast, slow)
+        window = self._describe(worst, names[worst.label], subject, fast, slow)
         fix = self._suggest_fix(worst.label, fast, slow)
         return replace(picture, label=worst.label, window=window + self._describe_others(worst), fix=fix)
 

@@ -12,9 +12,9 @@ Slices:   a slice has every timing of the full cluster, but can have more once a
           is then accepted only if no two endings overlap.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from itertools import islice
+from itertools import count, islice
 
 from msgspec.structs import replace
 
@@ -27,7 +27,7 @@ from failsim.explore.checker.drawing import OFF_MAP, Drawing, Ending, MapError, 
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.checker.optimism import Optimism
 from failsim.explore.checker.region import PathRegion
-from failsim.explore.checker.search import Leaf, OpenBranch, PathSearch, Progress, Reduction, gc_disabled
+from failsim.explore.checker.search import AT_MOST, Leaf, OpenBranch, PathSearch, Progress, Reduction, gc_disabled
 from failsim.explore.checker.slicing import SliceState
 from failsim.explore.checker.slicing_plan import STATED_PREFIXES, Slice
 from failsim.explore.checker.state_merging import MergedState, MergingSearch, forget_unread, judge_ended_outcome
@@ -42,6 +42,9 @@ REDUCTIONS = frozenset({Reduction.STATES, Reduction.TIES, Reduction.WRITES})
 
 MERGES_AT = 12
 """State merging starts once this many branches are known."""
+
+EFFORT = 200_000
+"""A map that nobody has asked for ends after this many branches, divided by the cluster's resources."""
 
 BORDER_BRANCHES = 300
 """Branches to explore after only borders are left. To rule out a tie at one instant can take every order before it."""
@@ -74,6 +77,23 @@ def draw_map(drawing: Drawing, work: CheckJob, at_most: int, progress: Progress 
     except SumNeeded:
         drawing.summed = True
         optimism.search(attempt)
+
+
+def try_map(names: Sequence[str], work: CheckJob, progress: Progress) -> Drawing | None:
+    """Return the map of windows that every run has, if it can be completed with a moderate effort."""
+    drawing, branches = Drawing(names), count()
+
+    def watch(done: int, left: int) -> None:
+        progress(done, left)
+        if next(branches) * len(work.scenario.cluster.resources) > EFFORT:
+            raise MapError
+
+    try:
+        draw_map(drawing, work, AT_MOST, watch)
+    except MapError:
+        return None
+    is_partial = drawing.left or drawing.reasons or any(OFF_MAP in pieces for pieces in drawing.pieces.values())
+    return None if is_partial else drawing
 
 
 def _is_adrift(world: World | None) -> bool:

@@ -11,7 +11,7 @@ Units:    microseconds.
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from itertools import combinations, count, product
+from itertools import combinations, product
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -19,10 +19,9 @@ from msgspec.structs import replace
 from failsim.driver.run import RunError
 from failsim.explore.check import Check, Shown, show_run
 from failsim.explore.checker.areas import merge_ranges, negate
-from failsim.explore.checker.drawing import OFF_MAP, Drawing, MapError
-from failsim.explore.checker.map_search import draw_map
+from failsim.explore.checker.drawing import Drawing
+from failsim.explore.checker.map_search import try_map
 from failsim.explore.checker.search import (
-    AT_MOST,
     INTERRUPTED,
     Leaf,
     PathSearch,
@@ -47,9 +46,6 @@ Range = tuple[int, int]
 
 MAX_BRANCHES, EFFORT = 200, 2_000
 """One search ends after the first number of branches, or after the second divided by the cluster's resources."""
-
-MAP_EFFORT = 200_000
-"""A map ends after this many branches, divided by the cluster's resources. Most of them merge states."""
 
 MAX_EXAMPLES = 3
 """The later failures usually follow from the first ones, so their examples are not varied."""
@@ -130,6 +126,10 @@ class _FailingTimes:
         self.work = CheckJob(scenario, checked.policy, checked.until)
         self.drawing: Drawing | None = None
 
+    def _report_progress(self, _: int, left: int) -> None:
+        if self.progress is not None:
+            self.progress(self.checked.schedules, left)
+
     def get_example(self, line: str) -> Mapping[str, int]:
         return decode_token(self.checked.failing[line].replay, self.checked.scenario).choices
 
@@ -157,24 +157,10 @@ class _FailingTimes:
         """Draw a map if that is possible, and return whether it has the ranges of all failures."""
         # A failure of availability has no schedules, and merging does not keep it.
         mapped = [line for line in self.lines if self.checked.failing[line].schedules]
-        drawing, branches = Drawing(self.names), count()
         if len(self.names) > 2 or not mapped:
             return False
-
-        def watch(_: int, left: int) -> None:
-            if self.progress is not None:
-                self.progress(self.checked.schedules, left)
-            if next(branches) * len(self.scenario.cluster.resources) > MAP_EFFORT:
-                raise MapError
-
-        try:
-            draw_map(drawing, self.work, AT_MOST, watch)
-        except MapError:
-            return False
-        if drawing.left or drawing.reasons or any(OFF_MAP in pieces for pieces in drawing.pieces.values()):
-            return False
-        self.drawing = drawing
-        if mapped != self.lines:
+        self.drawing = drawing = try_map(self.names, self.work, self._report_progress)
+        if drawing is None or mapped != self.lines:
             return False
 
         axes = [_Axis(name, high - low) for name, (low, high) in zip(self.names, drawing.bounds, strict=True)]
@@ -197,8 +183,7 @@ class _FailingTimes:
         )
         limit = min(MAX_BRANCHES, EFFORT // max(1, len(scenario.cluster.resources)))
         for _, leaf in zip(range(limit), search.ways(), strict=False):
-            if self.progress is not None:
-                self.progress(self.checked.schedules, search.left)
+            self._report_progress(0, search.left)
             if leaf is not None:
                 self._add(leaf, lines)
         return not (search.left or search.reasons)

@@ -11,7 +11,7 @@ def render_loss_table(picture: LossPicture) -> str:
     for row in picture.rows:
         spans = ((end - first, escape_html(format_cell(cell))) for first, end, cell in row.list_spans())
         cells = "".join(f'<td colspan="{count}" data-shows="{text}">{text}</td>' for count, text in spans)
-        kind = "fates" if row.label else "states"
+        kind = "loss-fates" if row.label else "loss-states"
         lines.append(f'<tr class="{kind}"><th scope="row">{escape_html(row.name)}</th>{cells}</tr>')
     caption = escape_html(picture.caption)
     return (

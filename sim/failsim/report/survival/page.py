@@ -1,25 +1,31 @@
 """A design review as a self-contained web page. Without scripts, it has everything except the diagram."""
 
 from collections.abc import Iterable, Sequence
+from itertools import starmap
 
 import msgspec
 
 from failsim.history.risks import Risk
 from failsim.json_types import JsonObject
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.wording import RESULT_WORDS
 from failsim.report.page.answer import render_list, render_notes
 from failsim.report.page.document import embed_json, fill_template, read_asset
 from failsim.report.page.escaping import escape_html
+from failsim.report.page.loss_table import render_loss_table
 from failsim.report.risks import render_risks
 from failsim.report.survival.table import RECOVERY, SurvivalTable
 
 
 def render_survival_page(
-    table: SurvivalTable, result: tuple[bool | None, str] | None, diagrams: Iterable[JsonObject] = ()
+    table: SurvivalTable,
+    result: tuple[bool | None, str] | None,
+    diagrams: Iterable[JsonObject] = (),
+    pictures: Iterable[tuple[str, LossPicture]] = (),
 ) -> str:
     """`result`: whether the requirement is met, and why; None if there is nothing to decide.
 
-    `diagrams`: the result of `design.diagram.build_diagram` for each design.
+    `diagrams`: the result of `design.diagram.build_diagram` for each design. `pictures`: of lost edits, by heading.
     """
     rows = []
     for label, entries in table.rows:
@@ -37,7 +43,7 @@ def render_survival_page(
     return fill_template(
         "survival.html",
         "".join(read_asset(f"{name}.js") for name in ("symbols", "cluster", "survival-picture", "survival")),
-        read_asset("risks.css") + read_asset("survival.css"),
+        read_asset("risks.css") + read_asset("survival.css") + read_asset("loss-table.css"),
         title="Failover cluster design review",
         headline=headline,
         conclusions="".join(map(_render_conclusion, table.designs, table.conclusions, table.risks)),
@@ -45,8 +51,16 @@ def render_survival_page(
         designs="".join(f'<th scope="col">{escape_html(name)}</th>' for name in table.designs),
         rows="".join(rows),
         caption=escape_html(table.caption),
+        pictures="".join(starmap(_render_picture, pictures)),
         sections="".join(sections),
         data=embed_json(msgspec.to_builtins(list(zip(table.designs, diagrams, strict=False)), order="deterministic")),
+    )
+
+
+def _render_picture(heading: str, picture: LossPicture) -> str:
+    words = escape_html(f"{picture.window} {picture.fix}".strip())
+    return (
+        f'<section class="panel"><h2>{escape_html(heading)}</h2>{render_loss_table(picture)}<p>{words}</p></section>\n'
     )
 
 
