@@ -291,11 +291,12 @@ chapters:
           - tests/checkpoint/test_engine.py::test_duplicate_or_missing_key_returns_documented_error
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: add-absent-key
-        statement: 'Adding a checkpoint for a key that does not exist fails with ERROR_FILE_NOT_FOUND.'
+        statement: 'Adding a checkpoint for a key that is known to be absent fails with ERROR_FILE_NOT_FOUND.'
         source: ['fact 20', 'fact 146']
         strength: assumed
-        code: [failsim.checkpoint.engine.add_checkpoint]
+        code: [failsim.checkpoint.engine.add_checkpoint, failsim.driver.execution.unlisted_entries.check_checkpoint_key]
         pins:
+          - tests/runbook/test_unlisted_checkpoint_keys.py::test_an_absent_key_is_rejected_and_named
           - tests/checkpoint/test_engine.py::test_duplicate_or_missing_key_returns_documented_error
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
         fixed: 'opening the key returns this error'

@@ -114,7 +114,7 @@ def test_kept_requires_every_checkpoint_that_covers_the_key(nodes: str) -> None:
     "lines",
     [
         (port(1), ADD),
-        (port(1), ADD.replace("SOFTWARE\\R", "SOFTWARE\\Nowhere")),
+        (port(1), ADD.replace("SOFTWARE\\R", "SOFTWARE\\R\\Nowhere")),
         ("Suspend-ClusterNode B", "Move-ClusterGroup G -Node B"),
         ("Suspend-ClusterNode B", "cluster group G /moveto:B"),
     ],

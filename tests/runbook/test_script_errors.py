@@ -45,7 +45,7 @@ def test_handled_error_passes_if_the_intended_state_is_reached(script: str) -> N
         caught(CREATE),
         caught(CREATE, f"Set-ItemProperty {KEY} Port 1"),
         f"Suspend-ClusterNode B\n{caught('Move-ClusterGroup Role B')}\nResume-ClusterNode B",
-        caught(r"Add-ClusterCheckpoint App -RegistryCheckpoint SOFTWARE\Nowhere"),
+        caught(r"Add-ClusterCheckpoint App -RegistryCheckpoint SOFTWARE\App\Nowhere"),
         f"{ADD}\n{caught(f'Get-ItemProperty {KEY} Missing')}",
     ],
 )

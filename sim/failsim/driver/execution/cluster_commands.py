@@ -95,6 +95,8 @@ from failsim.driver.execution.results import (
     record_command,
 )
 from failsim.driver.execution.temporary_changes import track_command
+from failsim.driver.execution.unknown_keys import record_uncertainty
+from failsim.driver.execution.unlisted_entries import check_checkpoint_key
 from failsim.driver.handlers import global_updates, processes, replicas
 from failsim.driver.handlers.cluster import pick_owner
 from failsim.driver.handlers.cluster_changes import intended_edits
@@ -106,7 +108,7 @@ from failsim.driver.handlers.nodes import plan_restart, schedule_restart, shut_d
 from failsim.driver.handlers.varied_times import delay_moves
 from failsim.driver.handlers.witness_retry import set_witness_stopped
 from failsim.history import events
-from failsim.history.account import Location
+from failsim.history.account import Location, Status
 from failsim.registry import KeyPath, Win32, physical
 
 _ALREADY_IN_STATE = (Win32.SERVICE_ALREADY_RUNNING, Win32.SERVICE_NOT_ACTIVE)
@@ -172,6 +174,7 @@ class ClusterResponse(Struct):
     groups: tuple[str, ...] = ()  # the roles whose owner nodes send the reply
     step_awaits: Condition | None = None  # the command returns on acceptance, but its step waits for this
     unmoved: tuple[str, ...] = ()  # the roles for which a drain finds no target
+    doubts: list[tuple[Status, str, str]] = []  # what is assumed or unknown about the keys of new checkpoints
 
 
 def run_cluster_command(
@@ -195,6 +198,8 @@ def run_cluster_command(
     number = record_command(
         world, index, command, node, status=status, error=response.error, output=output, edits=response.edits
     )
+    for doubt in response.doubts:
+        record_uncertainty(world, index, node, command, doubt)
     if response.error is not None:
         return IssuedCommand(number, node)
 
@@ -317,7 +322,7 @@ def _ask_cluster(world: World, node: str, request: Request, shell: Shell) -> Clu
         case OnResource():
             return _resource(world, request, shell)
         case AddCheckpoints() | RemoveCheckpoints():
-            return _list(world, node, request)
+            return _list(world, node, request, shell)
         case OnGroup(GroupVerb.SUSPEND | GroupVerb.RESUME, str(group), str(replica), name=str(copy)):
             replicas.set_data_movement(world, replica, group, copy, suspends=request.verb is GroupVerb.SUSPEND)
             return ClusterResponse()
@@ -394,7 +399,7 @@ def _set_wanted(world: World, names: tuple[str, ...], *, wanted: bool, group: st
         set_witness_stopped(world, stopped=not wanted)
 
 
-def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints) -> ClusterResponse:
+def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, shell: Shell) -> ClusterResponse:
     """Check a request to add or remove checkpoints, and return the keys and the node that changes the list."""
     name = request.resource
     owner = world.cluster.owner(name)
@@ -411,6 +416,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints) 
     host = node if reads_locally and world.cluster.answers(node) else owner
     listed = {checkpoint.key for checkpoint in world.list_checkpoints(name)}
     keys = []
+    doubts: list[tuple[Status, str, str]] = []
     for text in request.text or tuple(str(key) for key in sorted(listed)):  # without a key, it means all
         if text.startswith("\\"):  # "no leading backslash or the call fails" (fact 15; the number is assumed)
             return ClusterResponse(Win32.INVALID_PARAMETER)
@@ -421,15 +427,20 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints) 
             return ClusterResponse(Win32.ALREADY_EXISTS)
         if not adds and key not in listed:
             return ClusterResponse(Win32.FILE_NOT_FOUND)
-        if adds and world.machines[host].registry.root.at(physical(key)) is None:
-            return ClusterResponse(Win32.FILE_NOT_FOUND)
+        if adds:
+            found = check_checkpoint_key(world, host, physical(key), shell)
+            doubts += filter(None, [found.doubt])
+            if found.error:
+                return ClusterResponse(found.error, doubts=doubts)
+            if world.machines[host].registry.root.at(physical(key)) is None:
+                continue  # it may exist, but this run has no stand-in for it
         keys.append(key)
     online_here = world.cluster.resources[name].state in (State.ONLINE, State.ONLINE_PENDING)
     lists = tuple((key, online_here) for key in keys)
     takes_time = (
         adds or world.plan.timing["global_update"] != 0 or world.cluster.touched(host) != world.cluster.members()
     )
-    return ClusterResponse(wait=FOREVER if takes_time else None, lists=lists, host=host, resource=name)
+    return ClusterResponse(wait=FOREVER if takes_time else None, lists=lists, host=host, resource=name, doubts=doubts)
 
 
 def _group(world: World, request: OnGroup, shell: Shell) -> ClusterResponse:

@@ -1,11 +1,11 @@
 """Registry commands on keys that may have more than the cluster file lists.
 
-A key that may exist is taken to exist when a command writes to it. A command that deletes or copies an entry that may
-exist asks for the run to be repeated with a stand-in for it (`failsim.registry.unlisted`). Without
+A key that may exist is taken to exist when a command writes to it. A command that deletes, copies or checkpoints an
+entry that may exist asks for the run to be repeated with a stand-in for it (`failsim.registry.unlisted`). Without
 `cases:` there is no other run, so the command is unresolved.
 
 Assumed:  an unlisted name that looks like a typo of a listed one does not exist. An unknown name is not empty, and is
-          none of the listed names.
+          none of the listed names. A missing key cannot get a checkpoint (fact 20).
 """
 
 from collections.abc import Callable, Iterator
@@ -24,7 +24,7 @@ from failsim.driver.execution.unknown_keys import find_needed_key, flag_unknown_
 from failsim.history.account import SEARCH_CASES, UNLISTED_KEY, Location, Status
 from failsim.history.events import Change
 from failsim.history.questions import Question, QuestionKind
-from failsim.registry import EMPTY, KeyPath, KeyTree, RegFile, as_typed, physical
+from failsim.registry import EMPTY, KeyPath, KeyTree, RegFile, Win32, as_typed, physical
 from failsim.registry.placeholders import unknown_value
 from failsim.registry.reg_text import RegDeleteKey, RegDeleteValue, in_view
 from failsim.registry.typos import is_likely_typo
@@ -33,6 +33,7 @@ from failsim.scenario.unlisted_entries import format_entry
 from failsim.syntax.reason import Reason
 from failsim.windows.filesystem import SavedKeyFile
 from failsim.windows.known_keys import KnownRegistry
+from failsim.windows.windows_defaults import can_have_unlisted_entries
 
 _Entry = tuple[requests.Target, str]
 """A key and the name of a value in it. The names CONTENTS and VALUES stand for several entries at once."""
@@ -81,7 +82,8 @@ def compute_case_outcome(
     # A command that only adds entries runs without the stand-ins. New-Item -Force also deletes a key's contents.
     empties_key = isinstance(request, requests.CreateKey) and bool(inputs)
     only_adds = isinstance(request, requests.SetValue | requests.CreateKey | requests.CopyValue | requests.CopyItem)
-    tree = visible if only_adds and not empties_key else root
+    # Plain steps have stand-ins only for the keys of new checkpoints, which exist.
+    tree = visible if world.is_procedure and only_adds and not empties_key else root
     command = replace(command, request=request)
     outcome_on = partial(compute_outcome, request, shell, file=file, look=look)
 
@@ -92,13 +94,40 @@ def compute_case_outcome(
     else:
         outcome = flag_unknown_keys(world, node, command, tree.with_key(needed), outcome_on)
         if outcome.doubt is None:
-            why = Reason(f"{as_typed(needed)} {known.lack}, but it is treated as existing", code=UNLISTED_KEY)
-            outcome = replace(outcome, doubt=(Status.ASSUMED, why, known.remedy(needed, is_named=True)))
+            outcome = replace(outcome, doubt=_assume_existing(known, needed))
 
     edits = [_reveal(edit, root, visible) for edit in outcome.edits]
     if isinstance(request, requests.DeleteValues):  # CONTENTS also stands for subkeys, which this command keeps
         edits = [edit for edit in edits if edit.name != CONTENTS]
     return replace(outcome, edits=tuple(edits))
+
+
+def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.Shell) -> RegistryOutcome:
+    """Return whether a physical key exists on the node that saves its first image, and what is assumed about it.
+
+    A key that may exist needs a stand-in, so that the image and every restore carry its unknown contents.
+    """
+    known, outcome = world.known_registry(node), make_success(shell, ())
+    if world.visible(known.current).at(key) is not None:
+        return outcome
+    if known.current.at(key) is not None:
+        return replace(outcome, doubt=_assume_existing(known, key))
+
+    # A key that some node had at the start has been deleted, or the cluster file lists it only for other nodes.
+    is_described = any(root.at(key) is not None for root in world.recorder.begin.registry.values())
+    is_in_hive = can_have_unlisted_entries(KeyPath(key.names[:1]))  # not if it is written as HKLM\SOFTWARE\...
+    is_absent = is_described or known.has_key(key) is False or is_likely_typo(known.listed, key)
+    if is_in_hive and not is_absent and _may_exist(world, node, requests.Target(key), CONTENTS):
+        return _ask_about_entries(world, shell, known, [(requests.Target(key), CONTENTS)])
+
+    why = f"{as_typed(key)} was not found on {node}, and Windows is assumed to reject a checkpoint for a missing key"
+    remedy = f"correct the path (relative to HKLM), create the key first, or {known.remedy(key, is_named=True)}"
+    return replace(outcome, error=Win32.FILE_NOT_FOUND, doubt=(Status.ASSUMED, why, remedy))
+
+
+def _assume_existing(known: KnownRegistry, key: KeyPath) -> tuple[Status, str, str]:
+    why = Reason(f"{as_typed(key)} {known.lack}, but it is treated as existing", code=UNLISTED_KEY)
+    return Status.ASSUMED, why, known.remedy(key, is_named=True)
 
 
 def _with_declared_data(request: requests.SetValue, root: KeyTree) -> requests.SetValue:
