@@ -94,6 +94,15 @@ def test_a_certain_failure_ends_the_search_early():
     assert result.to_json()["cases"]["checked"] == search.ENOUGH_FOR_FAILURE
 
 
+@pytest.mark.parametrize(("nodes", "passed"), [("'A', 'B'", None), ("'A', 'A'", False)])
+def test_an_incomplete_search_does_not_fail_a_change_that_each_node_can_get(monkeypatch, nodes, passed):
+    """Only a case with two other answers makes the change on both nodes, and the search does not reach it."""
+    monkeypatch.setattr(search, "ENOUGH_FOR_FAILURE", 3)
+    change = "icm $node { Set-Service Agent -StartupType Manual }"
+    result = check(f"foreach ($node in {nodes}) {{", f"if ({BUSY}) {{ {change} }}", "}")
+    assert result.passed is passed
+
+
 SAME_OWNER = (
     "$g, $h = (Get-ClusterGroup G).OwnerNode.Name, (Get-ClusterGroup H).OwnerNode.Name",
     f"if ($g -eq $h) {{ {EDIT} }} else {{ Invoke-Command $g {{ {EDIT} }} }}",

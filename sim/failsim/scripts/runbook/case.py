@@ -251,12 +251,15 @@ def find_command(verdicts: Sequence[Verdict], location: Location | None) -> str:
     return ""
 
 
-def find_failing(cases: Sequence[CheckedCase]) -> dict[Action, bool]:
+def find_failing(cases: Sequence[CheckedCase], *, is_partial: bool = False) -> dict[Action, bool]:
     """Each action that fails in some case, and whether that is certain: only a further failing command prevents it.
 
     A script stops a resource and then edits its key. The edit is lost without any forced error, and is kept only if
     the stop is made to fail, so the loss is certain. If the stop depends on an unknown condition instead, another case
     keeps the edit without any error, so the loss is not certain.
+
+    `is_partial`: some cases have not run. If each node gets an unprotected change in one case or another, a
+    combination of their answers may make it on all nodes, so that failure is not certain either.
     """
 
     def is_certain(action: Action) -> bool:
@@ -264,11 +267,24 @@ def find_failing(cases: Sequence[CheckedCase]) -> dict[Action, bool]:
         for case in cases:
             # A success is an alternative to this failure only if it needs no error that this case lacks.
             if case.fails(action) and not any(errors <= case.forced_errors for errors in errors_of_successes):
-                return True
+                return not (is_partial and _reaches_every_node(action, cases))
         return False
 
     failing = dict.fromkeys(action for case in cases for action in case.actions if case.fails(action))
     return {action: is_certain(action) for action in failing}
+
+
+def _reaches_every_node(action: Action, cases: Sequence[CheckedCase]) -> bool:
+    """Whether each node gets this change as an unprotected write in at least one of the cases."""
+    nodes = {
+        write.node
+        for case in cases
+        for write in case.verdict.writes
+        if write.fate is Fate.UNPROTECTED
+        and write.location == action.location
+        and to_action(case.verdict, write).change == action.change
+    }
+    return nodes.issuperset(cases[0].verdict.begin.nodes)
 
 
 def list_example_tokens(check: Check) -> list[str]:

@@ -85,7 +85,7 @@ class Decision:
         sites, cases = self._rollback_sites, self.cases
         failing = {
             action: always
-            for action, always in find_failing(cases).items()
+            for action, always in find_failing(cases, is_partial=bool(self.searched.left)).items()
             if not (sites and is_only_rolled_back(action, sites, cases))
         }
         failing |= find_failing_rollbacks(sites, cases)
