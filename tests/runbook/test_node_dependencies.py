@@ -47,6 +47,13 @@ LOGS = (
         ("a.cmd", f"set N=%1\nreg add \\\\%N%\\{KEY} /v Port /d 1 /f", {"arguments": ["BIRCH"]}, "role as %N%"),
         ("a.ps1", f"$n = (Get-ClusterNode)[1].Name\nicm $n {{ {PORT} }}", {}, "change the lookup that sets $n"),
         ("a.ps1", f"foreach ($n in (Get-ClusterNode).Name) {{\n  icm $n {{ {SET} x }}\n  break\n}}", {}, "skips the"),
+        (
+            "a.ps1",
+            f"function Log([string[]]$n) {{ }}\nforeach ($n in Get-ClusterNode) {{\nicm $n {{ {SET} x }}\nbreak\n}}",
+            {},
+            "$n is set to each node in turn, and that no condition skips",
+        ),
+        ("a.ps1", f"$all = Get-ClusterNode\n$n = $all[1].Name\nicm $n {{ {SET} x }}", {}, "$n is set to each node"),
         ("a.ps1", f"param($N)\nicm $N {{\n{PORT}\n{RESTART}\n}}", {"arguments": ["BIRCH"]}, "owns the role as -N"),
         ("a.ps1", f"param($N)\nicm $N {{\n{SET} x\n{RESTART}\n}}", {"arguments": ["BIRCH"]}, "its name as -N"),
         ("a.ps1", f"Copy-Item a.lic C:\\a.lic\n{PORT}", {"on": "BIRCH"}, OWNER),

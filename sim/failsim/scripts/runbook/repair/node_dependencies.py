@@ -266,6 +266,9 @@ def _describe_choice(target: str, barriers: FixBarriers, everywhere: bool) -> st
     if _LOOKUP.search(text):
         if _ALL_NODES.match(text) or _loses_on_every_node(barriers.run):  # the lookup leaves out no node
             return "make sure that no error or condition skips the change on a node" if everywhere else EDIT_OWNER
+        # One line lists every node. The others may filter that list, or set an unrelated variable of the same name.
+        if everywhere and any(map(_ALL_NODES.match, text.splitlines())):
+            return f"make sure that {target} is set to each node in turn, and that no condition skips the change"
         return f"change the lookup that sets {target}, so that it returns {_EVERY_NODE if everywhere else _OWNER_NODE}"
     if parameters or _ARGUMENT.search(text):
         how = "run the script for every node, with its name" if everywhere else PASS_OWNER
