@@ -99,7 +99,8 @@ def test_an_incomplete_search_does_not_fail_a_change_that_each_node_can_get(monk
     """Only a case with two other answers makes the change on both nodes, and the search does not reach it."""
     monkeypatch.setattr(search, "ENOUGH_FOR_FAILURE", 3)
     change = "icm $node { Set-Service Agent -StartupType Manual }"
-    result = check(f"foreach ($node in {nodes}) {{", f"if ({BUSY}) {{ {change} }}", "}")
+    guard = f"function Test-Idle {{ $busy = {BUSY}; if ($busy) {{ return $false }} else {{ return $true }} }}"
+    result = check(guard, f"foreach ($node in {nodes}) {{", f"if (Test-Idle) {{ {change} }}", "}")
     assert result.passed is passed
 
 
