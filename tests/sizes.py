@@ -103,6 +103,7 @@ KILLS = sized(4, 200)  # of processes on files; on Wine a quarter, up to 40
 SEEDS = sized(3, 500)  # of each scenario that is checked
 SCHEDULES = sized(20, 250)  # of each small case, that are run again
 SAMPLES = sized(30, 10_000)  # runs compared with the regions of a loss map
+MAPS = sized(1, 40)  # generated scenarios whose loss map is compared with runs, and with all paths
 DAYS_OF_THE_ENGINE = sized(20, 2_000)
 SCENARIOS = sized(15, 2_000)  # that Hypothesis generates
 OUTAGE_LIMITS = sized(2, 30)

@@ -12,8 +12,8 @@ FOLDER = Path(__file__).parent.parent.parent / "scenarios"
 INTRODUCTION = """\
 # Example scenarios and scripts
 
-**Read the numbered lessons first, in order.** Lessons 01 to 05 show when a registry change is kept or lost. The others
-cover failover, quorum, sites and maintenance. Each scenario explains itself under `about:`.
+**Read the numbered lessons first, in order.** Lessons 01 to 05 and 16 show when a registry change is kept or lost. The
+others cover failover, quorum, sites and maintenance. Each scenario explains itself under `about:`.
 
 ```text
 failsim run scenarios/01-edit-while-offline.yaml

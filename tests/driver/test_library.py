@@ -55,6 +55,7 @@ def test_the_library_reaches_every_fate_and_cause() -> None:
         ("13-rolling-patch", "-Force -Wait", "-Force", "at most 10 s of downtime"),
         ("14-failed-rollback", "-Value 80800", "-Value 8080", "first rollback: expected lost"),
         ("15-version-matrix", "NodeAndDiskMajority", "NodeMajority, lower_priority: NODE2", "quorum: expected kept"),
+        ("16-edit-during-restart", "[1s, 100s]", "[30s, 100s]", "edit: expected kept, found lost"),
     ],
 )
 def test_a_lesson_fails_without_its_cause(name: str, old: str, new: str, failure: str) -> None:

@@ -100,7 +100,9 @@ def check_words(drawn, scenario, draw):
     """A fate that is called certain has no other in its range, and an edit before the fix's time is kept."""
     picture, time = drawn.picture, r"(\d+ min(?: [\d.]+ s)?|[\d.]+ s)"
     claims = []
-    if found := re.search(rf"(?:is (\w+) if it is set|be (\w+) .*, and always is) between {time} and {time}", picture.window):
+    if found := re.search(
+        rf"(?:is (\w+) if it is set|be (\w+) .*, and always is) between {time} and {time}", picture.window
+    ):
         claims.append((found[1] or found[2], read_time(found[3]), read_time(found[4])))
     if found := re.search(rf"before .* at {time}\. It is then kept", picture.fix):
         lead = re.search(rf"more than {time}", picture.fix)
@@ -133,5 +135,5 @@ def check_seed(seed):
         assert {part.fates for part in drawn.parts} == listed.keys()
         for fates, pieces in listed.items():
             mapped = [part.piece for part in drawn.parts if part.fates == fates]
-            assert not subtract(pieces, mapped) and not subtract(mapped, pieces), fates
+            assert subtract(pieces, mapped) == subtract(mapped, pieces) == [], fates
     return tally

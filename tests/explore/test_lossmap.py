@@ -18,7 +18,9 @@ from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests import sizes
+from tests.explore import generated_maps
 from tests.library import ROOT, scenario
+from tests.support.builder import do, nodes
 
 SPAN = st.tuples(st.integers(-6, 6), st.integers(-6, 6)).map(lambda pair: (min(pair), max(pair)))
 PIECES = st.builds(ConvexArea, SPAN, SPAN, SPAN)
@@ -185,3 +187,25 @@ def test_the_command_draws_the_map(capsys: pytest.CaptureFixture[str]) -> None:
     document = json.loads(capsys.readouterr().out)
     assert document.pop("summary")["passed"] is False
     assert document == failsim.loss_map(scenario("race-with-failover"), "edit", "step/2").to_json() | {"file": file}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(sizes.MAPS))
+def test_a_generated_map_agrees_with_runs_and_with_all_paths(seed: int) -> None:
+    assert generated_maps.check_seed(seed)["runs"]
+
+
+def test_a_passive_edit_has_the_fate_of_each_owner_that_a_move_can_choose() -> None:
+    shop = nodes("A", "B", "C", release=2016).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
+    edit = do(generated_maps.EDIT, at={"between": ["1s", "49s"]}, on="B", as_="edit")
+    drawn = failsim.loss_map(shop.steps(edit, do("Move-ClusterGroup Shop", at="20s")).load(), "edit")
+    for at in (1_000_000, 16_000_000, 21_000_000):
+        assert drawn.fates(at) == {(("edit", "lost"),), (("edit", "stranded"),)}
+
+
+@given(PIECES, PIECES)
+def test_the_rest_of_a_piece_has_each_other_point_once(one: ConvexArea, other: ConvexArea) -> None:
+    rest = one.without(other)
+    for x in range(-6, 7):
+        for y in range(-6, 7):
+            assert sum(piece.holds(x, y) for piece in rest) == (one.holds(x, y) and not other.holds(x, y))

@@ -172,6 +172,19 @@ def capture(arguments: list[str], files: dict[str, str], selector: str, width: i
         return page.locator(selector).screenshot(animations="disabled")
 
 
+def map_lesson() -> failsim.LossMap:
+    return failsim.loss_map(ROOT / "scenarios" / "16-edit-during-restart.yaml", "edit")
+
+
+def draw_loss() -> bytes:
+    """Return the figure of `failsim check --figure` for the lesson on a restart."""
+    from failsim.report.figures import as_png, drawn, loss_picture_size, style
+
+    found = map_lesson()
+    with style(**{"savefig.dpi": 110}):
+        return as_png(drawn(found.plot, loss_picture_size(found.picture)))
+
+
 def capture_review() -> bytes:
     """Return the diagram of a design review."""
     files = {"witness.yaml": read_example("how-to/review-design.md", "witness.yaml")}
@@ -195,6 +208,7 @@ def main() -> None:
     pictures |= {
         "layers.svg": draw_layers(),
         "design-review.png": capture_review(),
+        "loss-window.png": draw_loss(),
         "lost-edit.png": capture_lost_edit(),
         "outage-bar.png": capture_outage(),
     }

@@ -136,6 +136,12 @@ def test_the_readmes_suite_passes_and_then_catches_the_harmful_change(tmp_path: 
     assert (tmp_path / "failsim-reports" / "index.html").is_file()
 
 
+def test_the_readmes_pytest_test_fails_with_the_picture(tmp_path: Path) -> None:
+    next(follow_readme(tmp_path))
+    with chdir(tmp_path), pytest.raises(AssertionError, match=r"Port = 8080 +kept +LOST +kept"):
+        runpy.run_path("test_restart.py")["test_the_edit_survives_at_any_time"]()
+
+
 @pytest.mark.parametrize(("page", "number"), of_language("yaml"))
 def test_documented_scenario_meets_its_expectations(page: Path, number: int, tmp_path: Path) -> None:
     block = list(blocks(page))[number]

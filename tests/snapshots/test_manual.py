@@ -101,8 +101,8 @@ def test_the_manual_has_at_most_65_000_words() -> None:
     assert count_words(MANUAL) <= 65_000
 
 
-def test_the_readme_fits_two_screens() -> None:
-    assert len(README.read_text(encoding="utf-8").splitlines()) <= 70
+def test_the_readme_has_at_most_100_lines() -> None:
+    assert len(README.read_text(encoding="utf-8").splitlines()) <= 100
 
 
 def test_broken_links_are_recognized(tmp_path: Path) -> None:

@@ -12,15 +12,16 @@ def follow_readme(folder: Path) -> Iterator[tuple[str, str]]:
     """Yield each command with the output that the README shows. Between them, edit the cluster file as it says."""
     page = ROOT / "README.md"
     text = page.read_text(encoding="utf-8")
-    (cluster,) = (block.text for block in blocks(page) if block.name == "cluster.yaml")
-    (init,) = re.findall(r"Run `(failsim init [^`]+)`", text)
+    files = {block.name: block.text for block in blocks(page) if block.name}
+    review, init = re.findall(r"Run `(failsim [^`]+)`", text)
     ((key, harmful),) = re.findall(r"Replace the `(\w+)` line with `([^`]+)`", text)
-    review, passing, failing = re.findall(r"(?s)```console\n\$ (.*?)\n(.*?)```", text)
+    window, passing, failing = re.findall(r"(?s)```console\n\$ (.*?)\n(.*?)```", text)
 
-    file = folder / "cluster.yaml"
-    file.write_text(cluster, encoding="utf-8")
-    yield review
+    for name, content in files.items():
+        (folder / name).write_text(content, encoding="utf-8")
+    yield window
+    yield review, "...\n"
     yield init, "...\n"
     yield passing
-    file.write_text(re.sub(rf"{key}:.*", harmful, cluster), encoding="utf-8")
+    (folder / "cluster.yaml").write_text(re.sub(rf"{key}:.*", harmful, files["cluster.yaml"]), encoding="utf-8")
     yield failing

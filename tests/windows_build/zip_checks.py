@@ -137,7 +137,7 @@ def outline(result: Result) -> tuple[int, list[str]]:
 def test_readme_commands(windows: System) -> None:
     system = windows._replace(folder=windows.folder / "readme")
     system.folder.mkdir()
-    for (command, shown), code in zip(follow_readme(system.folder), (0, 0, 0, 1), strict=True):
+    for (command, shown), code in zip(follow_readme(system.folder), (1, 0, 0, 0, 1), strict=True):
         result = system.run(*shlex.split(command)[1:])
         assert result.code == code, result
         assert shown.rpartition("...\n")[2] in result.out + result.err, result

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from contextlib import nullcontext
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 import click
 from msgspec.structs import asdict, replace
@@ -54,6 +54,8 @@ from failsim.report.page import exploration
 from failsim.report.result_summary import add_summary, get_summary
 from failsim.results import replay_failures, to_document
 from failsim.scenario.model import Fault, Scenario
+
+Result = TypeVar("Result", Check, LossMap)
 
 LONG_SEARCH = 1_000
 """This many branches take several seconds."""
@@ -255,9 +257,7 @@ def check(
     at_most, jobs = at_most or AT_MOST, jobs or 1
     limits = Limits(within, max_memory, jobs)
     click.get_current_context().with_resource(limits.applied())
-    if figure is not None:
-        check_figure(figure)
-        windows = windows or _list_step_windows(found)
+    windows = _choose_windows(found, windows, figure)
     if tolerate is not None:
         found = replace(found, tolerate=tolerate)
     found = share_default_run(replace(found))  # a copy, so that the runs of a suite are not all kept
@@ -270,9 +270,7 @@ def check(
         stopped = result is not None and result.interrupted
         drawing = _compute_map(found, windows, policy, until, at_most, limits) if windows and not stopped else None
 
-    if strict:
-        result = None if result is None else result.as_strict()
-        drawing = None if drawing is None else drawing.as_strict()
+    result, drawing = _apply_strict(result, strict), _apply_strict(drawing, strict)
     outcomes = [outcome for outcome in (result, drawing) if outcome is not None]
     doubt = result is not None and find_excuse(found, result.failure_lines) and doubt_excuse(found, result.unfinished)
     if not stopped and limits.should_repeat(None if doubt else combine_results(*(each.passed for each in outcomes))):
@@ -291,6 +289,10 @@ def check(
         print_stderr(f"{found.file}: INCONCLUSIVE: {doubt}")
         return exit_code(None)
     return _conclude(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
+
+
+def _apply_strict(outcome: Result | None, strict: bool) -> Result | None:
+    return outcome.as_strict() if strict and outcome is not None else outcome
 
 
 def _conclude(scenario: Scenario, outcomes: list[Check | LossMap], *, is_last: bool) -> int:
@@ -372,10 +374,13 @@ def _compute_map(
         fail(f"{scenario.file}: {error}")
 
 
-def _list_step_windows(scenario: Scenario) -> tuple[str, ...]:
-    """The time ranges that --figure maps unless --map names any."""
-    names = tuple(name for name, _ in open_choices.windows(scenario) if name.startswith("step/"))
-    if len(names) not in (1, 2):
+def _choose_windows(scenario: Scenario, named: tuple[str, ...], figure: str | None) -> tuple[str, ...]:
+    """Return the time ranges to map. Unless --map names any, --figure takes those of the steps."""
+    if figure is None:
+        return named
+    check_figure(figure)
+    names = named or tuple(name for name, _ in open_choices.windows(scenario) if name.startswith("step/"))
+    if not named and len(names) not in (1, 2):
         fail(f"{scenario.file}: --figure needs one or two steps with 'at: {{between: [...]}}', or --map to name them")
     return names
 

@@ -247,7 +247,9 @@ class _MapSearch(PathSearch):
 
     def _should_continue(self, run: ActiveRun) -> bool:
         forget_unread(run.world)
-        return super()._should_continue(run)
+        if should_continue := super()._should_continue(run):
+            self.path.before_fork()  # a replay from an earlier point would not forget, and so would fork differently
+        return should_continue
 
     def _is_known(self, state: Fingerprint) -> bool:
         return self._merged is not None and self._merged.covers(state)

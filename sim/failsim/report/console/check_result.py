@@ -65,24 +65,15 @@ def show_check(
     if picture:
         unexplained = show_picture(picture, failures, out)
         failures = failures if verbose else unexplained
-    elif example is not None and example.failed:
-        headline = build_headline(example, example.failure_lines)
-        show_answer((headline.what, headline.story, *summary.causes, summary.next_step), out)
-        summary = replace(summary, causes=(), next_step="")
-        if any(line != DEFAULT_END for line in describe_bounds(document["bounds"])):
-            out.print()
-    for line in describe_bounds(document["bounds"]):
-        if line != DEFAULT_END and (verbose or not picture):  # the summary counts the end
-            print_item(out, convert_long_times(line), style="dim")
+    if verbose or not picture:
+        summary = _show_opening(summary, None if picture else example, document, out)
 
     tokens = ReplayPrinter(out, verbose=verbose)
     for label, writes in document["writes"].items():
-        if picture and picture.fix and label == picture.label and example is not None and failures != summary.failures:
-            _show_typical(label, example, out)
-            tokens.show(document["counterexample"], indent=2)
-            continue
+        if picture and picture.fix and label == picture.label and failures != summary.failures:
+            _show_typical(label, document["counterexample"], replay, tokens, out)
         # In a test of availability, a label can just name a step, such as a reboot.
-        if writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
+        elif writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
             out.print()
             _show_label(label, document, expect, replay, tokens, out)
     _show_unlabeled(document, tokens, out)
@@ -106,6 +97,20 @@ def show_check(
     if unfinished and (ways := list(suggest_smaller_search(document["bounds"], roles, has_commands=has_commands))):
         summary = replace(summary, next_step=f"To make the check finish, {', or '.join(ways)}.")
     show_summary(summary, out, verbose=verbose)
+
+
+def _show_opening(summary: Summary, example: Verdict | None, document: Document, out: Console) -> Summary:
+    """Print the headline of a failure, and what the check varies. Return the summary without what is now said."""
+    bounds = [line for line in describe_bounds(document["bounds"]) if line != DEFAULT_END]  # the summary counts that
+    if example is not None and example.failed:
+        headline = build_headline(example, example.failure_lines)
+        show_answer((headline.what, headline.story, *summary.causes, summary.next_step), out)
+        summary = replace(summary, causes=(), next_step="")
+        if bounds:
+            out.print()
+    for line in bounds:
+        print_item(out, convert_long_times(line), style="dim")
+    return summary
 
 
 def _shorten_pass(summary: Summary, outage: str, document: Document, expect: Expect) -> tuple[Summary, str]:
@@ -201,11 +206,12 @@ def _show_label(
         print_item(out, "makes no change in some timings")
 
 
-def _show_typical(label: str, example: Verdict, out: Console) -> None:
+def _show_typical(label: str, token: str, replay: ReplayFunction, tokens: ReplayPrinter, out: Console) -> None:
     """The picture has the fates, and a fix for every timing, so one example of the loss is enough."""
     print_paragraph(out, "For example:")
-    for sentence in example.writes[label].why:
+    for sentence in replay(token).writes[label].why:
         print_item(out, f"{choose_symbols(out)['bullet']} {sentence}")
+    tokens.show(token, indent=2)
 
 
 def _show_departures(departures: list[str], out: Console) -> None:
