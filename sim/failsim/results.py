@@ -206,7 +206,8 @@ class LossMap(lossmap.LossMap, kw_only=True):
             for region in document["regions"]
             if label in region["fates"]
         ]
-        return loss_map(regions, ax, **dict(zip(("x", "y"), names, strict=False)), title=self.scenario.title)
+        title = self.scenario.title if write is None else f"{self.scenario.title}: the fate of {label}"
+        return loss_map(regions, ax, **dict(zip(("x", "y"), names, strict=False)), title=title)
 
     def __repr__(self) -> str:
         fates = (f"{label} {fate}" for part in self.parts for label, fate in part.fates)

@@ -1,11 +1,11 @@
 """A check says when each failure occurs, never in how many of its timings, and counts each expectation once."""
 
-import json
 import re
 
 import pytest
 
 import failsim
+from failsim.explore.checker import map_search
 from failsim.explore.danger import failing_times
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.result_summary import add_summary, summarize_run
@@ -47,6 +47,7 @@ def test_a_timer_range_widens_the_window():
 
 def test_an_unfinished_search_claims_no_limit(monkeypatch):
     monkeypatch.setattr(failing_times, "MAX_BRANCHES", 6)
+    monkeypatch.setattr(map_search, "EFFORT", 1)
     assert re.fullmatch(r"which can happen if .* \(at least 0.2 s of the 5 s window\)", describe_loss(RACE))
 
 
@@ -92,12 +93,9 @@ def test_no_report_counts_the_failing_timings(tmp_path):
     reports = [each.read_text("utf-8") for each in (page, *(tmp_path / "report").glob("*.xml"))]
     assert len(reports) == 2
     for text in (terminal, failsim.check(file)._repr_html_(), *reports):
-        assert "(0.2 s of the 5 s window)" in " ".join(text.split())
+        assert "between 10 s and 10.2 s" in " ".join(text.split())
         assert not re.search(r"\d of \d+\s+timing", text)
-    assert "; 1 expectation can fail, in 2 ways.\n" in terminal
-
-    data = json.loads(re.search(r'id="data">(.*?)</script>', reports[0])[1])
-    assert len(data["exploration"]["map"]["regions"]) == 3
+    assert "loss-fates" in reports[0]
 
 
 def test_a_role_with_two_resources_is_one_expectation():

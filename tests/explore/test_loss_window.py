@@ -1,6 +1,7 @@
 """A failing check states the window of a loss, draws it, shows a typical example, and gives a fix for every timing."""
 
 import json
+from itertools import pairwise
 
 import pytest
 
@@ -13,6 +14,7 @@ from tests.support.click_runner import call
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81"
 STOP, START = do("Stop-ClusterGroup Shop", at="20s"), do("Start-ClusterGroup Shop", at="50s")
+BACK = do("Move-ClusterGroup Shop A", at="60s")
 FIX = "Fix: make the change before {} at 20 s. It is then kept in every timing."
 
 
@@ -52,6 +54,18 @@ WINDOWS = {
         "from when Till goes offline until the end of its range.",
         FIX.format("Move-ClusterGroup Shop"),
     ),
+    "a start soon after the stop, which is not the cause": (
+        build(edit(), STOP, do("Start-ClusterGroup Shop", at="25s")),
+        "Port = 81 is lost if it is set between 21 s and 25.1 s, while Till is offline or starting: "
+        "from when Till goes offline until its checkpoint is restored.",
+        FIX.format("Stop-ClusterGroup Shop"),
+    ),
+    "an edit that follows the role, so that no one node has the states": (
+        build(edit(high="55s", on={"owner_of": "Shop"}), STOP, do("Move-ClusterGroup Shop", at="30s"), START, BACK),
+        "Port = 81 is lost if it is set between 21 s and 50.1 s: "
+        "from when Till goes offline until its checkpoint is restored.",
+        FIX.format("Stop-ClusterGroup Shop"),
+    ),
     "a crash, which no fix can foresee": (
         build(edit(), fault("crash", "A", at="20s")),
         "Port = 81 is lost if it is set between 19.8 s and 20 s, while Till is online: "
@@ -66,6 +80,41 @@ def test_the_window_is_merged_over_its_causes(scenario, window, fix):
     picture = failsim.check(scenario).picture
     assert (picture.window, picture.fix) == (window, fix)
     assert failsim.loss_map(scenario, "edit").picture == picture
+
+
+def test_the_states_are_omitted_if_another_step_has_the_range():
+    stop = do("Stop-ClusterGroup Shop", at={"between": ["1s", "40s"]})
+    picture = failsim.check(build(do(SET, at="30s", on="A", as_="edit"), stop, START)).picture
+    assert picture.window == "Port = 81 is lost if step 2 comes between 1 s and 29 s."
+    assert [row.name for row in picture.rows] == ["Port = 81"]
+
+
+def test_a_fate_of_the_whole_range_has_no_boundaries():
+    picture = failsim.loss_map(build(edit(high="9s", on="B")), "edit").picture
+    assert picture.window == "Port = 81 is stranded if it is set at any time between 1 s and 9 s, while B is passive."
+
+
+def test_a_silent_loss_comes_before_a_longer_rejection():
+    picture = failsim.check(build(edit(), STOP, fault("crash", "A", at="25s"))).picture
+    assert picture.window.startswith("Port = 81 is ")
+    assert picture.window.endswith("It can also be rejected between 25 s and 100 s.")
+
+
+def test_no_column_repeats_the_one_before():
+    picture = failsim.check(build(edit(), do("Move-ClusterGroup Shop", at="20s"), cluster=VARYING)).picture
+    assert all(one != other for one, other in pairwise(zip(*(row.cells for row in picture.rows), strict=True)))
+
+
+def test_rows_with_the_same_change_are_named_by_their_labels():
+    picture = failsim.check(build(edit(), STOP, START, do(SET, at="2min", on="B", as_="again"))).picture
+    assert [row.name for row in picture.rows if row.label] == ["edit", "again"]
+
+
+@pytest.mark.parametrize("key", [r"SOFTWARE\Litware, Inc.", r"SOFTWARE\Margie's"])
+def test_punctuation_in_a_key_does_not_blur_the_window(key):
+    punctuated = nodes("A", "B", release=2022).checkpoint("Shop", "Till", key, Port=80)
+    step = {**edit(), "do": f'Set-ItemProperty "HKLM:\\{key}" Port 81'}
+    assert failsim.check(build(step, STOP, START, cluster=punctuated)).picture == failsim.check(RESTART).picture
 
 
 def test_the_picture_has_the_states_above_the_fates():
@@ -153,6 +202,21 @@ def test_the_command_saves_the_figure(tmp_path):
     (file := tmp_path / "restart.yaml").write_text(RESTART.to_yaml(), encoding="utf-8")
     assert call("check", str(file), "--figure", str(figure := tmp_path / "lost.svg")).exit_code == 1
     assert all(f"<!-- {text} -->" in figure.read_text("utf-8") for text in ("LOST", "offline", "50.1 s", "Till on A"))
+
+
+@pytest.mark.slow
+def test_a_figure_of_two_ranges_shows_the_write_that_is_lost(tmp_path):
+    first = do(SET.replace("Port", "Other"), at={"between": ["1s", "5s"]}, on="A", as_="first")
+    (file := tmp_path / "two.yaml").write_text(build(first, edit("10s"), STOP, START).to_yaml(), encoding="utf-8")
+    call("check", str(file), "--figure", str(figure := tmp_path / "two.svg"))
+    assert all(text in figure.read_text("utf-8") for text in ("<!-- lost -->", "the fate of edit"))
+
+
+def test_an_incomplete_map_is_not_saved(tmp_path):
+    (file := tmp_path / "restart.yaml").write_text(RESTART.to_yaml(), encoding="utf-8")
+    result = call("check", str(file), "--at-most", "2", "--figure", str(figure := tmp_path / "lost.png"))
+    assert "not written, because the map is incomplete" in result.output
+    assert not figure.exists()
 
 
 def test_a_figure_needs_a_time_range(tmp_path):

@@ -72,14 +72,18 @@ def test_a_key_that_is_listed_only_for_another_node_is_rejected():
     assert REJECTED in shown(result)
 
 
-def test_steps_need_cases_or_a_listed_key():
-    steps = CLUSTER.steps(ADD, do(EDIT, as_="edit"), "Move-ClusterGroup G")
-    without_cases = steps.run()
-    assert without_cases.passed is None
-    assert [entry.remedy.startswith("add 'cases: all'") for entry in without_cases.unresolved] == [True]
+def test_a_key_that_is_created_if_it_is_missing_is_protected():
+    assert check(rf"if (-not (Test-Path HKLM:\{KEY})) {{ New-Item HKLM:\{KEY} -Force }}", ADD, EDIT).passed is True
 
-    with_cases = steps.having(cases="all").run()
-    assert (with_cases.passed, with_cases.writes["edit"].fate) == (True, "kept")
+
+@pytest.mark.parametrize("cases", [{}, {"cases": "all"}])
+def test_steps_assume_the_key_with_and_without_cases(cases):
+    def run(*steps):
+        return CLUSTER.steps(ADD, *steps).having(**cases).expect(changes="survive").run()
+
+    online, offline = run(do(EDIT, as_="edit"), "Move-ClusterGroup G"), run(STOP, do(EDIT, as_="edit"), START)
+    assert (online.passed, online.writes["edit"].fate) == (True, "kept")
+    assert (offline.passed, offline.writes["edit"].cause) == (False, "offline-edit")
 
 
 def test_a_step_that_replaces_the_key_ends_its_monitoring():

@@ -33,6 +33,7 @@ from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.files.csv_text import to_csv
 from failsim.gate.known_failures import doubt_excuse, find_excuse
+from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.judge.failure import Subject
 from failsim.judge.result import combine_results, decide, exit_code
@@ -388,13 +389,15 @@ def _choose_windows(scenario: Scenario, named: tuple[str, ...], figure: str | No
 def _write_map_figure(name: str, drawing: LossMap) -> None:
     from failsim.report.figures import MAP_SIZE, loss_picture_size  # noqa: PLC0415 - matplotlib is optional
 
-    size = loss_picture_size(drawing.picture) if drawing.picture else MAP_SIZE
-    labels = [label for part in drawing.parts for label, _ in part.fates]
-    if not labels:
+    if not drawing.complete:
+        print_stderr(f"{name}: not written, because the map is incomplete")
+        return
+    fates = [each for part in drawing.parts for each in part.fates]
+    if not fates:
         fail(f"{name}: not written, because no step with a label changes the registry; add one, such as 'as: edit'")
-    write_figure(
-        name, partial(results.LossMap(**asdict(drawing)).plot, write=None if drawing.picture else labels[0]), size
-    )
+    label, _ = min(fates, key=lambda each: all(Fate(fate).survives for fate in each[1].split("+")))
+    write, size = (None, loss_picture_size(drawing.picture)) if drawing.picture else (label, MAP_SIZE)
+    write_figure(name, partial(results.LossMap(**asdict(drawing)).plot, write=write), size)
 
 
 def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:

@@ -749,7 +749,8 @@ def _require_literals(given: Given) -> None:
     type_name = (_type_argument(given) or Word("", 0)).text.lower()
     for parameter, word in given.items():
         is_byte_list = parameter == "Value" and type_name == "binary" and word.bare and word.text[:1] not in ("[", "$")
-        if any(char in word.text for char in _SPECIAL_CHARS) and not is_byte_list:
+        is_quoted_key = parameter in ("Path", "LiteralPath") and not word.bare  # as in `Litware, Inc.` or `Margie's`
+        if set(word.text).intersection(_SPECIAL_CHARS).difference("'," if is_quoted_key else "") and not is_byte_list:
             raise _needs_script(f"the argument {show(word.text)}", word.offset)
 
 

@@ -11,7 +11,7 @@ Units:    microseconds.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import pairwise
+from itertools import groupby, pairwise
 from textwrap import shorten
 from typing import NamedTuple
 
@@ -44,7 +44,7 @@ MAX_NAME = 16
 """A longer name of a resource is not repeated in each row."""
 
 NEAR = 5 * SECOND
-"""A boundary is described by an event that follows within this time."""
+"""A boundary is described by a crash, and blamed on a stop, that follows within this time."""
 
 PASSIVE, DOWN = "passive", "down"
 """The states of a node. All others are states of the resource."""
@@ -64,8 +64,6 @@ class _Problem(NamedTuple):
     """A period in which the writes of a label fail their expectation, or at least do not survive."""
 
     is_failure: bool
-    is_lost: bool
-    length: int
     bounds: Bounds
     label: str
     fate: str
@@ -81,7 +79,7 @@ class WindowMap:
         (self.name,), (self.bounds,) = drawing.names, drawing.list_bounds()
         self.work, self.axis = work, describe_axis(work.scenario, self.name)
         self.pieces = [(ending.outcome, round_ties(piece.first)) for ending, piece in drawing.list_pieces()]
-        self.worst = max(self._list_problems(), default=None)
+        self.worst = max(self._list_problems(), key=self._rank, default=None)
 
         start, end = self.worst.bounds if self.worst else self.bounds
         margin = (end - start) // 4
@@ -89,11 +87,16 @@ class WindowMap:
         self.example = self._run(self.time)
 
     def _list_problems(self) -> Iterator[_Problem]:
-        for outcome, (start, end) in self.pieces:
+        for outcome, bounds in self.pieces:
             for label, fates, _ in outcome.writes:
                 is_failure = any(get_failure(line).heading == (Subject.WRITES, label) for line in outcome.failures)
                 if is_failure or not all(fate.survives for fate in fates):
-                    yield _Problem(is_failure, Fate.LOST in fates, end - start, (start, end), label, "+".join(fates))
+                    yield _Problem(is_failure, bounds, label, "+".join(fates))
+
+    def _rank(self, problem: _Problem) -> tuple[int, ...]:
+        """A silent loss is worse than a rejected edit. Then the longest period counts, and its longest cause."""
+        fates, periods = problem.fate.split("+"), (self._find_period(problem), problem.bounds)
+        return problem.is_failure, Fate.LOST in fates, Fate.STRANDED in fates, *(high - low for low, high in periods)
 
     def _run(self, at: int, *, is_slow: bool = False) -> RunResult:
         timers = make_choice_source(replace(self.work.scenario, has_longest_times=is_slow), None)
@@ -112,20 +115,24 @@ class WindowMap:
         runs = (self._run(self.bounds[1], is_slow=is_slow).verdict() for is_slow in (False, True))
         fast, slow = (_Reference(run.reading, resource, write.node) for run in runs)
 
-        states = fast.list_states(*self.bounds)
-        columns = self._list_columns(at for changes in states.values() for at in changes)
+        # The states are those that the mapped step finds, so they would mislead if another step makes the change.
+        states = fast.list_states(*self.bounds) if self._is_own_time(write.label or "") else {}
+
+        def list_cells(column: Bounds) -> list[Cell]:
+            of_nodes = ((_get_state(changes, column[0]),) for changes in states.values())
+            return [*of_nodes, *(self._list_fates(label, column) for label in labels)]
+
+        periods = self._list_columns(at for changes in states.values() for at in changes)
+        columns = [next(equal) for _, equal in groupby(periods, list_cells)]
         if len(columns) > MAX_COLUMNS:
             return None
         short = resource if len(resource or "") <= MAX_NAME else "Resource"  # the caption has the name too
-        rows = [
-            PictureRow(f"{short} on {node}", tuple((_get_state(changes, start),) for start, _ in columns))
-            for node, changes in states.items()
-        ]
         names = {label: change or _name_change(verdict, label) for label in labels}
-        rows += (
-            PictureRow(name, tuple(self._list_fates(label, each) for each in columns), label)
-            for label, name in names.items()
-        )
+        if len(set(names.values())) < len(names):
+            names = {label: label for label in labels}
+        headings = [*((f"{short} on {node}", "") for node in states), *((names[label], label) for label in labels)]
+        cells = zip(*map(list_cells, columns), strict=True)
+        rows = [PictureRow(name, row, label) for (name, label), row in zip(headings, cells, strict=True)]
 
         subject = f"{self.axis['name']} {'comes' if self.axis['instant'] else 'is'}"
         caption = f"result if {subject}{' at' * bool(self.axis['instant'])} each of these times"
@@ -174,7 +181,11 @@ class WindowMap:
         if first >= last or any(first < high and low < last for low, high in others):
             return f"{possible}."
 
-        certain, during = f"{change} is {worst.fate} if {subject}", fast.describe_states(first, last)
+        certain, during = f"{change} is {worst.fate} if {subject}", ""
+        if self._is_own_time(worst.label) and self._list_nodes(worst.label, first + 1, last - 1) == {fast.node}:
+            during = fast.describe_states(first, last)
+        if (first, last) == self.bounds:
+            return f"{certain} at any time {_describe_range(start, end)}{during}."
         since, until = (self._name_boundary(fast, slow, *times) for times in ((start, first), (last, end)))
         until = until.removeprefix("when ")
         if (start, end) == (first, last):
@@ -184,6 +195,10 @@ class WindowMap:
             named = f"from {since} ({_join_times(start, first)}) until {until} ({_join_times(last, end)})"
             return f"{certain} {named}{during}."
         return f"{possible}, and always is {_describe_range(first, last)}{during}."
+
+    def _list_nodes(self, label: str, *times: int) -> set[str]:
+        """Return the nodes on which the change is made at these times. A step can follow a role to another node."""
+        return {write.node for at in times for write in self._run(at).verdict().writes if write.label == label}
 
     def _describe_others(self, worst: _Problem) -> str:
         """Describe the other periods in which the same writes fare as badly."""
@@ -201,12 +216,14 @@ class WindowMap:
             return f"the {'start' if earliest == self.bounds[0] else 'end'} of its range"
         return name if name == slow.name_event(latest, NEAR) else ""
 
+    def _is_own_time(self, label: str) -> bool:
+        return resolve_choice(self.work.scenario, label) == self.name
+
     def _suggest_fix(self, label: str, fast: _Reference, slow: _Reference) -> str:
         """Suggest to make the change before the command that begins its loss, if every run then passes."""
         safe_until = min(low for outcome, (low, _) in self.pieces if not _is_safe(outcome, label))
         command = fast.find_trigger(safe_until)
-        is_own_time = resolve_choice(self.work.scenario, label) == self.name
-        if not (is_own_time and command and command == slow.find_trigger(safe_until)):
+        if not (self._is_own_time(label) and command and command == slow.find_trigger(safe_until)):
             return ""
         at, text = command
         if min(at, safe_until) <= self.bounds[0]:
@@ -252,7 +269,8 @@ class _Reference(NamedTuple):
     def name_event(self, at: int, within: int) -> str:
         """Such as `when OrderSvc goes offline`, or `0.2 s before APP1 crashes`. Empty if nothing happens then."""
         for event in self.run.history:
-            if at <= event.at <= at + within and (words := self._describe_event(event)):
+            latest = at + within * isinstance(event, events.Fault)  # any other event that follows is a coincidence
+            if at <= event.at <= latest and (words := self._describe_event(event)):
                 return f"when {words}" if event.at == at else f"{format_elapsed(event.at - at)} before {words}"
         return ""
 
@@ -267,11 +285,14 @@ class _Reference(NamedTuple):
         return ""
 
     def find_trigger(self, at: int) -> tuple[int, str] | None:
-        """Return the last command before a boundary, unless there is a fault, which nobody can foresee."""
-        earlier = [event for event in self.run.history if event.at <= at + NEAR]
-        commands = [event for event in earlier if isinstance(event, events.Command) and event.id not in self.run.made]
-        is_planned = commands and not any(isinstance(event, events.Fault) for event in earlier)
-        return (commands[-1].at, commands[-1].text) if is_planned else None
+        """Return the command that stops the resource at a boundary. None if a fault does, which nobody can foresee."""
+        earlier = {event.id: event for event in self.run.history if event.at <= at + NEAR}
+        states = (each for each in earlier.values() if isinstance(each, events.ResourceState))
+        stops = [each for each in states if (each.resource, each.state) == (self.resource, "OfflinePending")]
+        event: events.AnyEvent | None = stops[-1] if stops else None
+        while event and not isinstance(event, events.Command):
+            event = earlier[event.because[0]] if event.because else None
+        return event and (event.at, event.text)
 
 
 def _get_state(changes: dict[int, str], at: int) -> str:

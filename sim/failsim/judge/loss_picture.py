@@ -86,7 +86,7 @@ def _align(table: Sequence[Sequence[str]]) -> list[str]:
 
 def format_cell(cell: Cell) -> str:
     """Such as `kept or LOST`."""
-    return " or ".join(text.upper() if text in (Fate.LOST, Fate.STRANDED) else text for text in cell)
+    return " or ".join(cell).replace(Fate.LOST, "LOST").replace(Fate.STRANDED, "STRANDED")
 
 
 def list_explained(picture: LossPicture, failures: Iterable[str]) -> list[str]:

@@ -97,6 +97,7 @@ from failsim.driver.execution.results import (
 from failsim.driver.execution.temporary_changes import track_command
 from failsim.driver.execution.unknown_keys import record_uncertainty
 from failsim.driver.execution.unlisted_entries import check_checkpoint_key
+from failsim.driver.execution.writes import apply_edits
 from failsim.driver.handlers import global_updates, processes, replicas
 from failsim.driver.handlers.cluster import pick_owner
 from failsim.driver.handlers.cluster_changes import intended_edits
@@ -227,6 +228,8 @@ def run_cluster_command(
     if response.step_awaits:
         return IssuedCommand(number, node, wait=FOREVER, condition=response.step_awaits)
 
+    for edit in response.edits if response.lists else ():  # the keys that are only assumed to exist
+        apply_edits(world, response.host, (edit,), number, events.OPERATOR)
     replies = []
     for position, (key, online_here) in enumerate(response.lists):
         reply = -(number * 1000 + position)  # negative, so that it is never the id of a command
@@ -417,6 +420,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
     listed = {checkpoint.key for checkpoint in world.list_checkpoints(name)}
     keys = []
     doubts: list[tuple[Status, str, str]] = []
+    edits: tuple[Edit, ...] = ()
     for text in request.text or tuple(str(key) for key in sorted(listed)):  # without a key, it means all
         if text.startswith("\\"):  # "no leading backslash or the call fails" (fact 15; the number is assumed)
             return ClusterResponse(Win32.INVALID_PARAMETER)
@@ -432,15 +436,17 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
             doubts += filter(None, [found.doubt])
             if found.error:
                 return ClusterResponse(found.error, doubts=doubts)
-            if world.machines[host].registry.root.at(physical(key)) is None:
-                continue  # it may exist, but this run has no stand-in for it
+            if not found.edits and world.machines[host].registry.root.at(physical(key)) is None:
+                continue  # the run is repeated with a stand-in for it
+            edits += found.edits
         keys.append(key)
     online_here = world.cluster.resources[name].state in (State.ONLINE, State.ONLINE_PENDING)
     lists = tuple((key, online_here) for key in keys)
     takes_time = (
         adds or world.plan.timing["global_update"] != 0 or world.cluster.touched(host) != world.cluster.members()
     )
-    return ClusterResponse(wait=FOREVER if takes_time else None, lists=lists, host=host, resource=name, doubts=doubts)
+    wait = FOREVER if takes_time else None
+    return ClusterResponse(wait=wait, lists=lists, host=host, resource=name, doubts=doubts, edits=edits)
 
 
 def _group(world: World, request: OnGroup, shell: Shell) -> ClusterResponse:

@@ -1,7 +1,7 @@
 """Registry commands on keys that may have more than the cluster file lists.
 
-A key that may exist is taken to exist when a command writes to it. A command that deletes, copies or checkpoints an
-entry that may exist asks for the run to be repeated with a stand-in for it (`failsim.registry.unlisted`). Without
+A key that may exist is taken to exist when a command writes to it or checkpoints it. A command that deletes or copies
+an entry that may exist asks for the run to be repeated with a stand-in for it (`failsim.registry.unlisted`). Without
 `cases:` there is no other run, so the command is unresolved.
 
 Assumed:  an unlisted name that looks like a typo of a listed one does not exist. An unknown name is not empty, and is
@@ -105,7 +105,8 @@ def compute_case_outcome(
 def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.Shell) -> RegistryOutcome:
     """Return whether a physical key exists on the node that saves its first image, and what is assumed about it.
 
-    A key that may exist needs a stand-in, so that the image and every restore carry its unknown contents.
+    A key that may exist needs a stand-in, so that the image and every restore carry its unknown contents. If no other
+    run can supply one, the outcome's `edits` create the key.
     """
     known, outcome = world.known_registry(node), make_success(shell, ())
     if world.visible(known.current).at(key) is not None:
@@ -118,6 +119,8 @@ def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.
     is_in_hive = can_have_unlisted_entries(KeyPath(key.names[:1]))  # not if it is written as HKLM\SOFTWARE\...
     is_absent = is_described or known.has_key(key) is False or is_likely_typo(known.listed, key)
     if is_in_hive and not is_absent and _may_exist(world, node, requests.Target(key), CONTENTS):
+        if world.case is None or world.case.stands_for_all:
+            return replace(outcome, edits=(Edit(Change.CREATE, key),), doubt=_assume_existing(known, key))
         return _ask_about_entries(world, shell, known, [(requests.Target(key), CONTENTS)])
 
     why = f"{as_typed(key)} was not found on {node}, and Windows is assumed to reject a checkpoint for a missing key"

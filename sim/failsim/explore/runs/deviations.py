@@ -100,7 +100,7 @@ def describe_axis(scenario: Scenario, name: str) -> dict[str, str | bool]:
         case ["step", index, _]:
             step = scenario.steps[int(index) - 1]
             title = describe_choice(name)
-            if step.label or isinstance(step.act, Fault):
+            if step.label not in (None, title) or isinstance(step.act, Fault):
                 title += f" ({name_step(step)})"
             is_instant = isinstance(step.when, At)
             return {"name": title if is_instant else f"the delay before {title}", "instant": is_instant}

@@ -21,6 +21,7 @@ from failsim.judge.stored_failures import get_failure
 from failsim.judge.uncertainty import Fact, get_failure_subject
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown
+from failsim.registry.unlisted import CONTENTS, make_stand_in
 from failsim.scenario.model import Scenario
 from failsim.syntax.code_text import get_subcommand, split_commands
 
@@ -300,6 +301,8 @@ def to_action(verdict: Verdict, write: WriteVerdict) -> Action:
     unknown = read_unknown(event.data)
     name = None if write.value is None else _by_expression(write.value)
     change = _by_expression(write.key), name, event.data if unknown is None else unknown.expression
+    if event.data == make_stand_in(event.key, CONTENTS):  # in a case with stand-ins, this is how a key is created
+        change = change[0], None, None
     return Action(
         f"{Subject.WRITES}: {label}", write.location, change, verdict.monitor.statements.get(event.command), label
     )
