@@ -86,6 +86,12 @@ def test_steps_assume_the_key_with_and_without_cases(cases):
     assert (offline.passed, offline.writes["edit"].cause) == (False, "offline-edit")
 
 
+@pytest.mark.parametrize("then", [f"Remove-ClusterCheckpoint -Force -ResourceName App -CheckpointName {KEY}", STOP])
+def test_an_assumed_key_is_no_change(then):
+    run = CLUSTER.steps(ADD, then, "Move-ClusterGroup G", START).expect(changes="survive").run()
+    assert (run.passed, len(run.writes), list(run.anomalies)) == (True, 0, [])
+
+
 def test_a_step_that_replaces_the_key_ends_its_monitoring():
     steps = CLUSTER.steps(ADD, rf"New-Item HKLM:\{KEY} -Force", do(EDIT, as_="edit"), "Move-ClusterGroup G")
     edit = steps.having(cases="all").run().writes["edit"]

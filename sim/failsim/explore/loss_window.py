@@ -281,7 +281,7 @@ class _Reference(NamedTuple):
             case events.Saved() | events.Restored() if event.resource == self.resource:
                 return f"its checkpoint is {'saved' if isinstance(event, events.Saved) else 'restored'}"
             case events.ResourceState() if event.resource == self.resource and event.state in CHANGES:
-                return f"{event.resource} {CHANGES[event.state]}"
+                return f"{event.resource} {CHANGES[event.state]}{f' on {event.node}' * (event.node != self.node)}"
         return ""
 
     def find_trigger(self, at: int) -> tuple[int, str] | None:

@@ -332,6 +332,10 @@ class Ledger:
             return replace(event, writes=merged.writes)
 
         place, key = self.nodes[event.node], physical(event.key)
+        if event.trigger is events.Trigger.ADDED and place.tree.at(key) is None:
+            # The cluster file does not list the key, and every node is assumed to have it.
+            for each in self.nodes.values():
+                each.tree = each.tree.with_key(key, each.tree.at(key))
         tree = place.tree.at(key)
         assert tree is not None, f"event {event.id} saves {event.key.hklm}, which is not on {event.node}"
         image = tree.without_volatile()

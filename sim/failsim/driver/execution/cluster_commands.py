@@ -96,8 +96,7 @@ from failsim.driver.execution.results import (
 )
 from failsim.driver.execution.temporary_changes import track_command
 from failsim.driver.execution.unknown_keys import record_uncertainty
-from failsim.driver.execution.unlisted_entries import check_checkpoint_key
-from failsim.driver.execution.writes import apply_edits
+from failsim.driver.execution.unlisted_entries import add_assumed_key, check_checkpoint_key
 from failsim.driver.handlers import global_updates, processes, replicas
 from failsim.driver.handlers.cluster import pick_owner
 from failsim.driver.handlers.cluster_changes import intended_edits
@@ -229,7 +228,7 @@ def run_cluster_command(
         return IssuedCommand(number, node, wait=FOREVER, condition=response.step_awaits)
 
     for edit in response.edits if response.lists else ():  # the keys that are only assumed to exist
-        apply_edits(world, response.host, (edit,), number, events.OPERATOR)
+        add_assumed_key(world, edit.key, number)
     replies = []
     for position, (key, online_here) in enumerate(response.lists):
         reply = -(number * 1000 + position)  # negative, so that it is never the id of a command

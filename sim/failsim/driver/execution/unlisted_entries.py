@@ -21,6 +21,7 @@ from failsim.driver.core.world import World
 from failsim.driver.execution.edits import compute_outcome
 from failsim.driver.execution.unknown_data import find_undecided_write, with_earlier_expressions
 from failsim.driver.execution.unknown_keys import find_needed_key, flag_unknown_keys, is_modelled
+from failsim.driver.handlers.node_registries import notify_changed
 from failsim.history.account import SEARCH_CASES, UNLISTED_KEY, Location, Status
 from failsim.history.events import Change
 from failsim.history.questions import Question, QuestionKind
@@ -106,7 +107,7 @@ def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.
     """Return whether a physical key exists on the node that saves its first image, and what is assumed about it.
 
     A key that may exist needs a stand-in, so that the image and every restore carry its unknown contents. If no other
-    run can supply one, the outcome's `edits` create the key.
+    run can supply one, the outcome's `edits` name the key for `add_assumed_key`.
     """
     known, outcome = world.known_registry(node), make_success(shell, ())
     if world.visible(known.current).at(key) is not None:
@@ -126,6 +127,13 @@ def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.
     why = f"{as_typed(key)} was not found on {node}, and Windows is assumed to reject a checkpoint for a missing key"
     remedy = f"correct the path (relative to HKLM), create the key first, or {known.remedy(key, is_named=True)}"
     return replace(outcome, error=Win32.FILE_NOT_FOUND, doubt=(Status.ASSUMED, why, remedy))
+
+
+def add_assumed_key(world: World, key: KeyPath, command: int) -> None:
+    """Give the nodes a key that they are assumed to have had all along. Nobody writes it, so it has no fate."""
+    for node in filter(world.has_power, world.cluster.nodes):
+        world.machines[node].registry.create_key(key)
+        notify_changed(world, node, (command,))
 
 
 def _assume_existing(known: KnownRegistry, key: KeyPath) -> tuple[Status, str, str]:
