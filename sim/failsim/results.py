@@ -191,13 +191,13 @@ class LossMap(lossmap.LossMap, kw_only=True):
     def plot(self, ax: Axes | None = None, *, write: str | None = None) -> Axes:
         """Draw the region of each fate, in seconds. With one time range, the resource's states are above the fates.
 
-        `write` is the label to show, and is required for two time ranges if there are several. Where fates overlap,
-        the outcome also depends on something other than these times.
+        `write` selects one label, whose regions are then drawn to scale. Two time ranges require it if there are
+        several labels. Where fates overlap, the outcome also depends on something other than these times.
         """
         from failsim.report.figures import Region, loss_map, loss_picture  # noqa: PLC0415 - matplotlib is optional
         from failsim.report.regions import compute_polygon  # noqa: PLC0415
 
-        if self.picture and (write is None or self._shown(write) == self.picture.label):
+        if self.picture and write is None:
             return loss_picture(self.picture, ax, title=self.scenario.title)
         label, document = self._shown(write), self._named()
         names = list(document["windows"])

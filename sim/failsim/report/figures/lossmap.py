@@ -75,7 +75,8 @@ def loss_picture(picture: LossPicture, ax: Axes | None = None, *, title: str = "
                 ax.add_patch(Rectangle((times[first], number - 0.42), times[end] - times[first], 0.84, **look))
                 middle = np.interp((first + end) / 2, places, times)
                 text = fill(format_cell(cell), 10 * (end - first))
-                ax.text(middle, number, text, ha="center", va="center", weight="bold" if row.label else "normal")
+                weight = "bold" if row.label else "normal"
+                ax.text(middle, number, text, ha="center", va="center", weight=weight, clip_on=True)
         ax.set_xscale(
             "function", functions=(lambda at: np.interp(at, times, places), lambda x: np.interp(x, places, times))
         )
