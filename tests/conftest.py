@@ -37,6 +37,8 @@ if sys.platform == "win32":  # these import the live backend's file locks, which
 
 MARKS = (
     "slow: takes seconds, or needs another program; runs if its folder is named",
+    "extra: runs in `.ci/run long` instead of `.ci/run`, and if its folder is named",
+    "sampled(one_in): only the first case and every n-th after it run in `.ci/run`; the others are `extra`",
     "long: runs only in `.ci/run long`, or if the test is named",
     "bulk(first): repeats one check on many inputs; the cases after the first ones are `long`",
     "sized: its module has counts that are larger in `.ci/run long`",
@@ -95,16 +97,17 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker("slow")
         if {"sizes", "sized", "IS_LONG"} & vars(getattr(item, "module", object)).keys():
             item.add_marker("sized")
-        if bulk := item.get_closest_marker("bulk"):
-            function = item.nodeid.partition("[")[0]
-            cases_so_far[function] += 1
-            if cases_so_far[function] > bulk.kwargs["first"]:
-                item.add_marker("long")
+        function = item.nodeid.partition("[")[0]
+        if (bulk := item.get_closest_marker("bulk")) and cases_so_far[function] >= bulk.kwargs["first"]:
+            item.add_marker("long")
+        if (sample := item.get_closest_marker("sampled")) and cases_so_far[function] % sample.kwargs["one_in"]:
+            item.add_marker("extra")
+        cases_so_far[function] += 1
 
     if IS_LONG or any("::" in each for each in config.args):
         return
     is_default_run = config.args_source is pytest.Config.ArgsSource.TESTPATHS and not config.option.markexpr
-    omitted = ("slow", "long") if is_default_run else ("long",)
+    omitted = ("slow", "extra", "long") if is_default_run else ("long",)
     left_out = {item: None for item in items if any(map(item.get_closest_marker, omitted))}
     config.hook.pytest_deselected(items=list(left_out))
     items[:] = [item for item in items if item not in left_out]
@@ -137,6 +140,13 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         report.user_properties = [(name, value) for name, value in report.user_properties if name != NOTED]
     if noted:
         terminalreporter.line(f"failsim: passing scenarios with notes: {len(noted)}; use -v to see the notes")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _freeze_caches() -> None:
+    """Exempt what earlier modules have cached. Otherwise, each garbage collection in the harness takes a second."""
+    gc.collect()
+    gc.freeze()
 
 
 @pytest.fixture(scope="session", autouse=True)
