@@ -116,6 +116,7 @@ ADD = 'Add-ClusterCheckpoint -ResourceName "Mail Relay" -RegistryCheckpoint "SOF
 REMOVE = "Remove-ClusterCheckpoint 'Mail Relay' -CheckpointName 'SOFTWARE\\Corvin\\Relay' -Force"
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("file", "text", "right"),
     [

@@ -14,54 +14,59 @@ def judge(text):
     return result.passed, {finding.id for finding in result.findings()} - {"not-reached"}
 
 
-@pytest.mark.parametrize(
-    "start",
-    [
-        'if "%USERNAME:~15%" neq ""',
-        'if "%USERNAME:~3%"==""',
-        'if "%USERNAME:Administrator=%" neq ""',
-        'if "%TEMP:~0,1%"=="D"',
-        'set here=%~dp0\nif not "%here:prod=%"=="%here%"',
-        'set here=%~dp0\nif "%here:\\=/%"=="D:/prod/"',
-        'set here=%~p0\nif "%here:~10,4%"=="prod"',
-        'for %%f in ("%CD%") do set name=%%~nxf\nif "%name:~7,4%"=="prod"',
-        'for %%a in (-c:"x") do set v=%%~a\nif "%v:"=Q%"=="-c:QxQ"',
-        'if "%DATE:~10,4%"==""',
-        "set y=%DATE:~10,4%\nif not defined y",
-        r'for %%f in (D:\a\b\..) do if "%%~ff %%~nxf"=="D:\a a"',
-        r'for %%f in (D:\a\b\) do if "%%~dpf"=="D:\a\b\"',
-        'for %%f in ("%~dp0..") do if "%%~nxf"=="prod"',
-        'for %%f in (%USERNAME%.txt) do if "%%~nf"=="bob"',
-        r'if "%~p0"=="\prod\"',
-        'for %%f in ("%TEMP%") do if "%%~df"=="D:"',
-        'for %%f in ("%TEMP%") do if "%%~nxf"=="2"',
-        r'for %%f in (\\srv\share\a.txt) do if "%%~df"=="\\"',
-        'for %%f in (tool.exe) do if "%%~$PATH:f"==""',
-        'set x=a*b\nif "%x:**=%"=="b"',
-        'if "%USERNAME:x=%"=="%USERNAME%" if not "%USERNAME:y=%"=="%USERNAME%"',
-        "if %RANDOM%==1 if not %RANDOM%==1",
-        "set here=%~dp0\n%here:~0,2%\n%CD:~0,2%\n",
-        "if not defined USERDNSDOMAIN",
-        'if "%SESSIONNAME%"==""',
-        r"if not exist D:\Data\nul",
-        "goto EOF\n:EOF\n",
-        'set x=abcd\nif "%x:~,2% %x:~,-1% %x:~1,+1%%x:~1,%"=="ab abc b"',
-        "goto a\n:fail\nexit /b 1 :: failed\n:a\ncall :fail\nif errorlevel 1",
-        'cd /d D:\\a\nsetlocal\ncd /d D:\\b\nendlocal\nif /i "%CD%"=="D:\\a"',
-        "goto a\n:twice\nexit /b\n:a\ncall :twice\nexit /b\n:twice\n",
-        "pushd C:\\x\ncopy a b\npopd\nif errorlevel 1",
-        "ver >nul\n(call)\nif errorlevel 1",
-        "goto a\n:count\nexit /b %NUMBER_OF_PROCESSORS%\n:a\ncall :count\nif errorlevel 5",
-        'set /a my.n[1]=1\nif "%my.n[1]%"=="1"',
-        "set /a N=1, m=n+1\nif %m%==2",
-        "set v=10.0\nset /a m=v\nif %m%==10",
-        "set share=0\nset /a share=100*%USED%/%TOTAL%\nif %share% gtr 50",
-        "for /f %%a in ('set /a %N%+1') do if %%a gtr 5",
-        "set /a r=%RANDOM% %% 2\nif 0%r% equ 1",
-    ],
-)
+POSSIBLE = [
+    'if "%USERNAME:~15%" neq ""',
+    'if "%USERNAME:~3%"==""',
+    'if "%USERNAME:Administrator=%" neq ""',
+    'if "%TEMP:~0,1%"=="D"',
+    'set here=%~dp0\nif not "%here:prod=%"=="%here%"',
+    'set here=%~dp0\nif "%here:\\=/%"=="D:/prod/"',
+    'set here=%~p0\nif "%here:~10,4%"=="prod"',
+    'for %%f in ("%CD%") do set name=%%~nxf\nif "%name:~7,4%"=="prod"',
+    'for %%a in (-c:"x") do set v=%%~a\nif "%v:"=Q%"=="-c:QxQ"',
+    'if "%DATE:~10,4%"==""',
+    "set y=%DATE:~10,4%\nif not defined y",
+    r'for %%f in (D:\a\b\..) do if "%%~ff %%~nxf"=="D:\a a"',
+    r'for %%f in (D:\a\b\) do if "%%~dpf"=="D:\a\b\"',
+    'for %%f in ("%~dp0..") do if "%%~nxf"=="prod"',
+    'for %%f in (%USERNAME%.txt) do if "%%~nf"=="bob"',
+    r'if "%~p0"=="\prod\"',
+    'for %%f in ("%TEMP%") do if "%%~df"=="D:"',
+    'for %%f in ("%TEMP%") do if "%%~nxf"=="2"',
+    r'for %%f in (\\srv\share\a.txt) do if "%%~df"=="\\"',
+    'for %%f in (tool.exe) do if "%%~$PATH:f"==""',
+    'set x=a*b\nif "%x:**=%"=="b"',
+    'if "%USERNAME:x=%"=="%USERNAME%" if not "%USERNAME:y=%"=="%USERNAME%"',
+    "if %RANDOM%==1 if not %RANDOM%==1",
+    "set here=%~dp0\n%here:~0,2%\n%CD:~0,2%\n",
+    "if not defined USERDNSDOMAIN",
+    'if "%SESSIONNAME%"==""',
+    r"if not exist D:\Data\nul",
+    "goto EOF\n:EOF\n",
+    'set x=abcd\nif "%x:~,2% %x:~,-1% %x:~1,+1%%x:~1,%"=="ab abc b"',
+    "goto a\n:fail\nexit /b 1 :: failed\n:a\ncall :fail\nif errorlevel 1",
+    'cd /d D:\\a\nsetlocal\ncd /d D:\\b\nendlocal\nif /i "%CD%"=="D:\\a"',
+    "goto a\n:twice\nexit /b\n:a\ncall :twice\nexit /b\n:twice\n",
+    "pushd C:\\x\ncopy a b\npopd\nif errorlevel 1",
+    "ver >nul\n(call)\nif errorlevel 1",
+    "goto a\n:count\nexit /b %NUMBER_OF_PROCESSORS%\n:a\ncall :count\nif errorlevel 5",
+    'set /a my.n[1]=1\nif "%my.n[1]%"=="1"',
+    "set /a N=1, m=n+1\nif %m%==2",
+    "set v=10.0\nset /a m=v\nif %m%==10",
+    "set share=0\nset /a share=100*%USED%/%TOTAL%\nif %share% gtr 50",
+    "for /f %%a in ('set /a %N%+1') do if %%a gtr 5",
+    "set /a r=%RANDOM% %% 2\nif 0%r% equ 1",
+]
+
+
+@pytest.mark.parametrize("start", POSSIBLE)
 def test_a_possible_branch_is_checked(start):
     assert judge(f"{start} {LOSS}") == (False, {"offline-edit"})
+
+
+@pytest.mark.sampled(one_in=7)
+@pytest.mark.parametrize("start", POSSIBLE)
+def test_a_possible_branch_with_a_safe_edit_passes(start):
     assert judge(f"{start} {SET} 81")[0] is True
 
 

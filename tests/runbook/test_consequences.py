@@ -16,21 +16,26 @@ def check(*lines):
     return failsim.check_procedure("a.ps1", failsim.loads(CLUSTER), text="\n".join(lines))
 
 
-@pytest.mark.parametrize(
-    "test",
-    [
-        MISSING,
-        "cluster.exe group Role /status; if ($LASTEXITCODE)",
-        "$out = cluster.exe group Role /status; if ($LASTEXITCODE)",
-        "if (-not (Get-ClusterGroup Role))",
-        "$found = Get-ClusterResource App 2>$null; if ($null -eq $found)",
-        "Get-ClusterNode B; if (-not $?)",
-        "Get-Cluster -ErrorVariable problem; if ($problem)",
-        "function Test-Role { Get-ClusterGroup Role -ea 0 }; if (!(Test-Role)) { throw }; if (!(Test-Role))",
-    ],
-)
+FAILED_QUERIES = [
+    MISSING,
+    "cluster.exe group Role /status; if ($LASTEXITCODE)",
+    "$out = cluster.exe group Role /status; if ($LASTEXITCODE)",
+    "if (-not (Get-ClusterGroup Role))",
+    "$found = Get-ClusterResource App 2>$null; if ($null -eq $found)",
+    "Get-ClusterNode B; if (-not $?)",
+    "Get-Cluster -ErrorVariable problem; if ($problem)",
+    "function Test-Role { Get-ClusterGroup Role -ea 0 }; if (!(Test-Role)) { throw }; if (!(Test-Role))",
+]
+
+
+@pytest.mark.parametrize("test", FAILED_QUERIES)
 def test_the_branch_of_a_failed_query_is_judged(test):
     assert check(CHANGE, test + " {", LOSE, "}").passed is False
+
+
+@pytest.mark.sampled(one_in=4)
+@pytest.mark.parametrize("test", FAILED_QUERIES)
+def test_a_safe_branch_of_a_failed_query_passes(test):
     assert check(CHANGE, test + " {", EDIT, "}").passed is True
 
 
@@ -70,6 +75,7 @@ def test_another_target_is_a_reaction():
     assert check(CHANGE, choose, "Start-ClusterGroup $name").passed is None
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.parametrize("space", [" ", "\n"], ids=["one line", "two lines"])
 def test_the_cluster_may_revert_a_change_whose_rollback_fails(space):

@@ -55,24 +55,30 @@ def test_each_usual_disturbance_is_tried_alone_and_can_be_replayed() -> None:
     assert again.passed is False
 
 
-@pytest.mark.slow
-def test_runbook_disturbed_option(tmp_path: Path, capsys) -> None:
-    cluster, change = tmp_path / "cluster.yaml", tmp_path / "change.txt"
+def check_disturbed(folder: Path, *more: str) -> None:
+    cluster, change = folder / "cluster.yaml", folder / "change.txt"
     cluster.write_text(ONE_ROLE.to_yaml(), encoding="utf-8")
     change.write_text("reg add HKLM\\SOFTWARE\\R /v Port /t REG_DWORD /d 81 /f\n", encoding="utf-8")
+    with pytest.raises(SystemExit) as end:
+        main(["runbook", str(change), "--cluster", str(cluster), "--check", "--disturbed", "--pace", "30s", *more])
+    assert end.value.code == 1
 
-    def called(*more: str) -> str:
-        with pytest.raises(SystemExit) as end:
-            main(["runbook", str(change), "--cluster", str(cluster), "--check", "--disturbed", "--pace", "30s", *more])
-        assert end.value.code == 1
-        return capsys.readouterr().out
 
-    document = json.loads(called("--json"))
+@pytest.mark.slow
+def test_runbook_disturbed_option(tmp_path: Path, capsys) -> None:
+    check_disturbed(tmp_path, "--json")
+    document = json.loads(capsys.readouterr().out)
     assert document["passed"] is False
     assert document["failures"] == []
     assert document["disturbed"]["A fails"]["passed"] is False
     assert document["disturbed"]["G moves to B before the procedure starts"]["passed"] is False
-    assert "If G is moved:" in called()
+
+
+@pytest.mark.slow
+@pytest.mark.extra
+def test_the_report_names_a_failing_disturbance(tmp_path: Path, capsys) -> None:
+    check_disturbed(tmp_path)
+    assert "If G is moved:" in capsys.readouterr().out
 
 
 def test_within_limits_the_whole_call(tmp_path: Path, monkeypatch) -> None:

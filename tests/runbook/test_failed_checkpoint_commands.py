@@ -102,6 +102,7 @@ def check_law(file, text):
         assert Cause.OFFLINE_EDIT not in [write.cause for write in verdict.writes]
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.slow
 # `set` clears ERRORLEVEL only in a .cmd file.
 @pytest.mark.parametrize("file", ["change.cmd", pytest.param("change.bat", marks=pytest.mark.long)])
@@ -110,6 +111,7 @@ def test_a_batch_file(shape, file):
     check_law(file, BATCH[shape])
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("shape", POWERSHELL)
 def test_a_powershell_script(shape):

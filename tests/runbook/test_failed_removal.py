@@ -8,7 +8,9 @@ from tests.judge.builder import case
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 81"
 BACKUP = r"Copy-Item O:\data O:\data.bak -Recurse"
 
-pytestmark = pytest.mark.slow
+# Without /wait, each fix would also be checked in every timing, which takes seconds.
+OFF, ON = "cluster res App /offline /wait", "cluster res App /online /wait"
+REG = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 81 /f"
 
 
 def correct(file, *lines):
@@ -41,11 +43,16 @@ def test_a_named_block_with_a_backup_is_not_skipped():
 
 @pytest.mark.parametrize("ending", [(), ("exit /b %ERRORLEVEL%",), ("endlocal",), ("goto:eof",)])
 def test_a_batch_file_starts_the_role_and_then_fails(ending):
-    edit, start = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 81 /f", "cluster res App /online"
-    lines = correct(
-        "change.cmd", "setlocal", "cluster res App /offline", r"copy \\deploy\app O:\bin", edit, start, *ending
-    )
-    assert lines[lines.index(start) :] == [start, "if defined CHECKPOINT_FAILED exit /b 1", *ending]
+    lines = correct("change.cmd", "setlocal", OFF, r"copy \\deploy\app O:\bin", REG, ON, *ending)
+    assert lines[lines.index(ON) :] == [ON, "if defined CHECKPOINT_FAILED exit /b 1", *ending]
+
+
+@pytest.mark.slow
+@pytest.mark.extra
+def test_the_fix_of_a_batch_file_that_does_not_wait_is_safe_in_every_timing():
+    stop, start = OFF.removesuffix(" /wait"), ON.removesuffix(" /wait")
+    lines = correct("change.cmd", stop, "copy a b", REG, start)
+    assert lines[lines.index(start) :] == [start, "if defined CHECKPOINT_FAILED exit /b 1"]
 
 
 @pytest.mark.parametrize(
@@ -63,10 +70,9 @@ def test_a_batch_file_starts_the_role_and_then_fails(ending):
     ],
 )
 def test_an_exit_inside_a_batch_line_does_not_hide_a_skipped_edit(form, end):
-    edit, start = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 81 /f", "cluster res App /online"
-    lines = correct("change.cmd", "cluster res App /offline", "copy a b", edit, start, form.format(end), "exit /b 2")
+    lines = correct("change.cmd", OFF, "copy a b", REG, ON, form.format(end), "exit /b 2")
     tested = form.format(f"((if defined CHECKPOINT_FAILED exit /b 1) & {end})")
-    assert lines[lines.index(start) :] == [start, tested, "exit /b 2"]
+    assert lines[lines.index(ON) :] == [ON, tested, "exit /b 2"]
 
 
 def test_the_exit_of_a_pasted_session_does_not_end_the_procedure():

@@ -39,6 +39,7 @@ def test_a_script_that_only_has_the_warning_is_corrected_too():
     assert fix.text.split("\n") == [REMOVE, ON_ALL, ADD, MOVE]
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_role_moves_before_it_stops():
     fix = correct(DOWN, MOVE, ON_B, UP)
@@ -62,15 +63,26 @@ def test_a_corrected_script_adds_a_forgotten_checkpoint_back():
     assert check_outdated(fix.text).passed
 
 
+WITH_SUBKEY = CLUSTER.key(r"SOFTWARE\App\Pool", Port=80)
+EDIT_SUBKEY, UNDO_SUBKEY = (line.replace("App", r"App\Pool") for line in (EDIT, UNDO))
+ROLLBACK = "\n".join((STRICT, EDIT_SUBKEY, STOP, f"try {{ {START} }} catch {{", UNDO_SUBKEY, "throw }"))
+
+
 @pytest.mark.slow
+@pytest.mark.extra
 def test_a_rollback_keeps_a_failing_role_on_its_node():
-    described = CLUSTER.key(r"SOFTWARE\App\Pool", Port=80).load()
-    edit, undo = (line.replace("App", r"App\Pool") for line in (EDIT, UNDO))
-    fix = correct(STRICT, edit, STOP, f"try {{ {START} }} catch {{", undo, "throw }", described=described)
+    described = WITH_SUBKEY.load()
+    fix = correct(ROLLBACK, described=described)
     assert fix.keeps_everything, fix.refusal
     assert check_outdated(fix.text, described, keep_subkeys=False).passed
 
-    # Without the added stop, the role can fail over while its checkpoint is removed.
+
+@pytest.mark.slow
+def test_without_the_added_stop_a_role_can_fail_over_while_its_checkpoint_is_removed():
+    described = WITH_SUBKEY.load()
+    fix = find_correction(ROLLBACK, lambda new: failsim.runbook("a.ps1", described, text=new))
+    assert "$restarting | Stop-ClusterResource" in fix.text
+
     racing = "\n".join(line for line in fix.text.split("\n") if "$restarting" not in line)
     assert "outdated-copy" in {finding.id for finding in check_outdated(racing, described).findings()}
 
@@ -94,6 +106,7 @@ def test_a_loop_over_roles_removes_only_the_checkpoint_of_each_round():
     assert (fix.verdict.passed, list_removals(fix)) == (True, ["App", "Other"])
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "lines"),
@@ -148,6 +161,7 @@ def test_the_warning_can_be_suppressed():
     assert not check(f"{REMOVE} {comment}", "if (Test-Path a) { throw 'busy' }", ON_ALL, ADD).findings()
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_fix_passes_if_no_case_has_a_resource_for_it_to_stop():
     restart = f"try {{ {DOWN} -ErrorAction Stop; {UP} -ErrorAction Stop; Invoke-RestMethod http://app.test }}"

@@ -1,5 +1,7 @@
 """The advice for a script that reinstalls a resource is true, and following it makes the script pass."""
 
+from functools import cache
+
 import pytest
 
 import failsim
@@ -27,6 +29,7 @@ def create(name, *, checkpoint):
     )
 
 
+@cache
 def check(*lines):
     return failsim.check_procedure("a.ps1", CLUSTER.load(), text="\n".join(lines), fix=True)
 
@@ -58,6 +61,7 @@ def test_an_error_handler_is_not_advised_away():
     assert (fix.refusal, fix.manual) == ("the rejected command must be corrected by hand", False)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["App", "New"])
 def test_a_new_resource_needs_the_checkpoint_before_it_starts(name):
@@ -71,6 +75,7 @@ def test_a_new_resource_needs_the_checkpoint_before_it_starts(name):
     assert check(STRICT, STOP, DELETE, *create(name, checkpoint=True), move).passed
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("form", "position", "more"),

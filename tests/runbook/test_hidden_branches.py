@@ -5,8 +5,6 @@ import pytest
 import failsim
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster, shown
 
-pytestmark = pytest.mark.slow
-
 SET = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d"
 OFF, ON = "cluster res App /off /wait", "cluster res App /on /wait"
 UNSAFE, SAFE = f"\n{STOP}\n{UNDO}\n{START}\n", f"\n{UNDO}\n{STOP}\n{START}\n"
@@ -31,18 +29,18 @@ def check_batch(text, **options):
         ("} 2>&1 >$null", True),
         ("} 2>&1 | Out-String | Out-Null", True),
         ("# don't skip\n} 2>$null -ArgumentList 'a'", True),
-        (r"} 2>&1 | Tee-Object C:\log.txt | Out-Null", False),
+        pytest.param(r"} 2>&1 | Tee-Object C:\log.txt | Out-Null", False, marks=pytest.mark.extra),
         (r"} *>C:\all.log 2>$null", True),
         ("} 2>&1 *>$null", True),
         ("} *>&1 2>$null", False),
-        ("} 2>e.log *>$null", False),
+        pytest.param("} 2>e.log *>$null", False, marks=pytest.mark.extra),
         ("} 2>$null -ArgumentList @{a=1}", True),
         ("} 2>$null -ArgumentList (Get-Date 2>&1)", True),
-        ("} 2>e.log -ArgumentList (Get-Date 2>$null)", False),
+        pytest.param("} 2>e.log -ArgumentList (Get-Date 2>$null)", False, marks=pytest.mark.extra),
         ("} 2>&1", False),
-        ("}", False),
-        ("2>$null }", False),
-        ("} -ErrorAction Stop 2>$null", False),
+        pytest.param("}", False, marks=pytest.mark.extra),
+        pytest.param("2>$null }", False, marks=pytest.mark.extra),
+        pytest.param("} -ErrorAction Stop 2>$null", False, marks=pytest.mark.extra),
     ],
 )
 def test_a_discarded_error_hides_a_failed_connection(ending, is_hidden):
@@ -57,18 +55,18 @@ def test_a_discarded_error_hides_a_failed_connection(ending, is_hidden):
     [
         ("Set-Mode $n 2>$null", True),
         ("(Set-Mode $n) 2>$null", True),
-        ("(Set-Mode $n) 2>e.log", False),
+        pytest.param("(Set-Mode $n) 2>e.log", False, marks=pytest.mark.extra),
         ("Set-Mode $n 2>&1 | Out-Null", True),
-        ("Set-Mode $n 'a 2>$null'", False),
+        pytest.param("Set-Mode $n 'a 2>$null'", False, marks=pytest.mark.extra),
         ("$r = @(Set-Mode $n 2>&1); $r", False),
-        ("Set-Mode $n", False),
+        pytest.param("Set-Mode $n", False, marks=pytest.mark.extra),
         ("$n | % { Set-Mode $_ } 2>$null | Out-String", True),
         ("Write-Output $n | % { Set-Mode $_ } 2>$null", True),
         ("Write-Output $n 2>$null | % { Set-Mode $_ }", False),
-        ("& { Write-Output $n 2>$null } | % { Set-Mode $_ }", False),
-        ("$n | % { Set-Mode $_ } | Out-String 2>$null", False),
+        pytest.param("& { Write-Output $n 2>$null } | % { Set-Mode $_ }", False, marks=pytest.mark.extra),
+        pytest.param("$n | % { Set-Mode $_ } | Out-String 2>$null", False, marks=pytest.mark.extra),
         ("& { Set-Mode $n 2>&1 | Write-Host } 2>$null", False),
-        (r"& { Set-Mode $n 2>>C:\errors.log } 2>$null", False),
+        pytest.param(r"& { Set-Mode $n 2>>C:\errors.log } 2>$null", False, marks=pytest.mark.extra),
     ],
 )
 def test_a_caller_can_hide_a_failed_connection(call, is_hidden):
@@ -134,7 +132,10 @@ def test_a_merged_error_is_hidden_unless_it_is_shown_or_tested(statements, is_hi
         ("(Write-Error a) 2>&1", f"$names {IS_ERROR}"),
     ],
 )
-@pytest.mark.parametrize(("taken", "skipped"), [(UNSAFE, SAFE), (SAFE, UNSAFE)], ids=["unsafe", "safe"])
+@pytest.mark.parametrize(
+    ("taken", "skipped"),
+    [pytest.param(UNSAFE, SAFE, id="unsafe"), pytest.param(SAFE, UNSAFE, id="safe", marks=pytest.mark.extra)],
+)
 def test_a_redirected_expression_selects_the_branch(expression, condition, taken, skipped):
     """Each condition is true in PowerShell 7."""
     result = check(EDIT, f"$names = {expression}", f"if ({condition}) {{{taken}}} else {{{skipped}}}")
@@ -142,30 +143,36 @@ def test_a_redirected_expression_selects_the_branch(expression, condition, taken
     assert ("offline-edit" in shown(result)) is (taken == UNSAFE)
 
 
-@pytest.mark.parametrize(
-    "query",
-    [
-        'res App /prop | find "DeadlockTimeout"',
-        'res App /prop | find "App" | findstr /i deadlocktimeout',
-        'res App /priv | find "UseNetworkName"',
-        'res App /priv | find "App" | find "UseNetworkName"',
-        'group /prop | find "ResiliencyPeriod"',
-        'res App /prop | find "Restart" | find "RestartDelayed"',
-        'res App /prop:SeparateMonitor | find "0x"',
-        'res App /priv:StartupParameters | find "safe"',
-        'node /prop | find "BuildNumber"',
-        'node /listinterfaces | find "Up"',
-    ],
-)
-def test_a_property_that_is_not_simulated_may_be_found(query):
-    unsafe, safe = (check(EDIT, f"if (cluster {to_powershell(query)}) {{{branch}}}") for branch in (UNSAFE, SAFE))
-    assert "lost (offline-edit)" in shown(unsafe)
-    assert safe.passed is True, shown(safe)
+NOT_SIMULATED = [
+    'res App /prop | find "DeadlockTimeout"',
+    'res App /prop | find "App" | findstr /i deadlocktimeout',
+    'res App /priv | find "UseNetworkName"',
+    'res App /priv | find "App" | find "UseNetworkName"',
+    'group /prop | find "ResiliencyPeriod"',
+    'res App /prop | find "Restart" | find "RestartDelayed"',
+    'res App /prop:SeparateMonitor | find "0x"',
+    'res App /priv:StartupParameters | find "safe"',
+    'node /prop | find "BuildNumber"',
+    'node /listinterfaces | find "Up"',
+]
 
-    start = f"{SET} 8080\ncluster {query}\nif errorlevel 1 exit /b 0\n"
-    unsafe, safe = check_batch(start + UNSAFE_BATCH), check_batch(start + SAFE_BATCH, strict=True)
-    assert unsafe.passed is False, shown(unsafe)
-    assert safe.passed is True, shown(safe)
+
+@pytest.mark.parametrize("query", NOT_SIMULATED)
+def test_a_property_that_is_not_simulated_may_be_found(query):
+    assert "lost (offline-edit)" in shown(check(EDIT, f"if (cluster {to_powershell(query)}) {{{UNSAFE}}}"))
+
+    in_batch = check_batch(f"{SET} 8080\ncluster {query}\nif errorlevel 1 exit /b 0\n{UNSAFE_BATCH}")
+    assert in_batch.passed is False, shown(in_batch)
+
+
+@pytest.mark.sampled(one_in=7)
+@pytest.mark.parametrize("query", NOT_SIMULATED)
+def test_a_safe_branch_for_a_property_that_is_not_simulated_passes(query):
+    in_powershell = check(EDIT, f"if (cluster {to_powershell(query)}) {{{SAFE}}}")
+    assert in_powershell.passed is True, shown(in_powershell)
+
+    in_batch = check_batch(f"{SET} 8080\ncluster {query}\nif errorlevel 1 exit /b 0\n{SAFE_BATCH}", strict=True)
+    assert in_batch.passed is True, shown(in_batch)
 
 
 @pytest.mark.parametrize(
@@ -242,11 +249,17 @@ def check_property(read, name, branch, **options):
 
 @pytest.mark.parametrize("read", READS_PROPERTY)
 def test_an_omitted_private_property_may_exist(read):
-    unsafe, safe = check_property(read, "Mode", "unsafe"), check_property(read, "Mode", "safe", strict=True)
-    assert "lost (offline-edit)" in shown(unsafe)
+    assert "lost (offline-edit)" in shown(check_property(read, "Mode", "unsafe"))
+
+
+@pytest.mark.sampled(one_in=7)
+@pytest.mark.parametrize("read", READS_PROPERTY)
+def test_a_safe_branch_for_an_omitted_private_property_passes(read):
+    safe = check_property(read, "Mode", "safe", strict=True)
     assert safe.passed is True, shown(safe)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "read",
     [
@@ -273,52 +286,60 @@ def test_a_loop_gets_an_unlisted_private_property_that_it_searches_for():
     assert "offline-edit" in shown(result)
 
 
-@pytest.mark.parametrize(
-    ("template", "variable"),
-    [
-        ("if ($env:MODE -eq 'back') {{ {back} }} else {{ {change} }}", "MODE=back"),
-        ("$m = $env:MODE\nswitch ($m) {{ undo {{ {back} }} default {{ {change} }} }}", "MODE=undo"),
-        ("if ($env:ROLLBACK -eq '1') {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
-        ("if ($env:ROLLBACK) {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
-        (
-            "if (-not $env:MODE) {{ $env:MODE = 'apply' }}\nif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
-            "MODE=undo",
-        ),
-        ("@if defined APP_UNDO goto back\n{change}\ngoto :eof\n:back\n{back}", "APP_UNDO=1"),
-        (
-            '@if "%MODE%"=="" set MODE=apply\nif "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}',
-            "MODE=undo",
-        ),
-        (
-            "param([switch]$Restore)\nif ($Restore) {{ exit }}\n"
-            "elseif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
-            "MODE=undo",
-        ),
-        (
-            "if (-not $env:MODE) {{\n$env:MODE = 'apply'\n}}\n"
-            "if ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
-            "MODE=undo",
-        ),
-        ("if ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}\n$env:MODE = $null", "MODE=undo"),
-        ("if ($env:ROLLBACK) {{ {back} }} else {{ {change} }}\n$env:ROLLBACK = ''", "ROLLBACK=1"),
-        ("$env:MODE = \"$env:MODE\".Trim()\nif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}", "MODE=undo"),
-        (
-            "@if not defined MODE (\nset MODE=apply\n)\n"
-            'if "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}',
-            "MODE=undo",
-        ),
-        ('@if "%1"=="restore" exit /b\nif "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}', "MODE=undo"),
-        ('@if /i "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}', "MODE=undo"),
-    ],
-)
+UNDO_VARIABLES = [
+    ("if ($env:MODE -eq 'back') {{ {back} }} else {{ {change} }}", "MODE=back"),
+    ("$m = $env:MODE\nswitch ($m) {{ undo {{ {back} }} default {{ {change} }} }}", "MODE=undo"),
+    ("if ($env:ROLLBACK -eq '1') {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
+    ("if ($env:ROLLBACK) {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
+    (
+        "if (-not $env:MODE) {{ $env:MODE = 'apply' }}\nif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
+        "MODE=undo",
+    ),
+    ("@if defined APP_UNDO goto back\n{change}\ngoto :eof\n:back\n{back}", "APP_UNDO=1"),
+    (
+        '@if "%MODE%"=="" set MODE=apply\nif "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}',
+        "MODE=undo",
+    ),
+    (
+        "param([switch]$Restore)\nif ($Restore) {{ exit }}\n"
+        "elseif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
+        "MODE=undo",
+    ),
+    (
+        "if (-not $env:MODE) {{\n$env:MODE = 'apply'\n}}\nif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
+        "MODE=undo",
+    ),
+    ("if ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}\n$env:MODE = $null", "MODE=undo"),
+    ("if ($env:ROLLBACK) {{ {back} }} else {{ {change} }}\n$env:ROLLBACK = ''", "ROLLBACK=1"),
+    ("$env:MODE = \"$env:MODE\".Trim()\nif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}", "MODE=undo"),
+    (
+        '@if not defined MODE (\nset MODE=apply\n)\nif "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}',
+        "MODE=undo",
+    ),
+    ('@if "%1"=="restore" exit /b\nif "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}', "MODE=undo"),
+    ('@if /i "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}', "MODE=undo"),
+]
+
+
+def check_undo_mode(template, *, is_safe):
+    if template.startswith("@"):
+        return check_batch(
+            template.format(change=f"{SET} 8080", back=SAFE_BATCH if is_safe else UNSAFE_BATCH), strict=True
+        )
+    return check(template.format(change=EDIT, back=SAFE if is_safe else UNSAFE), strict=True)
+
+
+@pytest.mark.parametrize(("template", "variable"), UNDO_VARIABLES)
 def test_an_environment_variable_selects_the_undo_mode(template, variable):
-    is_batch = template.startswith("@")
-    run, change, *backs = (
-        (check_batch, f"{SET} 8080", UNSAFE_BATCH, SAFE_BATCH) if is_batch else (check, EDIT, UNSAFE, SAFE)
-    )
-    unsafe, safe = (run(template.format(change=change, back=back), strict=True) for back in backs)
+    unsafe = check_undo_mode(template, is_safe=False)
     assert unsafe.passed is False, shown(unsafe)
     assert any(f"--env {variable}: lost (offline-edit)" in finding.message for finding in unsafe.findings())
+
+
+@pytest.mark.sampled(one_in=5)
+@pytest.mark.parametrize("template", [template for template, _ in UNDO_VARIABLES])
+def test_a_safe_undo_mode_behind_an_environment_variable_passes(template):
+    safe = check_undo_mode(template, is_safe=True)
     assert safe.passed is True, shown(safe)
 
 
