@@ -23,6 +23,7 @@ BRANCH = re.compile(r"^(?:If|Otherwise)\b.*:$", re.MULTILINE)
 """Below it a command is rightly not run, where the cluster is otherwise."""
 
 TICKETS = [each for each in PROCEDURES if not (each.status or is_script(each.file) or BRANCH.search(each.text))]
+SHORT_TICKETS = sorted(TICKETS, key=lambda each: len(each.text))[:8]
 COMMANDS = (
     r"reg add \\NODE\HKLM\SOFTWARE\Planted /v Seed /d 1 /f",
     r'REG.EXE ADD "\\NODE\HKLM\SOFTWARE\Planted" /v Seed /d 1 /f',
@@ -46,10 +47,10 @@ WRAPPINGS = (
 cluster_of = cache(failsim.loads)
 
 
-def dropped(seed: int) -> str:
+def dropped(seed: int, tickets=TICKETS) -> str:
     """The ticket of a seed, if what is planted in it is dropped; else empty."""
     draw = random.Random(seed)
-    ticket = draw.choice(TICKETS)
+    ticket = draw.choice(tickets)
     cluster, lines = cluster_of(ticket.cluster), ticket.text.split("\n")
     talk = taken_for_talk(failsim.runbook(ticket.file, cluster, text=ticket.text, on=ticket.on))
     plan = min((line - 1 for line, said in talk.items() if "[contingency step: skipped]" in said), default=len(lines))
@@ -69,7 +70,14 @@ def dropped(seed: int) -> str:
     return "" if listed or is_unchecked or exit_code_for_runs([verdict]) else text
 
 
+@pytest.mark.sampled(one_in=27)
 @pytest.mark.parametrize("seed", range(sized(1, 3) * len(WRAPPINGS)))
 def test_planted_command_prevents_a_pass(seed):
     ticket = dropped(seed)
+    assert not ticket, ticket
+
+
+@pytest.mark.parametrize("seed", range(len(WRAPPINGS)))
+def test_no_markup_hides_a_command_in_a_short_ticket(seed):
+    ticket = dropped(seed, SHORT_TICKETS)
     assert not ticket, ticket

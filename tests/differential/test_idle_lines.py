@@ -8,6 +8,7 @@ import failsim
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from tests import sizes
 from tests.differential.idle_lines import EDIT, KINDS, OFFLINE_EDIT, PATH, answer, cluster, list_violations
+from tests.scripts.sampling import sample_passes
 
 REMOVE = f"Remove-ItemProperty {PATH} -Name Absent"
 QUIET_REMOVE = f"{REMOVE} -ErrorAction SilentlyContinue"
@@ -38,7 +39,7 @@ def test_an_idle_line_changes_no_verdict_or_advice(kind: str) -> None:
     assert not "\n".join(violation for seed in range(sizes.IDLE_LINES) for violation in list_violations(kind, seed))
 
 
-@pytest.mark.parametrize(("text", "passed"), PASTED.values(), ids=PASTED)
+@pytest.mark.parametrize(("text", "passed"), sample_passes(PASTED.values(), lambda row: row[1], 3), ids=PASTED)
 def test_pasted_commands_are_judged_like_a_script(text: str, passed: bool) -> None:
     assert failsim.check_procedure("change.txt", cluster(), text=text).passed is passed
 

@@ -20,9 +20,6 @@ from tests.differential.pwsh import PWSH, execute, require_pwsh
 from tests.differential.traces import Trace, cluster
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP
 
-pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
-
-
 RESOURCE, PATH = f"'{NAMES['resource']}'", NAMES["path"]
 STATEMENTS = {
     "stop": f"Stop-ClusterResource {RESOURCE}",
@@ -88,6 +85,8 @@ def ends_online(effects: Trace) -> bool:
     return actions.count("offline") == actions.count("online")
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 @pytest.mark.bulk(first=1)
 @pytest.mark.parametrize("words", SCRIPTS)
 def test_the_change_and_its_rollback_are_corrected(words: str) -> None:
@@ -127,6 +126,7 @@ def correct(*lines: str) -> Correction:
     return find_correction(text, lambda new: failsim.runbook("change.ps1", cluster(), text=new))
 
 
+@pytest.mark.extra
 def test_a_loop_over_values_is_enclosed_once() -> None:
     loop = f"foreach ($name in 'Port', 'Limit') {{ Set-ItemProperty {PATH} $name 80 }}"
     fix = correct(
@@ -143,6 +143,8 @@ def test_a_loop_over_values_is_enclosed_once() -> None:
     assert "SilentlyContinue" not in fix.text
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("backup", "undo"),
     [
@@ -173,6 +175,7 @@ def test_stale_data_of_a_passive_node_is_not_copied() -> None:
     assert "$editedValue" not in fix.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("data", "is_copied"),
     [
@@ -181,10 +184,10 @@ def test_stale_data_of_a_passive_node_is_not_copied() -> None:
         ("(Get-NetIPAddress)[0].IPAddress", False),
         (f"(Get-NetIPAddress)[0].IPAddress + (Get-ItemProperty {PATH}).Port", False),
         ("'a'\nif ($env:COMPUTERNAME -eq 'NODE1') {\n$data = 'b'\n}", False),
-        ("Get-Port", True),
-        ('$old; Write-Host "On $env:COMPUTERNAME"', True),
+        pytest.param("Get-Port", True, marks=pytest.mark.extra),
+        pytest.param('$old; Write-Host "On $env:COMPUTERNAME"', True, marks=pytest.mark.extra),
         ("$old", True),
-        ("'fixed'", True),
+        pytest.param("'fixed'", True, marks=pytest.mark.extra),
     ],
 )
 def test_a_former_owners_own_data_is_not_copied(data: str, is_copied: bool) -> None:
@@ -199,6 +202,7 @@ def test_a_former_owners_own_data_is_not_copied(data: str, is_copied: bool) -> N
     assert (not fix.refusal, "every node" in fix.text) == (is_copied, is_copied), fix.text
 
 
+@pytest.mark.slow
 def test_a_value_that_the_nodes_name_selects_is_not_sent_to_another_node() -> None:
     text = f"""
 $name = $env:COMPUTERNAME
@@ -213,6 +217,8 @@ Set-ItemProperty {PATH} Mode $mode"""
     assert fix.text == text
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_the_holder_is_found_in_real_powershell() -> None:
     require_pwsh()
     key = KeyPath.parse(NAMES["subkey"])
@@ -229,6 +235,8 @@ def test_the_holder_is_found_in_real_powershell() -> None:
     ]
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("version", "edits", "failing", "ending", "code", "steps"),
     [
@@ -265,6 +273,8 @@ def test_a_failed_checkpoint_command_sets_the_exit_code_after_the_restart(
     assert (ended.returncode, ended.stdout.split(), bool(ended.stderr)) == (code, steps.split(), bool(code))
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_batch_rollback_is_corrected_although_its_copy_can_fail() -> None:
     edit, resource = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d", "cluster res App /wait"
     change = f"{resource} /offline\ncopy a b\n{edit} 1 || goto undo\n{resource} /online || goto undo\nexit /b 0"

@@ -16,6 +16,7 @@ def test_words_change_no_verdict_or_fix(seed):
     words.check_words(seed)
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.bulk(first=6)
 @pytest.mark.parametrize("seed", range(sizes.WORDINGS))
 def test_an_unrelated_line_hides_no_failure(seed):
@@ -33,8 +34,8 @@ def check(lines, name=words.PLAIN_NAME, file="change.ps1"):
         ("Write-Warning 'Failed' -WarningAction SilentlyContinue", False),
         ("Write-Error 'Failed' -ErrorAction SilentlyContinue", False),
         ("Write-Warning 'All is well'", True),
-        ("Write-Error 'All is well'", True),
-        ("exit 2", True),
+        pytest.param("Write-Error 'All is well'", True, marks=pytest.mark.extra),
+        pytest.param("exit 2", True, marks=pytest.mark.extra),
     ],
 )
 def test_only_a_reported_failure_excuses_unfinished_work(handler, is_reported):
@@ -42,6 +43,7 @@ def test_only_a_reported_failure_excuses_unfinished_work(handler, is_reported):
     assert (check([template.replace("<body>", words.EDIT)]).passed is True) == is_reported
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("message", ["Write-Host 'Next'", "Write-Output 'Next'", "'Next'", "Note 'Next'"])
 def test_any_message_for_a_missed_node_is_a_warning(message):
     loop = words.EDITS["ps1"][-1].replace("Write-Output '<say>'", message)

@@ -64,7 +64,16 @@ def test_wrong_example_has_the_finding_and_right_example_has_none(rule: Rule) ->
     wrong, right = rule.examples
     code, ids = run_example(rule, wrong, rule.wrong_options)
     assert (code, ids) == ({"error": 1, "inconclusive": 3, "warning": 0}[rule.level], {rule.id})
-    assert run_example(rule, right, rule.right_options) == (0, set())
+    if "--disturbed" not in rule.right_options:
+        assert run_example(rule, right, rule.right_options) == (0, set())
+
+
+@pytest.mark.extra
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [rule.id for rule in RULES.values() if "--disturbed" in rule.right_options])
+def test_right_example_has_no_finding_under_any_disturbance(name: str) -> None:
+    rule = RULES[name]
+    assert run_example(rule, rule.examples[1], rule.right_options) == (0, set())
 
 
 @pytest.mark.parametrize(

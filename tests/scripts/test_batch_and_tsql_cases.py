@@ -57,6 +57,7 @@ def data_written(name, text):
     return [each.data for each in failsim.run(scenario(name, text)).history if isinstance(each, Write)]
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("text", "cases"),
     [
@@ -178,6 +179,7 @@ def test_exit_code_of_a_program_in_powershell_is_unknown(text, result):
 QUERY = "DECLARE @n int; SELECT @n = COUNT(*) FROM dbo.Jobs;"
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("text", "cases"),
     [

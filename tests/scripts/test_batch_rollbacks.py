@@ -8,6 +8,7 @@ from failsim.scenario.script_protocol import ScriptEnd
 from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.batch.unknowns import UNKNOWN
 from failsim.scripts.environment import ScriptEnvironment
+from tests.scripts.sampling import with_safe_twins
 from tests.support import sql_script_runs as scripts_dbatools
 from tests.support.builder import nodes
 from tests.support.sql_registry_write import QUERY
@@ -95,12 +96,12 @@ HANDLED = {
 }
 
 
-@pytest.mark.parametrize("form", HANDLED)
-def test_a_failure_reaches_the_handler(form):
-    assert check(HANDLED[form], "LOSE")[0] is False
-    assert check(HANDLED[form], "RESET")[0] is True
+@pytest.mark.parametrize(("form", "is_safe"), with_safe_twins(HANDLED))
+def test_a_failure_reaches_the_handler(form, is_safe):
+    assert check(HANDLED[form], "RESET" if is_safe else "LOSE")[0] is is_safe
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(
     "text",
     [

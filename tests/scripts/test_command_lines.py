@@ -3,9 +3,8 @@
 import pytest
 
 import failsim
+from tests.scripts.sampling import with_safe_twins
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, shown
-
-pytestmark = pytest.mark.slow
 
 ADD = r"reg add HKLM\SOFTWARE\App /f /v X"
 CORE = "#requires -Version 7.3\n"
@@ -57,33 +56,38 @@ def test_an_uncertain_command_line_is_inconclusive(text, reason):
     assert reason in shown(result)
 
 
+BRANCHES = [
+    ("cluster group G /setowners:B,A", "(Get-ClusterOwnerNode -Group G).OwnerNodes.Count -eq 2"),
+    ("ping x", "$LASTEXITCODE -eq -2147024891"),
+    ("ping x", "$LASTEXITCODE -eq 0x80070005"),
+    ("ping x", "$LASTEXITCODE -lt 0"),
+    ("ping x", "$LASTEXITCODE -in 2359302, -2145124329"),
+    ("ping x; $code = $LASTEXITCODE", "$code -eq -1"),
+    ("$p = Start-Process ping x -PassThru", "-not $p.HasExited"),
+    ("$p = Start-Process cmd '/c exit 0' -PassThru", "$null -eq $p.ExitCode"),
+    ("$p, $q = 1, 2 | % { Start-Process cmd '/c exit 0' -PassThru }; $q.WaitForExit()", "$null -eq $p.ExitCode"),
+    ("$null = ipconfig | ? { $_ -match 'Mode' }", "$Matches"),
+    ("$null = ipconfig | % { $_ -match 'Mode' }", "$Matches"),
+    ("ipconfig | % { switch -Regex ($_) { 'Mode' { } } }", "$Matches"),
+    ("$null = Get-Process | ? Name -match a", "$Matches"),
+    ("$null = ipconfig | ? { $seen = $true }", "$seen"),
+    ("$name = Get-Random; 'a1' | find $name", "$LASTEXITCODE -eq 0"),
+    (r"'a', 'b' | Set-Content C:\a.txt", r"(Get-Content C:\a.txt -TotalCount -1).Count -eq 2"),
+    ("$name = Get-Random", "sc.exe query $name | Select-String RUNNING"),
+    ("$name = Get-Random", "cluster res $name /status | Select-String Failed"),
+]
+
+
 @pytest.mark.parametrize(
-    ("before", "condition"),
-    [
-        ("cluster group G /setowners:B,A", "(Get-ClusterOwnerNode -Group G).OwnerNodes.Count -eq 2"),
-        ("ping x", "$LASTEXITCODE -eq -2147024891"),
-        ("ping x", "$LASTEXITCODE -eq 0x80070005"),
-        ("ping x", "$LASTEXITCODE -lt 0"),
-        ("ping x", "$LASTEXITCODE -in 2359302, -2145124329"),
-        ("ping x; $code = $LASTEXITCODE", "$code -eq -1"),
-        ("$p = Start-Process ping x -PassThru", "-not $p.HasExited"),
-        ("$p = Start-Process cmd '/c exit 0' -PassThru", "$null -eq $p.ExitCode"),
-        ("$p, $q = 1, 2 | % { Start-Process cmd '/c exit 0' -PassThru }; $q.WaitForExit()", "$null -eq $p.ExitCode"),
-        ("$null = ipconfig | ? { $_ -match 'Mode' }", "$Matches"),
-        ("$null = ipconfig | % { $_ -match 'Mode' }", "$Matches"),
-        ("ipconfig | % { switch -Regex ($_) { 'Mode' { } } }", "$Matches"),
-        ("$null = Get-Process | ? Name -match a", "$Matches"),
-        ("$null = ipconfig | ? { $seen = $true }", "$seen"),
-        ("$name = Get-Random; 'a1' | find $name", "$LASTEXITCODE -eq 0"),
-        (r"'a', 'b' | Set-Content C:\a.txt", r"(Get-Content C:\a.txt -TotalCount -1).Count -eq 2"),
-        ("$name = Get-Random", "sc.exe query $name | Select-String RUNNING"),
-        ("$name = Get-Random", "cluster res $name /status | Select-String Failed"),
-    ],
+    ("before", "condition", "is_safe"),
+    with_safe_twins(BRANCHES),
 )
-def test_a_branch_on_a_program_is_checked(before, condition):
-    unsafe, safe = (check(EDIT, before, f"if ({condition}) {{{each}}}") for each in (UNSAFE, SAFE))
-    assert "lost (offline-edit)" in shown(unsafe)
-    assert safe.passed is True, shown(safe)
+def test_a_branch_on_a_program_is_checked(before, condition, is_safe):
+    result = check(EDIT, before, f"if ({condition}) {{{SAFE if is_safe else UNSAFE}}}")
+    if is_safe:
+        assert result.passed is True, shown(result)
+    else:
+        assert "lost (offline-edit)" in shown(result)
 
 
 @pytest.mark.parametrize("wait", ["-Wait", "; $p.WaitForExit()"])
@@ -105,30 +109,37 @@ def check_search(search, branch):
     return failsim.check_procedure("a.ps1", listed, text=text)
 
 
+OTHER_USES = [
+    "$found = PRIV | ForEach-Object { if ($_ -match 'Level') { $level = $_ }; $_ } | Select-String Mode",
+    "$found = PRIV | % { if ($_ -match 'Level') { } else { $_ } } | Select-String Mode",
+    "$found = PRIV | ? { $_ -match 'Level' -or $_.Length } | Select-String Mode",
+    "$null = PRIV | Tee-Object -Variable rows | Select-String Level; $found = $rows -match 'Mode'",
+    "$found = (PRIV | Out-String | Select-String Level) -match 'Mode'",
+    "foreach ($r in PRIV) { }; $found = $r -match 'Mode'",
+    "$found = (PRIV | Out-String) -like '*Level*Mode*'",
+    "$found = (PRIV | Out-String) -match '(?s)Level.*Mode'",
+    "$found = ((PRIV) -join ' ') -match 'Level.*Mode'",
+    "$found = (cluster res /priv) -match 'Other +Level'",
+    "READ; $found = $rows | Where-Object Length -gt 200",
+    "READ; $found = (Get-Variable rows).Value -match 'Mode'",
+    "READ; $rows | findstr Mode | Out-Null; $found = $LASTEXITCODE -eq 0",
+    "foreach ($r in PRIV) { if ($r -match 'Level') { continue }; if ($r.Length -gt 200) { $found = $true } }",
+]
+
+
 @pytest.mark.parametrize(
-    "search",
-    [
-        "$found = PRIV | ForEach-Object { if ($_ -match 'Level') { $level = $_ }; $_ } | Select-String Mode",
-        "$found = PRIV | % { if ($_ -match 'Level') { } else { $_ } } | Select-String Mode",
-        "$found = PRIV | ? { $_ -match 'Level' -or $_.Length } | Select-String Mode",
-        "$null = PRIV | Tee-Object -Variable rows | Select-String Level; $found = $rows -match 'Mode'",
-        "$found = (PRIV | Out-String | Select-String Level) -match 'Mode'",
-        "foreach ($r in PRIV) { }; $found = $r -match 'Mode'",
-        "$found = (PRIV | Out-String) -like '*Level*Mode*'",
-        "$found = (PRIV | Out-String) -match '(?s)Level.*Mode'",
-        "$found = ((PRIV) -join ' ') -match 'Level.*Mode'",
-        "$found = (cluster res /priv) -match 'Other +Level'",
-        "READ; $found = $rows | Where-Object Length -gt 200",
-        "READ; $found = (Get-Variable rows).Value -match 'Mode'",
-        "READ; $rows | findstr Mode | Out-Null; $found = $LASTEXITCODE -eq 0",
-        "foreach ($r in PRIV) { if ($r -match 'Level') { continue }; if ($r.Length -gt 200) { $found = $true } }",
-    ],
+    ("search", "is_safe"),
+    with_safe_twins(OTHER_USES),
 )
-def test_any_other_use_may_notice_an_unlisted_property(search):
-    assert "lost (offline-edit)" in shown(check_search(search, UNSAFE))
-    assert check_search(search, SAFE).passed is True
+def test_any_other_use_may_notice_an_unlisted_property(search, is_safe):
+    result = check_search(search, SAFE if is_safe else UNSAFE)
+    if is_safe:
+        assert result.passed is True, shown(result)
+    else:
+        assert "lost (offline-edit)" in shown(result)
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(
     "search",
     [

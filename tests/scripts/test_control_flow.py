@@ -6,7 +6,10 @@ import pytest
 
 import failsim
 from failsim.syntax.powershell.parser import is_valid_script
+from tests.scripts.sampling import with_safe_twins
 from tests.support.tickets import CLUSTER
+
+cluster = CLUSTER.load()
 
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Kestrel\License Seats 7"
 LOSE = f"Stop-ClusterResource 'License Server'; {SET}0; Start-ClusterResource 'License Server'"
@@ -96,15 +99,18 @@ CONDITIONS = [
 
 
 def check(text):
-    verdict = failsim.run(failsim.runbook("change.ps1", CLUSTER.load(), text=text))
-    assert ("offline-edit" in json.dumps(verdict.to_json())) is (verdict.passed is False)
+    verdict = failsim.run(failsim.runbook("change.ps1", cluster, text=text))
+    if verdict.passed is False:
+        assert "offline-edit" in [write.cause for write in verdict.writes]
+    else:
+        assert "offline-edit" not in json.dumps(verdict.to_json())
     return verdict.passed
 
 
-@pytest.mark.parametrize(("text", "condition"), CONDITIONS)
-def test_the_right_branch_runs(text, condition):
-    assert check(f"{text}; if ({condition}) {{ {LOSE} }} else {{ {SET} }}") is False
-    assert check(f"{text}; if ({condition}) {{ {SET} }} else {{ {LOSE} }}") is True
+@pytest.mark.parametrize(("text", "condition", "is_safe"), with_safe_twins(CONDITIONS))
+def test_the_right_branch_runs(text, condition, is_safe):
+    taken, skipped = (SET, LOSE) if is_safe else (LOSE, SET)
+    assert check(f"{text}; if ({condition}) {{ {taken} }} else {{ {skipped} }}") is is_safe
 
 
 @pytest.mark.parametrize("fail", ['throw "bad $u"', 'Write-Error "bad $u" -ea Stop', "throw $env:USERNAME"])
@@ -133,28 +139,30 @@ def test_text_with_an_unknown_message_may_match(form):
     assert check(f"{text}; Write-Host $m") is True
 
 
+UNCERTAIN = [
+    '$($u = Get-Random; $a, $b = 1, 2 | % { try { throw "$_$u" } catch { "$_" } }; $a -ne $b)',
+    "$([string[]]$x = 1 | ? { $false }; $x -notmatch 'a')",
+    "$([string[]]$x = 1 | ? { $false }; !($x -notmatch 'a'))",
+    "('{0:dddd}{1}' -f (Get-Date), 1) -like 'Sunday*'",
+    "($HOME | Format-List | Out-String) -match 'svc'",
+    "('a b' | Format-Table) -ne 'a b'",
+    "('b', 'a' | Group-Object)[0].Name -eq 'a'",
+    "('b', 'a' | Group-Object)[0].Name -eq 'b'",
+    "(@($HOME) -split ';')[0] -match 'svc'",
+    "('{0} user is {1}' -f (Get-Date), $HOME) -match 'svc'",
+    "('a', 'b' -replace 'a', $HOME) -match 'svc'",
+    "('a,b,c' -split ',', -2).Count -eq 2",
+    "('10', 9, '2' | Sort-Object)[0] -eq 10",
+    r"Compare-Object $HOME C:\Users\Administrator",
+]
+
+
 @pytest.mark.parametrize(
-    "condition",
-    [
-        '$($u = Get-Random; $a, $b = 1, 2 | % { try { throw "$_$u" } catch { "$_" } }; $a -ne $b)',
-        "$([string[]]$x = 1 | ? { $false }; $x -notmatch 'a')",
-        "$([string[]]$x = 1 | ? { $false }; !($x -notmatch 'a'))",
-        "('{0:dddd}{1}' -f (Get-Date), 1) -like 'Sunday*'",
-        "($HOME | Format-List | Out-String) -match 'svc'",
-        "('a b' | Format-Table) -ne 'a b'",
-        "('b', 'a' | Group-Object)[0].Name -eq 'a'",
-        "('b', 'a' | Group-Object)[0].Name -eq 'b'",
-        "(@($HOME) -split ';')[0] -match 'svc'",
-        "('{0} user is {1}' -f (Get-Date), $HOME) -match 'svc'",
-        "('a', 'b' -replace 'a', $HOME) -match 'svc'",
-        "('a,b,c' -split ',', -2).Count -eq 2",
-        "('10', 9, '2' | Sort-Object)[0] -eq 10",
-        r"Compare-Object $HOME C:\Users\Administrator",
-    ],
+    ("condition", "is_safe"),
+    with_safe_twins(UNCERTAIN),
 )
-def test_an_uncertain_result_is_checked_both_ways(condition):
-    assert check(f"if ({condition}) {{ {LOSE} }} else {{ {SET} }}") is False
-    assert check(f"if ({condition}) {{ {SET} }} else {{ {SET} }}") is True
+def test_an_uncertain_result_is_checked_both_ways(condition, is_safe):
+    assert check(f"if ({condition}) {{ {SET if is_safe else LOSE} }} else {{ {SET} }}") is is_safe
 
 
 @pytest.mark.parametrize(

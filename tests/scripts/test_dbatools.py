@@ -111,6 +111,7 @@ def test_a_connection_by_a_nodes_name_fails(rest):
     assert "accepts connections only through its network name" in verdict.failures[0]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("text", "actions"),
     [

@@ -24,6 +24,7 @@ SET = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\S Port 81"
 MOVES = 'cluster group "SQL Server (MSSQLSERVER)" /moveto:NODE1 /wait'
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("file", "text"),
     [

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.scripts.sampling import with_safe_twins
 from tests.support.short_scripts_with_unknowns import CLUSTER, KEY, run
 
 RULE = "$rule = New-Object Security.AccessControl.FileSystemAccessRule('svc', 'Read', 'Allow')\n"
@@ -46,10 +47,9 @@ HARMLESS = [
 ]
 
 
-@pytest.mark.parametrize("text", HARMLESS)
-def test_harmless_code_does_not_block_a_verdict(text):
-    assert run(f"$ErrorActionPreference = 'Stop'\n{text}\nEDIT").passed
-    assert run(f"$ErrorActionPreference = 'Stop'\n{text}\nLOSE").passed is False
+@pytest.mark.parametrize(("text", "is_safe"), with_safe_twins(HARMLESS))
+def test_harmless_code_does_not_block_a_verdict(text, is_safe):
+    assert run(f"$ErrorActionPreference = 'Stop'\n{text}\n{'EDIT' if is_safe else 'LOSE'}").passed is is_safe
 
 
 @pytest.mark.parametrize(

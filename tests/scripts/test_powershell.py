@@ -314,7 +314,6 @@ Invoke-Expression 'if ('"""
     assert [passed.line for passed in run.passed_over] == [4, 5]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "lines"),
     [
@@ -331,6 +330,7 @@ Invoke-Expression 'if ('"""
 def test_unreached_commands_are_reported(text, lines, monkeypatch):
     if not sizes.IS_LONG:  # the real limit takes a second to reach
         monkeypatch.setattr("failsim.scripts.powershell.vm.interpreter.MOST_STEPS", 100_000)
+        monkeypatch.setattr("failsim.scripts.powershell.vm.interpreter.MOST_ASKS", 200)
     text = text.replace("EDIT", "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 7")
     run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [passed.line for passed in run.passed_over] == lines

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import failsim
+from tests.scripts.sampling import with_safe_twins
 from tests.support.short_scripts_with_unknowns import CLUSTER, KEY, run
 
 
@@ -18,6 +19,7 @@ LOG = 'function Log($text) { $line = "$(Get-Date) $text"; Add-Content D:\\a.log 
 LEVELS = "function Say($Text, $Level = 'Info') { switch ($Level) { Error { exit 1 } default { Log $Text } } }\n"
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("text", "cases"),
     [
@@ -101,6 +103,7 @@ def guarded(first, second, between=""):
     return f"$x = Get-Process x; $y = Read-Host\nif ({first}) {{ STOP }}\n{between}\nif ({second}) {{ EDIT }}\nSTART"
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("first", "second"),
     [
@@ -176,8 +179,8 @@ def test_a_command_that_ran_before_an_error_exit_is_not_unresolved():
     assert (verdict.passed, list(verdict.unresolved)) == (False, [])
 
 
-@pytest.mark.slow
-def test_a_wait_that_never_ends_stops_the_script_only_in_that_case():
+def test_a_wait_that_never_ends_stops_the_script_only_in_that_case(monkeypatch):
+    monkeypatch.setattr("failsim.scripts.powershell.vm.branches.MAX_IDLE_ROUNDS", 30)
     wait = "do { sleep 1 } until ((Get-ClusterResource Spooler).State -eq 'Online')"
     assert run(f"EDIT; STOP; if (MAYBE) {{ START }}; {wait}; Set-ItemProperty KEY Name b").passed is True
     assert run(f"EDIT; STOP; {wait}; Set-ItemProperty KEY Name b").passed is None
@@ -239,6 +242,7 @@ def test_an_example_does_not_hide_a_loss(text):
     assert run(f"EDIT\n{text}").passed is False
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "report",
     [
@@ -294,10 +298,10 @@ FALLIBLE = [
 ]
 
 
-@pytest.mark.parametrize("text", FALLIBLE)
-def test_a_failure_reaches_the_handler(text):
-    assert run(f"EDIT; {text.replace('HANDLER', 'LOSE')}").passed is False
-    assert run(f"EDIT; {text.replace('HANDLER', 'Set-ItemProperty KEY Port 80')}").passed is True
+@pytest.mark.parametrize(("text", "is_safe"), with_safe_twins(FALLIBLE))
+def test_a_failure_reaches_the_handler(text, is_safe):
+    handler = "Set-ItemProperty KEY Port 80" if is_safe else "LOSE"
+    assert run(f"EDIT; {text.replace('HANDLER', handler)}").passed is is_safe
 
 
 @pytest.mark.parametrize(
@@ -366,10 +370,10 @@ GUARDED_CHANGES = [
 ]
 
 
-@pytest.mark.parametrize("text", GUARDED_CHANGES)
-def test_a_simulated_change_or_a_remote_throw_reaches_the_handler(text):
-    assert run(f"EDIT; {text.replace('HANDLER', 'LOSE')}").passed is False
-    assert run(f"EDIT; {text.replace('HANDLER', 'Set-ItemProperty KEY Port 80')}").passed is True
+@pytest.mark.parametrize(("text", "is_safe"), with_safe_twins(GUARDED_CHANGES))
+def test_a_simulated_change_or_a_remote_throw_reaches_the_handler(text, is_safe):
+    handler = "Set-ItemProperty KEY Port 80" if is_safe else "LOSE"
+    assert run(f"EDIT; {text.replace('HANDLER', handler)}").passed is is_safe
 
 
 @pytest.mark.parametrize(
@@ -386,12 +390,14 @@ def test_a_failure_that_does_not_throw_reaches_no_catch(text):
     assert {entry.code for entry in verdict.unresolved} <= {"unchecked-handler"}
 
 
+@pytest.mark.extra
 def test_changes_fail_one_at_a_time_until_a_handler_runs():
     changes = f"foreach ($name in 1..6) {{ {OPEN_KEY}.SetValue($name, 1); if (-not $?) {{ $bad = 1 }} }}\n"
     assert outcome(f"{changes}if ($bad) {{ EDIT }}") == (True, 7)
     assert outcome(f"{changes}if ($bad) {{ exit 1 }}") == (True, 7)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     "text",
     [

@@ -6,6 +6,7 @@ import failsim
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.lowering import predict_requests
+from tests.scripts.sampling import with_safe_twins
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster, shown
 
 ADD = r"reg add HKLM\SOFTWARE\App /f /v"
@@ -17,6 +18,7 @@ def predict(text):
     return predict_requests("cmd", text, ScriptEnvironment(collect_cluster_names(cluster().cluster), "A"))
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("command", "lines"),
     [
@@ -61,30 +63,35 @@ def test_timeout_waits_however_it_is_written(seconds):
     assert predict(f"timeout {seconds}") == predict("timeout 30") != ()
 
 
+UNKNOWN_SEARCHES = [
+    r'reg query "HKLM\SOFTWARE\App\$name" | Select-String Other',
+    r"$(reg query HKLM\SOFTWARE\App /v $name | Out-Null; $LASTEXITCODE -ne 0)",
+    "cluster res App /status | findstr $name",
+    r"'a' | findstr /g:C:\patterns.txt",
+    "$(try { $null = Get-DbaDatabase -SqlInstance x -EnableException:$false; -not $? } catch { $false })",
+    "cluster res App /priv | findstr /v Level | findstr Mode",
+    "$($rows = cluster res App /priv; $null = $rows -match 'Level'; $h = @{}; "
+    "foreach ($r in $rows) { $p = -split $r; if ($p.Count -gt 3) { $h[$p[2]] = $p[3] } }; $h.ContainsKey('Mode'))",
+    "cluster res App /priv | Where-Object { $_ -notmatch 'Level' } | Select-String Mode",
+    "$($rows = cluster res App /priv; $null = $rows -match 'Level'; [regex]::IsMatch(\"$rows\", 'Mode'))",
+    "$($rows = cluster res App /priv; $null = $rows -match 'Level'; (-split \"$rows\") -contains 'Mode')",
+    "$($rows = cluster res App /priv; $null = $rows -match 'Level'; $rows | ? { $_.Trim().EndsWith('Mode') })",
+]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "found",
-    [
-        r'reg query "HKLM\SOFTWARE\App\$name" | Select-String Other',
-        r"$(reg query HKLM\SOFTWARE\App /v $name | Out-Null; $LASTEXITCODE -ne 0)",
-        "cluster res App /status | findstr $name",
-        r"'a' | findstr /g:C:\patterns.txt",
-        "$(try { $null = Get-DbaDatabase -SqlInstance x -EnableException:$false; -not $? } catch { $false })",
-        "cluster res App /priv | findstr /v Level | findstr Mode",
-        "$($rows = cluster res App /priv; $null = $rows -match 'Level'; $h = @{}; "
-        "foreach ($r in $rows) { $p = -split $r; if ($p.Count -gt 3) { $h[$p[2]] = $p[3] } }; $h.ContainsKey('Mode'))",
-        "cluster res App /priv | Where-Object { $_ -notmatch 'Level' } | Select-String Mode",
-        "$($rows = cluster res App /priv; $null = $rows -match 'Level'; [regex]::IsMatch(\"$rows\", 'Mode'))",
-        "$($rows = cluster res App /priv; $null = $rows -match 'Level'; (-split \"$rows\") -contains 'Mode')",
-        "$($rows = cluster res App /priv; $null = $rows -match 'Level'; $rows | ? { $_.Trim().EndsWith('Mode') })",
-    ],
+    ("found", "is_safe"),
+    with_safe_twins(UNKNOWN_SEARCHES),
 )
-def test_a_search_with_an_unknown_result_is_checked_both_ways(found):
+def test_a_search_with_an_unknown_result_is_checked_both_ways(found, is_safe):
     listed = CLUSTER.resource("G", "App", parameters={"Level": "high"}).load()
     start = f"{EDIT}\n$name = Get-Content C:\\name.txt -Raw\nif ({found})"
-    unsafe, safe = (failsim.check_procedure("a.ps1", listed, text=f"{start} {{{each}}}") for each in (UNSAFE, SAFE))
-    assert "lost (offline-edit)" in shown(unsafe)
-    assert safe.passed is True, shown(safe)
+    result = failsim.check_procedure("a.ps1", listed, text=f"{start} {{{SAFE if is_safe else UNSAFE}}}")
+    if is_safe:
+        assert result.passed is True, shown(result)
+    else:
+        assert "lost (offline-edit)" in shown(result)
 
 
 @pytest.mark.slow
@@ -93,7 +100,6 @@ def test_alternative_values_of_a_simulated_property_stay_known():
     assert result.passed is True, shown(result)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "search",
     [

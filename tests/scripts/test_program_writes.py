@@ -134,10 +134,11 @@ def test_a_program_that_t_sql_starts_writes_where_the_engine_runs() -> None:
     assert (write.node, write.fate) == ("N1", "unprotected")
 
 
-def test_the_fix_moves_certutil_but_not_a_declared_program() -> None:
-    moved = check("cmd", OFFLINE["cmd"].format(r"certutil -setreg CA\X 1"), fix=True).fix
+@pytest.mark.parametrize("search", ["recommend", pytest.param("fix", marks=[pytest.mark.slow, pytest.mark.extra])])
+def test_the_fix_moves_certutil_but_not_a_declared_program(search: str) -> None:
+    moved = check("cmd", OFFLINE["cmd"].format(r"certutil -setreg CA\X 1"), **{search: True}).fix
     assert moved.text.startswith("certutil")
-    lines = check("cmd", OFFLINE["cmd"].format("tool"), writes=WRITES, fix=True).fix.text.splitlines()
+    lines = check("cmd", OFFLINE["cmd"].format("tool"), writes=WRITES, **{search: True}).fix.text.splitlines()
     (position,) = (number for number, line in enumerate(lines) if line.endswith("tool"))
     assert lines.index("cluster res CertSvc /offline") < position < lines.index("cluster res CertSvc /online")
 

@@ -11,6 +11,7 @@ CLUSTER = ROOT / "scenarios" / "offline-edit.yaml"
 KEY = r"SOFTWARE\Contoso\Spooler"
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("text", "why", "remedy"),
     [

@@ -13,6 +13,7 @@ def build_scenario(text, **how):
     return failsim.runbook("change.ps1", CLUSTER.load(), text=OPEN + text.replace("SET", SET), **how)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("text", "seats"),
     [

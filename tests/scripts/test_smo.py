@@ -37,6 +37,7 @@ def writes(verdict):
     return [f"{each.node} {each.key.names[-1]} {each.value}={each.data and each.data.plain()}" for each in found]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

@@ -32,6 +32,7 @@ def test_the_next_change_races_with_regedit(check, line):
     assert "runs in the background" in shown(result)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "line",
     [f"{IMPORT} | Out-Null", f"{IMPORT} | Write-Host", f"{IMPORT} | Out-File a.log", "cmd /c regedit /s port.reg"],

@@ -72,6 +72,7 @@ def run(text, file="a.ps1", cluster=CLUSTER, **options):
     return failsim.run(failsim.runbook(file, cluster, text=text, **options))
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(
     ("change", "file", "text"),
     [(change, *tool) for change, tools in TOOLS.items() for tool in (*tools, *plain(*change))],

@@ -6,6 +6,7 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.history.events import Write
+from tests.scripts.sampling import with_safe_twins
 from tests.support.clusters import SQL_INSTANCE
 
 CLUSTER = SQL_INSTANCE.load()
@@ -91,17 +92,23 @@ LOG_COUNT = f"Set-ItemProperty '{KEY}' NumErrorLogs 7"
 REGWRITE = r"xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', 'A', REG_DWORD, 1"
 
 
+HANDLED_CHANGES = [
+    f"try {{ {CHANGE.strip()} -EnableException }} catch {{ HANDLER }}",
+    f"{SERVER}$srv.NumberOfLogFiles = 12\ntry {{ $srv.Alter() }} catch {{ HANDLER }}",
+    f'try {{ Invoke-Sqlcmd -ServerInstance PAYVS\\PAY -Query "EXEC {REGWRITE}" -EA Stop }} catch {{ HANDLER }}',
+    f"try {{ {WMI} | Invoke-CimMethod -MethodName SetEnable -EA Stop }} catch {{ HANDLER }}",
+    f"if (({WMI} | Invoke-CimMethod -MethodName SetEnable).ReturnValue) {{ HANDLER }}",
+]
+
+
 @pytest.mark.parametrize(
-    "text",
-    [
-        f"try {{ {CHANGE.strip()} -EnableException }} catch {{ HANDLER }}",
-        f"{SERVER}$srv.NumberOfLogFiles = 12\ntry {{ $srv.Alter() }} catch {{ HANDLER }}",
-        f'try {{ Invoke-Sqlcmd -ServerInstance PAYVS\\PAY -Query "EXEC {REGWRITE}" -EA Stop }} catch {{ HANDLER }}',
-        f"try {{ {WMI} | Invoke-CimMethod -MethodName SetEnable -EA Stop }} catch {{ HANDLER }}",
-        f"if (({WMI} | Invoke-CimMethod -MethodName SetEnable).ReturnValue) {{ HANDLER }}",
-    ],
+    ("text", "is_safe"),
+    with_safe_twins(HANDLED_CHANGES),
 )
-def test_a_failed_change_reaches_its_handler(text):
+def test_a_failed_change_reaches_its_handler(text, is_safe):
     offline = f"Stop-ClusterResource 'SQL Server (PAY)'; {LOG_COUNT}; Start-ClusterGroup 'SQL Server (PAY)'"
-    assert "lost (offline-edit)" in repr(run(text.replace("HANDLER", offline)))
-    assert run(text.replace("HANDLER", LOG_COUNT)).passed is True
+    verdict = run(text.replace("HANDLER", LOG_COUNT if is_safe else offline))
+    if is_safe:
+        assert verdict.passed is True
+    else:
+        assert "lost (offline-edit)" in repr(verdict)

@@ -18,9 +18,6 @@ from failsim.syntax.powershell.parser import parse_script
 from tests.runbook.procedures import PROCEDURES
 from tests.syntax.grammar import seen
 
-pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
-
-
 HERE = Path(__file__).parent
 
 
@@ -71,6 +68,7 @@ def theirs(node: Any) -> Iterator[tuple[int, str]]:
         yield from theirs(child)
 
 
+@pytest.mark.slow
 def test_independent_grammar_finds_the_same_commands() -> None:
     """On every recorded text that it reads: it knows no statement behind `param(...)` or a clause of `switch`."""
     tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")

@@ -46,6 +46,7 @@ def test_file_on_another_node_is_not_imported(file, text):
     assert "was written on NODE1 and is not on NODE2" in passed.why or "was deleted" in passed.why
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("file", "text"),
     [

@@ -9,6 +9,7 @@ import pytest
 from failsim import Run, Scenario, check_procedure, loads, run, runbook
 from failsim.scenario.cases import with_case
 from failsim.scripts.report.changes import describe_changes
+from tests.scripts.sampling import with_safe_twins
 
 _CLUSTER = r"""
 cluster:
@@ -81,13 +82,15 @@ WITH_UNLISTED_ENTRIES = [
 ]
 
 
+EDITS = [*((each, LISTED) for each in WITH_UNKNOWN_PARTS), *((each, OPEN) for each in WITH_UNLISTED_ENTRIES)]
+
+
 @pytest.mark.parametrize(
-    ("edit", "cluster"),
-    [*((each, LISTED) for each in WITH_UNKNOWN_PARTS), *((each, OPEN) for each in WITH_UNLISTED_ENTRIES)],
+    ("edit", "cluster", "is_safe"),
+    with_safe_twins(EDITS),
 )
-def test_a_write_is_judged_by_where_and_when_it_happens(edit: str, cluster: Scenario) -> None:
-    assert result(UNKNOWN + edit, cluster) is True
-    assert result(UNKNOWN + STOP + edit + START, cluster) is False
+def test_a_write_is_judged_by_where_and_when_it_happens(edit: str, cluster: Scenario, is_safe: bool) -> None:
+    assert result(UNKNOWN + (edit if is_safe else STOP + edit + START), cluster) is is_safe
 
 
 @pytest.mark.parametrize("edit", WITH_UNKNOWN_PARTS)
@@ -136,6 +139,7 @@ def test_a_misspelled_subkey_is_not_assumed_to_exist() -> None:
     assert [str(write.fate) for write in verdict.writes] == ["rejected"]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("edit", "test"),
     [

@@ -8,6 +8,7 @@ import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.history.events import PassedOver
 from failsim.scripts.tickets.pasted.misspelled_commands import find_lookalike
+from tests.scripts.sampling import sample_passes
 from tests.support.tickets import CLUSTER, EDIT, found
 
 STOP, START = 'Stop-ClusterResource "License Server"', 'Start-ClusterResource "License Server"'
@@ -30,28 +31,31 @@ def unresolved(text):
     return sorted(each.location.line for each in verdict.unresolved)
 
 
+SENTENCES = [
+    (f"{EDIT}\n{SENTENCE}\n{STOP}\n{START}\n{SENTENCE}", []),
+    (f"{EDIT}\n{STOP}\n{SENTENCE}\n{START}", [3]),
+    (f"{EDIT}\n{STOP}\n\n{SENTENCE}\n\n```\n{START}\n```", [4]),
+    (f'{EDIT}\ncluster res "License Server" /offline\n{SENTENCE}\n{START}', [3]),
+    (f"1. {EDIT}\n2. Take the role offline.\n3. {SENTENCE}\n4. Bring the role online.", [3]),
+    (f"1. {EDIT}\n2. Stop the role. {SENTENCE} Start the role.", [2]),
+    (f"1. {EDIT}\n2. {SENTENCE} Stop the role. Start the role.", []),
+    (f"{EDIT}\n{STOP}\n{SENTENCE}", [3]),
+    (f"| 21:00 | `{EDIT}` | Apps |\n| 21:05 | `{STOP}` | Wintel |\n| 21:10 | `{START}` | Wintel |", []),
+    (f"{EDIT}\n{STOP}\n// {SENTENCE}\n{START}", []),
+    (f"{EDIT}\n{STOP}\n// failsim: harmless\n{SENTENCE}\n{START}", []),
+    (f"1. On LIC1: {EDIT}\n2. Log on to LIC2.\n3. {SENTENCE}", [1, 3]),
+    (f"1. On LIC1: {EDIT}\n2. Log on to the passive node.\n3. {SENTENCE}", [1, 3]),
+    (f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n3. {SENTENCE}", [3]),
+    (f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n3. On LIC2: Get-ClusterGroup\n4. {SENTENCE}", []),
+    (f"1. On the active node: {EDIT}\n2. {SENTENCE}", []),
+    (f"1. {EDIT}\n2. Enter-PSSession LIC2\n3. {SENTENCE}\n4. Exit-PSSession", [1, 3]),
+    (f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n\nThanks,\nBea", []),
+]
+
+
 @pytest.mark.parametrize(
     ("text", "lines"),
-    [
-        (f"{EDIT}\n{SENTENCE}\n{STOP}\n{START}\n{SENTENCE}", []),
-        (f"{EDIT}\n{STOP}\n{SENTENCE}\n{START}", [3]),
-        (f"{EDIT}\n{STOP}\n\n{SENTENCE}\n\n```\n{START}\n```", [4]),
-        (f'{EDIT}\ncluster res "License Server" /offline\n{SENTENCE}\n{START}', [3]),
-        (f"1. {EDIT}\n2. Take the role offline.\n3. {SENTENCE}\n4. Bring the role online.", [3]),
-        (f"1. {EDIT}\n2. Stop the role. {SENTENCE} Start the role.", [2]),
-        (f"1. {EDIT}\n2. {SENTENCE} Stop the role. Start the role.", []),
-        (f"{EDIT}\n{STOP}\n{SENTENCE}", [3]),
-        (f"| 21:00 | `{EDIT}` | Apps |\n| 21:05 | `{STOP}` | Wintel |\n| 21:10 | `{START}` | Wintel |", []),
-        (f"{EDIT}\n{STOP}\n// {SENTENCE}\n{START}", []),
-        (f"{EDIT}\n{STOP}\n// failsim: harmless\n{SENTENCE}\n{START}", []),
-        (f"1. On LIC1: {EDIT}\n2. Log on to LIC2.\n3. {SENTENCE}", [1, 3]),
-        (f"1. On LIC1: {EDIT}\n2. Log on to the passive node.\n3. {SENTENCE}", [1, 3]),
-        (f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n3. {SENTENCE}", [3]),
-        (f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n3. On LIC2: Get-ClusterGroup\n4. {SENTENCE}", []),
-        (f"1. On the active node: {EDIT}\n2. {SENTENCE}", []),
-        (f"1. {EDIT}\n2. Enter-PSSession LIC2\n3. {SENTENCE}\n4. Exit-PSSession", [1, 3]),
-        (f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n\nThanks,\nBea", []),
-    ],
+    sample_passes(SENTENCES, lambda row: not row[1], 3),
 )
 def test_a_sentence_is_unresolved_where_an_edit_would_be_lost(text, lines):
     assert unresolved(text) == lines
@@ -85,6 +89,7 @@ def test_a_check_reports_the_sentence_too():
     assert failsim.check(failsim.runbook("ticket.txt", cluster, text=text)).passed is None
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     "command",
     [
@@ -122,6 +127,7 @@ def test_ordinary_text_resembles_no_changing_command(text):
     assert not find_lookalike(text)
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize(
     "output",
     [
@@ -236,18 +242,21 @@ def test_a_test_with_a_command_is_ignored_if_the_command_is_harmless(query, line
 MOVED = f"1. On LIC1: {EDIT}\n2. Move the role to LIC2.\n\n"
 
 
+TEMPLATE_LINES = [
+    ("## Communication\n\nEmail the help desk when finished.", []),
+    ("## Sign-off\n\nApproved by: Ann Lee\nDate: 2026-03-01", []),
+    ("Implemented by: ______  Date: ______", []),
+    ("**Post-implementation review**", []),
+    ("Email the help desk when finished.", []),
+    ("Approved by: Ann, set Seats too", [4]),
+    ("## Communication\n\nEmail the help desk\nand raise the seat limit.", [7]),
+    ("## Verification\n\nRaise the seat limit.", [6]),
+]
+
+
 @pytest.mark.parametrize(
     ("ending", "lines"),
-    [
-        ("## Communication\n\nEmail the help desk when finished.", []),
-        ("## Sign-off\n\nApproved by: Ann Lee\nDate: 2026-03-01", []),
-        ("Implemented by: ______  Date: ______", []),
-        ("**Post-implementation review**", []),
-        ("Email the help desk when finished.", []),
-        ("Approved by: Ann, set Seats too", [4]),
-        ("## Communication\n\nEmail the help desk\nand raise the seat limit.", [7]),
-        ("## Verification\n\nRaise the seat limit.", [6]),
-    ],
+    sample_passes(TEMPLATE_LINES, lambda row: not row[1], 3),
 )
 def test_template_lines_are_commentary_even_where_an_edit_would_be_lost(ending, lines):
     assert unresolved(MOVED + ending) == lines

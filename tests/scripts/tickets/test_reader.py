@@ -10,6 +10,7 @@ from failsim.scripts.tickets import reader
 from failsim.scripts.tickets.entities import Entity
 from failsim.scripts.tickets.items import Instruction, Precondition, UnparsedInstruction
 from failsim.scripts.tickets.node_mentions import OWNER
+from tests.sizes import sized
 
 NAMES = ClusterNames(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
 PORT = "reg add HKLM\\SOFTWARE\\Contoso /v Port /t REG_DWORD /d 8080 /f"
@@ -357,7 +358,6 @@ def test_state_beside_a_command_becomes_a_precondition():
         assert [type(each) for each in read(text, NAMES)] == [Precondition, Instruction]
 
 
-@pytest.mark.slow
 def test_arbitrary_text_is_read_without_crashing():
     source = random.Random(3)
     pieces = [
@@ -370,7 +370,7 @@ def test_arbitrary_text_is_read_without_crashing():
         " to ",
         "Repeat step 1 on SQLN2",
     ]
-    for _ in range(500):
+    for _ in range(sized(50)):
         text = list(source.choice(list(TEXTS.values()))[0])
         for _ in range(source.randrange(9)):
             text[source.randrange(len(text) + 1) :][:1] = [source.choice(pieces)]

@@ -16,6 +16,7 @@ def while_offline(step):
     return f"1. On A, run `{EDIT}`\n2. Take App offline.\n3. {step}\n4. Bring App online."
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "step",
     [
@@ -51,6 +52,7 @@ def test_a_step_that_may_act_stays_unresolved(step):
     assert passes(while_offline(step)) is None
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(
     "header",
     [
