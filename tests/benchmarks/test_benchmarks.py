@@ -43,6 +43,7 @@ def test_scaling_input_loses_a_change_at_every_size(case, tmp_path) -> None:
     assert results[0].history != results[1].history
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.parametrize("subject", cases.SUBJECTS, ids=lambda subject: subject.name)
 def test_only_the_conditions_that_stop_the_careful_script_add_cases(subject, tmp_path) -> None:
@@ -51,6 +52,7 @@ def test_only_the_conditions_that_stop_the_careful_script_add_cases(subject, tmp
     assert (result.passed, result.to_json()["cases"]["checked"], cases.CAREFUL.count("\n")) == (True, 4, 60)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_clicks_on_an_own_cluster_are_answered_and_their_scenario_passes(tmp_path) -> None:
     assert [number for number, *_ in own_clicks.measure(copy_cluster(TWO_SITES, tmp_path), (1, 5))] == [1, 5]

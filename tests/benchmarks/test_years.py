@@ -10,12 +10,14 @@ from failsim.judge.availability import derive_availability
 from tests.benchmarks import long_faults, years
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("faults", years.OUTAGES.values(), ids=years.OUTAGES)
 def test_longer_outage_costs_no_more(faults):
     short, long = (partial(years.explain, years.overlapping(faults, hours, repeat=2)) for hours in (2, 200))
     assert years.count_calls(long) < 1.05 * years.count_calls(short)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_explaining_outages_is_linear_in_their_number():
     faults = years.OUTAGES["a witness that fails during a crash"]
@@ -71,6 +73,7 @@ def test_lossy_network_costs_under_five_calls_per_heartbeat():
     assert years.count_calls(partial(years.explain, failsim.loads(years.CLUSTER + steps))) < 5 * 2 * 8 * 3600
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_roles_share_the_cost_of_explaining_a_storage_outage():
     steps = "steps: [{at: 1min, fault: unavailable, storage: SAN, for: 4h}]\nuntil: 5h"

@@ -88,6 +88,7 @@ def test_thirty_roles_fit_two_screens(make_resources):
     assert max(map(len, lines)) <= 120
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.slow
 @pytest.mark.parametrize("columns", [80, 120])
 @pytest.mark.parametrize("make_resources", [virtual_machine, file_server, service])

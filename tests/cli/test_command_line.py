@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import chdir
 from pathlib import Path
 
 import click
@@ -145,6 +146,7 @@ def by_shell(line: str, folder: Path) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.extra
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs Linux's /dev/full")
 @pytest.mark.slow
 def test_full_or_closed_stdout_gives_no_traceback(tmp_path: Path) -> None:
@@ -172,12 +174,15 @@ def test_a_written_file_stays_what_it_was(tmp_path: Path) -> None:
     assert sorted(path.name for path in tmp_path.iterdir()) == ["link.jsonl", "pipe", "real.jsonl", "real.jsonl.part"]
 
 
-@pytest.mark.slow
-def test_history_is_independent_of_the_working_directory(tmp_path: Path) -> None:
+def test_history_is_independent_of_the_working_directory(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+    def run_in(folder: Path, name: str) -> str:
+        with chdir(folder):
+            return called(capsys, "run", name, "--json")[1]
+
     (tmp_path / "deep").mkdir()
     (tmp_path / "edit.yaml").write_bytes(Path(EDIT).read_bytes())
     output = [
-        json.loads(by_shell(f"failsim run {name} --json", folder).stdout)
+        json.loads(run_in(folder, name))
         for folder, name in ((tmp_path, "edit.yaml"), (tmp_path, "./edit.yaml"), (tmp_path / "deep", "../edit.yaml"))
     ]
     assert len({each["history_sha256"] for each in output}) == 1
@@ -360,6 +365,7 @@ def test_every_command_writes_in_any_encoding(encoding: str, arguments: tuple[st
     (done.stdout + done.stderr).decode(encoding)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_piped_output_has_no_colors_and_may_be_closed() -> None:
     assert b"\x1b[" not in process("run", EDIT).stdout
@@ -370,9 +376,8 @@ def test_piped_output_has_no_colors_and_may_be_closed() -> None:
         assert int(done.stdout) in (0, 141), "not 1: no expectation has failed"
 
 
-@pytest.mark.slow
-def test_timeline_has_no_trailing_whitespace() -> None:
-    output = process("run", EDIT).stdout.decode("utf-8").splitlines()
+def test_timeline_has_no_trailing_whitespace(capsys: pytest.CaptureFixture[str]) -> None:
+    output = called(capsys, "run", EDIT)[1].splitlines()
     assert [line for line in output if line != line.rstrip()] == []
 
 
@@ -396,12 +401,7 @@ def test_lane_command_wraps_after_a_backslash_or_hyphen() -> None:
     assert any(line.endswith("SOFTWARE\\") for line in lane), lane
 
 
-@pytest.mark.slow
-def test_cli_runs_from_any_folder(tmp_path: Path) -> None:
-    done = process("run", EDIT, cwd=tmp_path)
-    assert done.returncode == 0
-
-
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.bulk(first=10)
 @pytest.mark.parametrize("name", NAMES)
 @pytest.mark.slow

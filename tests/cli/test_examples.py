@@ -68,8 +68,7 @@ def test_the_powershell_module_is_copied_as_a_folder(name: str, capsys: Capture)
     assert contents(Path("modules/Failsim")) == contents(ROOT / "sim/failsim/data/Failsim")
 
 
-@pytest.mark.slow
-def test_the_made_up_cluster_can_be_audited_imported_and_reviewed(capsys: Capture) -> None:
+def test_the_made_up_cluster_can_be_audited_and_imported(capsys: Capture) -> None:
     assert called(capsys, "examples", "made-up-cluster", "--copy", ".") == (0, "Copied 3 files to .\n", "")
     (finding,) = failsim.audit("made-up-cluster").findings
     assert (finding.kind, finding.value, finding.node) == ("edited", "Port", "NODE2")
@@ -77,6 +76,12 @@ def test_the_made_up_cluster_can_be_audited_imported_and_reviewed(capsys: Captur
     timing = failsim.load("my.yaml").cluster.resources["Invoicer"].timing
     assert timing["resource_online"] == Window(21_400_000, 38_900_000), "without the wait for the address"
     assert timing["resource_offline"] == Window(4_200_000, 6_800_000)
+
+
+@pytest.mark.extra
+@pytest.mark.slow
+def test_the_made_up_cluster_can_be_reviewed(capsys: Capture) -> None:
+    called(capsys, "examples", "made-up-cluster", "--copy", ".")
     assert "reverts" in called(capsys, "survive", "made-up-cluster", "--no-suggest")[1]
 
 

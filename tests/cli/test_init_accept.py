@@ -10,8 +10,6 @@ from click.testing import CliRunner, Result
 from failsim.cli import main
 from failsim.gate import starter_suite, suite_limits, suite_update
 
-pytestmark = pytest.mark.slow
-
 CLUSTER = """cluster:
   release: 2022
   nodes: [N1, N2]
@@ -25,15 +23,9 @@ NO_AUTO_START = "needs a Priority above 0 (at 0 the role no longer starts by its
 
 
 @pytest.fixture(autouse=True)
-def choose_tests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
-    def choose(*names: str) -> None:
-        templates = starter_suite.read_templates("../cluster.yaml")
-        chosen = {f"{name}.yaml": templates[f"{name}.yaml"] for name in ("configuration", *names)}
-        monkeypatch.setattr(suite_update, "read_templates", lambda _: chosen)
-
+def _small_suite(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, choose_tests: Callable[..., None]) -> None:
     monkeypatch.chdir(tmp_path)
-    choose("move")
-    return choose
+    choose_tests("move")
 
 
 def call(command: str) -> Result:
@@ -58,6 +50,7 @@ def edit(old: str, new: str, path: Path = TABLE) -> None:
     path.write_text(read(path).replace(old, new), encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_a_renamed_role_keeps_its_rows() -> None:
     init()
     edit("comment", "comment,ticket")
@@ -69,6 +62,8 @@ def test_a_renamed_role_keeps_its_rows() -> None:
     assert read() == before.replace("Shop", "Store")
 
 
+@pytest.mark.sampled(one_in=4)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("section", "old"),
     [
@@ -85,6 +80,8 @@ def test_generated_resources_are_renamed_with_their_role(section: str, old: str)
     assert ("renamed from" in output, "is missing" in output, report().exit_code) == (True, False, 0)
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_rename_is_followed_after_the_user_corrected_an_objective() -> None:
     init()
     edit("Shop,outage,move,27s,", "Shop,outage,move,40s,tuned\nStore,objective,move,1min,")
@@ -93,6 +90,7 @@ def test_a_rename_is_followed_after_the_user_corrected_an_objective() -> None:
     assert read() == before.replace("Shop", "Store")
 
 
+@pytest.mark.slow
 def test_a_limit_for_all_roles_is_not_outranked_unasked() -> None:
     init()
     edit("Shop,outage,move,27s,", ",outage,move,30s,")
@@ -103,6 +101,7 @@ def test_a_limit_for_all_roles_is_not_outranked_unasked() -> None:
     assert "nothing to accept" in init(slower)
 
 
+@pytest.mark.slow
 def test_only_the_cluster_file_of_the_tests_is_accepted() -> None:
     init()
     before = read()
@@ -124,6 +123,8 @@ def test_another_cluster_file_adds_no_rows_or_files(monkeypatch: pytest.MonkeyPa
     assert {path: read(path) for path in TABLE.parent.iterdir()} == before
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_restart_loop_is_an_expected_failure_without_a_search(choose_tests, monkeypatch):
     def search(_self, _scenario, roles, _known):
         searched.extend(roles)
@@ -136,6 +137,8 @@ def test_a_restart_loop_is_an_expected_failure_without_a_search(choose_tests, mo
     assert (searched, "Shop,fails,cannot-start: Shop App," in read(), report().exit_code) == (["Mail"], True, 0)
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_long_outage_of_alike_roles_is_searched_once(choose_tests, monkeypatch):
     def search(self, scenario, roles, known):
         searched.extend(roles)
@@ -152,11 +155,14 @@ def test_a_long_outage_of_alike_roles_is_searched_once(choose_tests, monkeypatch
     assert report().exit_code == 0
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_skipped_role_that_is_gone_is_not_called_new() -> None:
     init(options="--role Shop")
     assert "Mail: no longer in the cluster" in init(CLUSTER.partition("    Mail")[0], "--accept")
 
 
+@pytest.mark.slow
 def test_an_ambiguous_rename_is_not_followed_and_the_objective_stays() -> None:
     init()
     edit("Shop,outage,move,27s,", "Shop,outage,move,40s,tuned\nShop,objective,move,1min,")
@@ -165,6 +171,8 @@ def test_an_ambiguous_rename_is_not_followed_and_the_objective_stays() -> None:
     assert "this objective has no effect" in output.partition("The suite still fails")[2]
 
 
+@pytest.mark.sampled(one_in=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(("start", "limit"), [("24s", "27s"), ("15s", "27s"), ("39s", "50s"), ("2s", "6s")])
 def test_only_an_exceeded_or_loose_limit_changes(start: str, limit: str) -> None:
     init()
@@ -174,6 +182,8 @@ def test_only_an_exceeded_or_loose_limit_changes(start: str, limit: str) -> None
     assert read() == before.replace("Mail,outage,move,27s,", f"Mail,outage,move,{limit},{comment}")
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_lost_prerequisite_is_a_weakness_and_has_a_row_until_it_is_back(choose_tests: Callable[..., None]) -> None:
     choose_tests("retry")
     init()
@@ -195,6 +205,7 @@ def test_a_lost_prerequisite_is_a_weakness_and_has_a_row_until_it_is_back(choose
     assert sorted(read().splitlines()) == sorted(before.splitlines())
 
 
+@pytest.mark.extra
 def test_an_expected_failure_names_the_outage_and_its_reason(choose_tests: Callable[..., None]) -> None:
     choose_tests("crash")
     init(CLUSTER.replace("App: {", "App: {possible_owners: [N1], "))
@@ -206,6 +217,7 @@ def test_an_expected_failure_names_the_outage_and_its_reason(choose_tests: Calla
     )
 
 
+@pytest.mark.extra
 def test_a_logged_failure_is_quoted(choose_tests: Callable[..., None]) -> None:
     choose_tests("network-glitch")
     cluster = CLUSTER + "  sites: {East: [N1, witness], West: [N2]}\n"
@@ -213,6 +225,7 @@ def test_a_logged_failure_is_quoted(choose_tests: Callable[..., None]) -> None:
     assert "Witness' in clustered role 'Cluster Group' failed (event 1069)." in " ".join(output.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("comment", ["mine", "failsim [was 2012] see [T-1]"])
 def test_an_upgrade_replaces_only_generated_comments(comment: str) -> None:
     init(CLUSTER.replace("2022", "2019"))
@@ -225,6 +238,7 @@ def test_an_upgrade_replaces_only_generated_comments(comment: str) -> None:
     assert (change in read(), f"Mail,release,defaults,2025,{comment}\n" in read()) == (False, True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("default", "fits"), [("10s", False), ("27s", True)])
 def test_a_deleted_limit_does_not_return_above_the_default_unasked(default: str, fits: bool) -> None:
     init()
@@ -235,6 +249,7 @@ def test_a_deleted_limit_does_not_return_above_the_default_unasked(default: str,
     assert row in read()
 
 
+@pytest.mark.slow
 def test_a_failure_names_the_option_which_does_not_excuse_an_objective() -> None:
     init()
     init(slower := CLUSTER.replace("20s", "90s"))
@@ -246,6 +261,7 @@ def test_a_failure_names_the_option_which_does_not_excuse_an_objective() -> None
     assert (result.exit_code, "--accept" in result.output) == (1, False)
 
 
+@pytest.mark.slow
 def test_a_limit_in_an_own_test_is_an_objective() -> None:
     init()
     edit("limits: regression\n", "", MOVE)
@@ -254,6 +270,7 @@ def test_a_limit_in_an_own_test_is_an_objective() -> None:
     assert ",fails," not in read()
 
 
+@pytest.mark.slow
 def test_a_deleted_test_stays_deleted() -> None:
     init()
     MOVE.unlink()
@@ -262,6 +279,8 @@ def test_a_deleted_test_stays_deleted() -> None:
     assert (MOVE.exists(), report().exit_code) == (False, 0)
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_failure_that_only_a_search_finds_is_kept_until_it_is_gone(choose_tests: Callable[..., None]) -> None:
     choose_tests()
     init()
@@ -340,6 +359,7 @@ def test_a_dropped_test_does_not_relax_a_general_objective(choose_tests, row, st
     assert report().exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role", ["", "Shop"])
 @pytest.mark.parametrize(("test", "status"), [("patch-night", 2), ("lost-witness", 0)])
 def test_a_dropped_test_of_the_cluster_matters_if_it_checked_the_objective(choose_tests, role, test, status):
@@ -355,6 +375,7 @@ def test_a_dropped_test_of_the_cluster_matters_if_it_checked_the_objective(choos
     assert report().exit_code == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("sites", "status"), [("", 2), ("  sites: {C: [N1], D: [N2]}\n", 0)])
 def test_removed_sites_do_not_relax_a_general_objective(choose_tests, sites, status):
     choose_tests("lost-site")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import shlex
 import shutil
+from collections.abc import Callable
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -82,7 +83,8 @@ def with_sites(sites: str) -> str:
 
 
 @pytest.mark.slow
-def test_a_witness_that_moves_into_a_site_with_nodes_is_a_loss() -> None:
+def test_a_witness_that_moves_into_a_site_with_nodes_is_a_loss(choose_tests: Callable[..., None]) -> None:
+    choose_tests()
     write_cluster(with_sites("East: [NODE1], West: [NODE2], Third: [witness]"))
     assert init("--suite --role Mail").exit_code == 0
     write_cluster(with_sites("East: [NODE1], West: [NODE2], Fourth: [witness]"))
@@ -92,7 +94,8 @@ def test_a_witness_that_moves_into_a_site_with_nodes_is_a_loss() -> None:
 
 
 @pytest.mark.slow
-def test_the_site_of_the_witness_is_guarded_without_site_awareness() -> None:
+def test_the_site_of_the_witness_is_guarded_without_site_awareness(choose_tests: Callable[..., None]) -> None:
+    choose_tests()
     write_cluster(with_sites("East: [NODE1], West: [NODE2], Third: [witness]") + "  site_aware: false\n")
     assert init("--suite --role Mail").exit_code == 0
     write_cluster(with_sites("East: [NODE1, witness], West: [NODE2]") + "  site_aware: false\n")
@@ -120,6 +123,7 @@ def test_a_suite_follows_the_nodes_of_each_network() -> None:
     assert not list_failing()
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_the_cable_tests_pass_for_an_owner_in_either_subnet() -> None:
     write_cluster(
@@ -134,7 +138,8 @@ def test_the_cable_tests_pass_for_an_owner_in_either_subnet() -> None:
 
 
 @pytest.mark.slow
-def test_renaming_the_site_of_the_witness_is_no_loss() -> None:
+def test_renaming_the_site_of_the_witness_is_no_loss(choose_tests: Callable[..., None]) -> None:
+    choose_tests()
     write_cluster(with_sites("East: [NODE1, witness], West: [NODE2]"))
     assert init("--suite --role Mail").exit_code == 0
     write_cluster(with_sites("London: [NODE1, witness], West: [NODE2]"))
@@ -144,7 +149,8 @@ def test_renaming_the_site_of_the_witness_is_no_loss() -> None:
 
 
 @pytest.mark.slow
-def test_a_second_run_adds_what_is_missing_and_keeps_every_edit() -> None:
+def test_a_second_run_adds_what_is_missing_and_keeps_every_edit(choose_tests: Callable[..., None]) -> None:
+    choose_tests("crash", "retry", "move", "dependencies")
     write_cluster(CLUSTER)
     init("--suite")
     before = {path: path.read_bytes() for path in Path("scenarios").iterdir()}
@@ -173,6 +179,7 @@ def test_a_second_run_adds_what_is_missing_and_keeps_every_edit() -> None:
     assert "configuration::shop" in list_failing("configuration")
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_role_that_cannot_move_fails_and_a_second_role_can_be_added() -> None:
     write_cluster(CLUSTER.replace("Relay: {", "Relay: {possible_owners: [NODE1]"))
@@ -184,6 +191,7 @@ def test_a_role_that_cannot_move_fails_and_a_second_role_can_be_added() -> None:
     assert result.stdout.count("Cause: Mail cannot fail over as expected: NODE2 is not a possible owner") == 1
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.bulk(first=2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
@@ -228,7 +236,10 @@ def test_a_warning_about_the_cluster_fails_one_test() -> None:
 
 
 @pytest.mark.slow
-def test_a_new_role_gets_tests_that_fitted_no_earlier_role_and_a_lost_file_fails() -> None:
+def test_a_new_role_gets_tests_that_fitted_no_earlier_role_and_a_lost_file_fails(
+    choose_tests: Callable[..., None],
+) -> None:
+    choose_tests("crash", "storage-cable")
     write_cluster(CLUSTER)
     init("--suite")
     write_cluster(CLUSTER + "    New: {resources: {Disk: {type: Physical Disk}, App: {}}}\n")
@@ -264,7 +275,8 @@ def test_an_interruption_keeps_only_the_existing_files(monkeypatch: pytest.Monke
 
 
 @pytest.mark.slow
-def test_an_existing_pytest_configuration_is_not_hidden() -> None:
+def test_an_existing_pytest_configuration_is_not_hidden(choose_tests: Callable[..., None]) -> None:
+    choose_tests("move")
     Path("pyproject.toml").write_bytes(b"[tool.pytest.ini_options]\n")
     init("--nodes A,B --service Orders --no-checkpoints")
     assert "pyproject.toml is unchanged" in init("--suite").stdout
@@ -276,6 +288,7 @@ def test_a_bad_option_writes_nothing(option: str) -> None:
     assert (init(f"--suite {TWO_NODES} {option}").exit_code, list(Path().iterdir())) == (2, [])
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_default_release_and_witness_are_stated() -> None:
     assert "Assumed" not in init(f"stated.yaml {TWO_NODES}").output
@@ -343,7 +356,8 @@ def test_a_cluster_on_another_drive_is_named_by_its_full_path(monkeypatch: pytes
 
 
 @pytest.mark.slow
-def test_a_service_that_no_longer_fails_over_is_not_called_missing() -> None:
+def test_a_service_that_no_longer_fails_over_is_not_called_missing(choose_tests: Callable[..., None]) -> None:
+    choose_tests("cannot-start")
     write_cluster(CLUSTER.replace("Relay: {}", "Relay: {}, Queue: {}"))
     assert init("--suite").exit_code == 0
     for queue, needed in ((", Queue: {RestartAction: 0}", "a RestartAction of 2 for Queue"), ("", "the service Queue")):

@@ -29,6 +29,7 @@ HEADLINE = "Shop: expected on N1, found on N2. Trigger: N1 crashed at 0 s"
 MARK = "expected_failure: N1 has no spare\n"
 MANY_FAULTS = "may: [{fault: fail, resource: Till, at_most: 9}, {fault: fail, resource: Till, at_most: 8}]\n"
 ENDLESS = CRASH + "expect: {quorum: kept}\n" + MANY_FAULTS
+REPORT_CHECK = "report --check --jobs 1 --format junit"
 ENVIRONMENT = {**os.environ, "PYTHONPATH": str(ROOT / "sim")}
 
 
@@ -69,6 +70,7 @@ def test_the_log_has_a_line_for_a_pass_and_the_cause_of_a_failure():
     assert not list(Path("failsim-reports").glob("*.png"))
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_every_report_has_the_same_headline():
     save(a=FAILS)
@@ -82,6 +84,7 @@ def test_every_report_has_the_same_headline():
     assert f"<h2>FAIL: {what}.</h2>" in Path("failsim-reports/a.html").read_text("utf-8")
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_shared_cause_is_stated_once_and_wrapped(monkeypatch):
     monkeypatch.setenv("COLUMNS", "60")
@@ -116,7 +119,7 @@ def test_an_error_in_the_cluster_file_is_printed_once_and_replaces_a_green_repor
     assert read_junit() == {"a": ["error"], "b": ["error"]}
 
 
-@pytest.mark.parametrize("command", ["run", "check", "sweep --seeds 2 --jobs 1", "report --jobs 1"])
+@pytest.mark.parametrize("command", ["run", "check", "sweep --seeds 2 --jobs 1", "report --jobs 1 --format junit"])
 def test_an_expected_failure_is_shown_but_does_not_fail(command):
     save(known=FAILS + MARK, repaired=PASSES + MARK)
     several = call(f"{command} suite")
@@ -143,7 +146,7 @@ def test_an_expected_failure_in_the_reports():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["check", "report --check"])
+@pytest.mark.parametrize("command", ["check", "report --check --format junit"])
 def test_a_mark_does_not_excuse_an_inconclusive_result(command):
     save(a=ENDLESS + MARK)
     assert call(f"{command} suite --at-most 1").exit_code == 3
@@ -159,6 +162,7 @@ def test_pytest_has_the_same_marks_and_limits():
         assert text in out
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_workers_write_the_same_files():
     save(a=PASSES, b=FAILS, c=FAILS + MARK)
@@ -210,15 +214,24 @@ def test_expensive_proofs_keep_no_test_from_running(monkeypatch, overrun, cheap)
 
 
 def save_known_failure(outages):
-    """Save a test with a failure that its table lists, and with up to three outages."""
-    test = CRASH + "table: roles.csv\nfor_each: cluster\nmay: [{fault: fail, resource: Till, at_most: 2}]\n"
+    """Save a test with a failure that its table lists, and with up to two outages."""
+    test = CRASH + "table: roles.csv\nfor_each: cluster\nmay: [{fault: fail, resource: Till, at_most: 1}]\n"
     save(a=PASSES, b=test + f"expect: {{nodes: {{N1: Up}}, roles: {{Shop: {{max_outages: {outages}}}}}}}\n")
     Path("suite/roles.csv").write_text("role,kind,item,value\n,fails,b,nodes: N1\n", "utf-8")
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["report --check --jobs 1 --format junit", "check"])
-@pytest.mark.parametrize(("outages", "limit", "code"), [(3, "", 0), (2, "", 1), (3, "--at-most 2", 3)])
+@pytest.mark.parametrize(
+    ("command", "outages", "limit", "code"),
+    [
+        (REPORT_CHECK, 2, "", 0),
+        (REPORT_CHECK, 1, "", 1),
+        (REPORT_CHECK, 2, "--at-most 2", 3),
+        pytest.param("check", 2, "", 0, marks=pytest.mark.extra),
+        ("check", 1, "", 1),
+        ("check", 2, "--at-most 2", 3),
+    ],
+)
 def test_a_known_failure_needs_a_finished_check(command, outages, limit, code):
     save_known_failure(outages)
     result = call(f"{command} suite/b.yaml {limit}")
@@ -230,7 +243,7 @@ def test_a_known_failure_needs_a_finished_check(command, outages, limit, code):
     ("flag", "other", "code", "hints"), [("--check", PASSES, 0, 1), ("", PASSES, 0, 0), ("--check", FAILS, 1, 0)]
 )
 def test_only_a_proven_improvement_is_to_be_accepted(flag, other, code, hints):
-    save_known_failure(3)
+    save_known_failure(2)
     save(a=other, b=PASSES + "table: roles.csv\nfor_each: cluster\n")
     result = call(f"report suite {flag} --jobs 1 --format junit")
     assert (result.exit_code, result.stderr.count("Expected failures no longer occur")) == (code, hints)
@@ -246,7 +259,7 @@ def test_a_known_failure_whose_check_never_starts_is_inconclusive(monkeypatch):
     monkeypatch.setattr(shared_time, "time", clock)
     monkeypatch.setattr(suite, "judge_test", judge_slowly)
     monkeypatch.setattr(suite, "_run_in_workers", lambda *_: ())
-    save_known_failure(2)
+    save_known_failure(1)
     result = call("report suite --check --within 60s --jobs 1 --format junit")
     assert (result.exit_code, "a.yaml: PASS" in result.stderr) == (3, True)
     assert "b.yaml::cluster: INCONCLUSIVE: only expected failures were found" in result.stderr
@@ -275,13 +288,15 @@ def test_tests_that_did_not_run_are_inconclusive(command):
 def test_the_limit_stops_a_run_that_does_not_end():
     restarts = "failure_rates: [{fault: crash, node: N2, mtbf: 10h, repair: 5min}]\nuntil: 3650d\n"
     save(a=PASSES, b=PASSES.replace("steps", "# steps") + restarts)
-    assert call("report suite --seed 1 --jobs 1 --within 4s").exit_code == 3
+    assert call("report suite --seed 1 --jobs 1 --within 4s --format junit").exit_code == 3
     assert read_junit() == {"a": [], "b": ["error"]}
 
 
 @pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="sends a POSIX signal")
-@pytest.mark.parametrize(("stop", "jobs"), [(signal.SIGINT, "1"), (signal.SIGTERM, "2")])
+@pytest.mark.parametrize(
+    ("stop", "jobs"), [(signal.SIGINT, "1"), pytest.param(signal.SIGTERM, "2", marks=pytest.mark.extra)]
+)
 def test_an_interrupted_suite_keeps_the_finished_reports(stop, jobs):
     save(a=PASSES, b=ENDLESS)
     words = [sys.executable, "-m", "failsim", "report", "suite", "--check", "--jobs", jobs]
@@ -300,7 +315,7 @@ def test_an_interrupted_suite_keeps_the_finished_reports(stop, jobs):
     assert Path("failsim-reports/a.html").exists()
 
 
-@pytest.mark.parametrize("command", ["run", "check", "report"])
+@pytest.mark.parametrize("command", ["run", "check", "report --jobs 1 --format junit"])
 def test_a_file_without_variants_has_no_tests(command, monkeypatch):
     save(a=PASSES, none=PASSES + "for_each: role\n")
     for module in (options, discovery):

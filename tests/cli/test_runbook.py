@@ -298,14 +298,14 @@ def test_findings_are_formatted_for_editors_and_ci(capsys: pytest.CaptureFixture
 
 
 @pytest.mark.slow
-def test_check_findings_use_the_same_format(capsys, tmp_path):
+@pytest.mark.parametrize("more", [("--pace", "0s-1min"), pytest.param(("--disturbed",), marks=pytest.mark.extra)])
+def test_check_findings_use_the_same_format(capsys, tmp_path, more):
     file = tmp_path / "change.txt"
     file.write_text(f"reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f\n", encoding="utf-8", newline="\n")
     checked = (str(file), *ONLINE, "--check", "--format")
     assert called(capsys, *checked, "lines")[:2] == (0, "")
-    for more in (("--pace", "0s-1min"), ("--disturbed",)):
-        status, out, _ = called(capsys, *checked, "lines", *more)
-        assert (status, {line.partition(": ")[0] for line in out.splitlines()}) == (1, {f"{file}:1:1"})
+    status, out, _ = called(capsys, *checked, "lines", *more)
+    assert (status, {line.partition(": ")[0] for line in out.splitlines()}) == (1, {f"{file}:1:1"})
     status, out, _ = called(capsys, *checked, "lines", "--pace", "1s-1min", "--at-most", "1")
     assert (status, ": not decided: " in out) == (3, True)
     file.write_text("1. Get-ClusterGroup\n2. Run setup.exe\n", encoding="utf-8")

@@ -68,6 +68,7 @@ def test_notes_are_at_most_a_quarter_of_the_lines():
     assert 0 < notes <= lines / 4
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("command", ["run", "check", "sweep --seeds 2 --jobs 1"])
 def test_verbose_and_json_have_what_is_counted(command):
     words = [*command.split(), "tight-limit.yaml"]

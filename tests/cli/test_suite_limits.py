@@ -17,8 +17,6 @@ CLUSTER = """cluster:
     Shop: {resources: {Web: {timing: {resource_online: 20s}}}}
 """
 
-pytestmark = pytest.mark.slow
-
 
 def list_failures(folder, cluster, pattern="*", *, check=False):
     """Return the names of the unexpected failures by file."""
@@ -31,7 +29,8 @@ def list_failures(folder, cluster, pattern="*", *, check=False):
     return failures
 
 
-@pytest.mark.parametrize("nodes", ["A, B", "A, B, C, D"])
+@pytest.mark.slow
+@pytest.mark.parametrize("nodes", ["A, B", pytest.param("A, B, C, D", marks=pytest.mark.extra)])
 def test_a_larger_cluster_passes_and_a_slower_role_fails(tmp_path, nodes):
     create_suite(tmp_path, CLUSTER.replace("A, B", nodes))
     larger = CLUSTER.replace("A, B", f"{nodes}, E, F")
@@ -42,13 +41,15 @@ def test_a_larger_cluster_passes_and_a_slower_role_fails(tmp_path, nodes):
         assert list_failures(tmp_path, larger.replace("20s", "30s"), name) == {name: ["roles: Shop: max_outage"]}
 
 
-def test_one_more_outage_fails(tmp_path):
+def test_one_more_outage_fails(tmp_path, choose_tests):
+    choose_tests("move")
     create_suite(tmp_path, CLUSTER)
     file = tmp_path / "scenarios" / "move.yaml"
     file.write_text(file.read_text().replace("\nexpect:", "\n  - wait: 1s\n  - do: Move-ClusterGroup <role>\nexpect:"))
     assert list_failures(tmp_path, CLUSTER, "move") == {"move": ["roles: Shop: max_outages"]}
 
 
+@pytest.mark.slow
 def test_a_failure_in_another_timing_is_expected_but_excuses_no_limit(tmp_path):
     cluster = CLUSTER.replace("NodeAndDiskMajority", "NodeMajority")
     create_suite(tmp_path, cluster)
@@ -58,12 +59,16 @@ def test_a_failure_in_another_timing_is_expected_but_excuses_no_limit(tmp_path):
         assert list_failures(tmp_path, slower, "crash", check=check) == {"crash": ["roles: Shop: max_outage"]}
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_known_loss_of_quorum_covers_a_new_role(tmp_path):
     cluster = CLUSTER.replace("A, B]", "A, B, C]\n  sites: {East: [A, B], West: [C]}").replace("AndDisk", "")
     create_suite(tmp_path, cluster)
     assert list_failures(tmp_path, cluster + "    New: {resources: {App: {}}}\n", "lost-site") == {}
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_the_limits_cover_a_timing_between_the_extremes(tmp_path):
     """The crash takes longest if the owner has the quorum disk, and the possible owners are neither first nor last."""
     cluster = """cluster:

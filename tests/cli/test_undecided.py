@@ -9,6 +9,7 @@ from click.testing import CliRunner
 
 from failsim.cli import main
 from tests.pytest_plugin.conftest import QUIET
+from tests.support import runbook_command
 from tests.support.tickets import CLUSTER, EDIT
 
 
@@ -50,8 +51,9 @@ def test_pytest_does_not_pass_an_unresolved_line():
 
 @pytest.mark.slow
 def test_page_shows_fail_when_a_check_finds_a_loss():
-    Path("edit.txt").write_text(EDIT, "utf-8")
-    assert call("runbook edit.txt --cluster cluster.yaml --check --disturbed --page b.html").exit_code == 1
+    Path("cluster.yaml").write_text(runbook_command.CLUSTER.to_yaml(), "utf-8")
+    Path("edit.ps1").write_text(runbook_command.SET.format(8080), "utf-8")
+    assert call("runbook edit.ps1 --cluster cluster.yaml --check --disturbed --page b.html").exit_code == 1
     page = Path("b.html").read_text("utf-8")
     assert "<h1>FAIL: " in page
     assert " during the procedure: " in page

@@ -53,6 +53,7 @@ def outcome(result: ProcedureResult) -> tuple[bool | None, list[str], list[str]]
     return result.passed, [each.id for each in result.findings()], [each.id for each, _ in result.suppressed()]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("name", "text"),
     [

@@ -35,10 +35,17 @@ Result = tuple[int, str]
 """An exit code and the output."""
 
 
+def write_sample(folder: Path, scripts: set[str]) -> Path:
+    sample.write(folder)
+    for name in set(sample.SCRIPTS) - scripts:
+        (folder / name).unlink()
+    return folder
+
+
 @pytest.fixture
 def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    return sample.write(tmp_path)
+    return write_sample(tmp_path, FEW)
 
 
 def losing(result: Result) -> tuple[int, set[str]]:
@@ -74,9 +81,7 @@ def test_command_pytest_and_hook_entries_agree(project: Project, scripts: set[st
 
     changed = [name for name in sample.FILES if re.search(HOOKS["failsim-changed"]["files"], name)]
     assert changed == sample.SCRIPTS
-    sample.write(project.folder)
-    for name in set(sample.SCRIPTS) - scripts:
-        (project.folder / name).unlink()
+    write_sample(project.folder, scripts)
     assert_red_green_red(
         project.folder,
         lambda: failsim("runbook", "changes"),
@@ -92,7 +97,7 @@ def failed_in_report(report: Path) -> set[str]:
         places = [each["locations"][0]["physicalLocation"] for each in results if each["level"] == "error"]
         return {place["artifactLocation"]["uri"] for place in places}
     cases = list(ElementTree.parse(report).iter("testcase"))
-    assert len(cases) == 20
+    assert len(cases) == len(FEW)
     return {case.attrib["name"] for case in cases if case.find("failure") is not None}
 
 

@@ -33,6 +33,7 @@ STYLES = [
     lambda data: yaml.safe_dump({key.title(): value for key, value in data.items()}, sort_keys=False),
     lambda data: "".join(f"  {line}\r\n" for line in yaml.safe_dump(data, sort_keys=False).splitlines()),
 ]
+SEEDS = sorted({*range(1, sizes.SUITES), 22})  # odd seeds are strict; in 22, a step fails in two ways
 
 
 def write_suite(project, random):
@@ -66,7 +67,7 @@ def split_errors(message):
 
 @pytest.mark.bulk(first=2)
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", sorted({*range(sizes.SUITES), 22}))  # in 22, a step fails in two ways
+@pytest.mark.parametrize("seed", [pytest.param(0, marks=pytest.mark.extra), *SEEDS])
 def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, seed):
     monkeypatch.setenv("COLUMNS", "1000")  # keeps each warning on one line
     random, is_strict, is_checked = Random(seed), bool(seed & 1), bool(seed & 2)

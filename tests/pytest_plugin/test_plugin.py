@@ -15,6 +15,10 @@ MISSPELT = EDIT.replace("preferred_owners", "prefered_owners")
 TITLE = "A manual edit made while the service is offline is lost"
 SNAPSHOT = Path(__file__).parent / "failing.txt"
 
+WITH_AND_WITHOUT_WORKERS = pytest.mark.parametrize(
+    "workers", [(), pytest.param(("-n", "2"), marks=[pytest.mark.slow, pytest.mark.extra])], ids=["alone", "xdist"]
+)
+
 
 # --- what is collected --------------------------------------------------------------------------------------------
 
@@ -34,29 +38,27 @@ def test_a_file_on_the_command_line_is_run(project: Project) -> None:
     project.run(f"one.yaml::{TITLE}").assert_outcomes(passed=1)
 
 
-@pytest.mark.slow
-def test_nothing_is_collected_by_default(project: Project) -> None:
+@WITH_AND_WITHOUT_WORKERS
+def test_nothing_is_collected_by_default(project: Project, workers: tuple[str, ...]) -> None:
     """Also not from the folders that an ini file names, which are not given on the command line; nor by a worker."""
     project.write("tests/one.yaml")
     project.write("tests/test_it.py", "def test_it():\n    pass\n")
     project.run().assert_outcomes(passed=1)
     project.write("pytest.ini", "[pytest]\ntestpaths = tests\n")
     (project.folder / "tox.ini").unlink()
-    project.run().assert_outcomes(passed=1)
-    project.run("-n", "1").assert_outcomes(passed=1)
+    project.run(*workers).assert_outcomes(passed=1)
 
 
-@pytest.mark.slow
-def test_the_ini_option_names_scenarios(project: Project) -> None:
+@WITH_AND_WITHOUT_WORKERS
+def test_the_ini_option_names_scenarios(project: Project, workers: tuple[str, ...]) -> None:
     project.write("tox.ini", "[pytest]\nfailsim_scenarios = drills/**/*.yaml 'old drills/*.yaml'\n")
     for name in ("drills/one.yaml", "drills/a/b/two.yaml", "old drills/three.yaml", "elsewhere/four.yaml"):
         project.write(name)
-    project.run().assert_outcomes(passed=3)
-    project.run("-n", "1").assert_outcomes(passed=3)
+    project.run(*workers).assert_outcomes(passed=3)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("workers", [(), ("-n", "2")], ids=["alone", "xdist"])
+@WITH_AND_WITHOUT_WORKERS
 def test_named_scenarios_run_also_beside_the_testpaths(project: Project, workers: tuple[str, ...]) -> None:
     """Who names them wants them: `testpaths = tests` is what most projects have, and it would leave them out unseen."""
     project.write("tox.ini", "[pytest]\ntestpaths = tests\nfailsim_scenarios = drills/*.yaml tests/**/*.yaml\n")
@@ -97,6 +99,7 @@ def test_a_scenario_that_expects_nothing_warns(project: Project) -> None:
     project.run("scenarios").assert_outcomes(passed=1, warnings=0)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_labels_titles_files_and_a_marker_select(project: Project) -> None:
     project.write("s/one.yaml")
@@ -111,6 +114,7 @@ def test_labels_titles_files_and_a_marker_select(project: Project) -> None:
         project.run("s", *arguments).assert_outcomes(passed=passed, deselected=2 - passed)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_project_without_scenarios_has_no_overhead(project: Project) -> None:
     """Nothing of failsim's own dependencies is imported, and warnings as errors find none."""

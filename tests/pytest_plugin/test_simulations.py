@@ -34,6 +34,7 @@ def test_a_failure_shows_the_timeline_and_outages(project, start):
     assert shown == 1
 
 
+@pytest.mark.extra
 def test_a_simulation_of_another_thread_does_not_break_the_report(project):
     text = """
 def test_it():
@@ -46,6 +47,7 @@ def test_it():
     result.stdout.fnmatch_lines(["The timeline is not available: *thread*"])
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_hypothesis_shows_only_the_shrunk_example(project):
     text = """
@@ -125,6 +127,7 @@ def test_it(failsim):
     project.run().assert_outcomes(passed=1)
 
 
+@pytest.mark.sampled(one_in=7)
 @pytest.mark.slow
 @pytest.mark.parametrize("in_pytest", [True, False])
 @pytest.mark.parametrize("body", ["pass", "assert sim.result().passed"])

@@ -37,10 +37,24 @@ README = ROOT / "README.md"
 PAGES = [README, *sorted(DOCS.rglob("*.md"))]
 VERDICT = re.compile(r"(?m)^# (?:With (.+): )?(PASS|FAIL|INCONCLUSIVE)(?: \((.+)\))?\n\Z")
 
+COSTLY_COMMANDS = (
+    "$ failsim check patch.yaml",
+    "$ failsim survive ",
+    "$ failsim sweep uptime.yaml",
+    "$ pytest -q test_machine.py",
+    "$ pytest -q test_orders.py",
+    "$ pytest test_window.py",
+)
+"""The manual's commands that take several seconds. The README's commands always run."""
+
+
+def choose_marks(block: Block) -> list[pytest.MarkDecorator]:
+    return [pytest.mark.slow, pytest.mark.extra] if block.text.startswith(COSTLY_COMMANDS) else []
+
 
 def of_language(language: str) -> list[Any]:
     return [
-        pytest.param(page, number, id=f"{page.stem}-{number}")
+        pytest.param(page, number, id=f"{page.stem}-{number}", marks=choose_marks(block))
         for page in PAGES
         for number, block in enumerate(blocks(page))
         if block.language == language and (page, language) != (README, "console")  # those run in order, below
@@ -211,6 +225,7 @@ def test_the_generated_pages_are_current() -> None:
     assert [page.name for page, text in made.items() if page.read_text(encoding="utf-8") != text] == []
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_site_builds_without_broken_links(tmp_path: Path) -> None:
     """Sphinx in strict mode: a page in no table of contents, a link to no page or heading is an error."""
