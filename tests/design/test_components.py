@@ -50,6 +50,7 @@ def suggested_storage(text):
     return parse_to_data(re.search("add '(.*)' to 'cluster: storage:'", text)[1].replace("SITE", "East"), "")
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("nodes", POOL_QUORUM)
 def test_documented_pool_quorum_table(nodes):
     pool = design(nodes, storage={"S2D": {"holds": ["Data"], "pool": True}})

@@ -58,6 +58,7 @@ def test_unknown_class_is_refused():
         failsim.survive(design(), classes="node")
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_storage_and_network_have_a_remedy():
     disk = design({"type": "Physical Disk"})

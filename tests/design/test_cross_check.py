@@ -132,6 +132,7 @@ def test_longest_recovery_leaves_out_local_failures():
     assert find_longest_recovery(stated({"node A": yes(50), "start of Web on A": yes(500)})).failure == "node A"
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize("as_json", [False, True])
 def test_terminal_shows_single_failures_before_pairs_are_searched(monkeypatch, tmp_path, as_json):
     printed = []

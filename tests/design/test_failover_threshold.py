@@ -16,6 +16,7 @@ def bouncing(threshold, **storage):
     return settings
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("threshold", [10, 50, 100, 1024])
 def test_a_high_threshold_adds_no_events(threshold, monkeypatch):
     events, take = [], ServiceState.take
@@ -32,6 +33,7 @@ def test_a_high_threshold_adds_no_events(threshold, monkeypatch):
     assert 0 < count_events(threshold) <= count_events(2)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("name", "settings", "expected"),
     [

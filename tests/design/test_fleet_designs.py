@@ -100,6 +100,7 @@ def compare(design, combination, merges_at):
     return counts
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
 @pytest.mark.bulk(first=3)
 @pytest.mark.parametrize("seed", range(1, sizes.FLEET_DESIGNS + 1))

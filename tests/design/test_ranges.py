@@ -28,9 +28,16 @@ LIMITS = {
 }
 
 
+def list_limits_and_modes():
+    """`.ci/run` tries every limit in the plain mode, and the limits that fail in every mode."""
+    for name, (_, _, exit_code, _) in LIMITS.items():
+        yield name, ""
+        for mode in ("--json", "--baseline cluster.yaml"):
+            yield pytest.param(name, mode, marks=() if exit_code else pytest.mark.extra)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("mode", ["", "--json", "--baseline cluster.yaml"])
-@pytest.mark.parametrize("name", LIMITS)
+@pytest.mark.parametrize(("name", "mode"), list(list_limits_and_modes()))
 def test_a_limit_passes_cleanly_only_at_the_slow_end(name, mode):
     content, arguments, exit_code, warns = LIMITS[name]
     result = run_survive(content, f"{GATE} {arguments} {mode} --no-suggest")
@@ -77,8 +84,9 @@ def test_a_slow_start_that_times_out_has_no_top():
     assert [note.key for note in failsim.survive(content, classes="one-node")[0].deciding] == ["timing"]
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, 1, 3])
+@pytest.mark.parametrize("seed", [1, 0, 3])
 def test_the_slow_end_agrees_with_a_search_of_slow_durations(seed):
     (design,) = load_designs(random_design(Random(seed)))
     found = review(design)

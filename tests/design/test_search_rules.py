@@ -226,6 +226,7 @@ def test_witness_site_that_fails_takes_precedence_over_an_incomplete_search(monk
     assert (cell.survives, cell.quorum.needs_site) == ("inconclusive", needs_site)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("owner", "AB")
 def test_downtime_without_a_site_for_the_witness_disk_is_the_longest_of_any_site(owner):

@@ -38,6 +38,7 @@ def cell(of, name):
     return review(of, only=lambda each: str(each) == name).cells[0]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("row", DOCUMENTED, ids=str)
 def test_documented_quorum_table(row):
     nodes, has_witness = row

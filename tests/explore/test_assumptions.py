@@ -62,6 +62,7 @@ FLUSHED_OR_NOT = r"""
 """
 
 
+@pytest.mark.sampled(one_in=8)
 @pytest.mark.bulk(first=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("many", [1, strategy.MANY], ids=["joined", "by states"])
@@ -82,10 +83,11 @@ def test_state_search_matches_history_search(steps, many) -> None:
 def test_unchecked_assumption_gives_a_false_proof(steps, cause) -> None:
     scenario = failsim.loads(CLUSTER + steps)
     with patch.object(search, "hold"):
-        assert cause not in check(scenario).writes["edit"].causes
-    assert cause in check(scenario).writes["edit"].causes
+        assert cause not in check(scenario, only_expected=True).writes["edit"].causes
+    assert cause in check(scenario, only_expected=True).writes["edit"].causes
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_restarted_search_reports_no_finding_twice() -> None:
     news = []
@@ -98,6 +100,7 @@ def test_check_covers_every_run_of_unusual_scenarios() -> None:
     assert [contradicted for *_, contradicted in attack(3, 60, ODD)] == [None] * 3
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_assumption_can_be_violated_in_another_process() -> None:
     scenario = failsim.loads(CLUSTER + KILLED_IF_LATE)

@@ -46,7 +46,7 @@ def test_attack_detects_a_fault_window_that_ends_too_early() -> None:
 def test_a_fault_is_tried_until_the_run_ends() -> None:
     """One at the last microsecond of the quiet run is among the schedules, and so is one after chained steps."""
     found = failsim.loads(CHAINED.replace("CHOICES", ""))
-    checked = check(found)
+    checked = check(found, only_expected=True)
     assert set(checked.writes["edit"].fates) == {"kept", "lost"}
     end = run_scenario(found).history[-1].at
     last = run_scenario(
@@ -72,6 +72,7 @@ def test_pinned_choice_that_never_occurs_is_rejected(choices: str, said: str) ->
         failsim.check(failsim.loads(CHAINED.replace("CHOICES", f"choices: {choices}")))
 
 
+@pytest.mark.extra
 def test_pinned_choices_are_reported_with_the_bounds() -> None:
     checked = failsim.check(failsim.loads(CHAINED.replace("CHOICES", "choices: {may/1/1: 1, may/1/at/1: 115s}")))
     assert set(checked.writes["edit"].fates) >= {"lost"}

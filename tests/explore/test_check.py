@@ -57,7 +57,9 @@ class Case:
 WIDEST = ("a resource that may be too slow", "an edit while a resource may be too slow")
 """Cases whose schedules take many seconds."""
 
-MARKS = dict.fromkeys(WIDEST, pytest.mark.long)
+WIDE = ("two faults that are alike", "the disk goes and comes back in a queue")
+
+MARKS = dict.fromkeys(WIDEST, pytest.mark.long) | dict.fromkeys(WIDE, pytest.mark.extra)
 
 
 @pytest.fixture(scope="module", params=[pytest.param(name, marks=MARKS.get(name, ())) for name in CASES])
@@ -132,7 +134,7 @@ ALL_BUT_ONE = [ALL - {one} for one in OF_PATHS]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("reductions", [ALL, *ALL_BUT_ONE])
+@pytest.mark.parametrize("reductions", [ALL, *(pytest.param(each, marks=pytest.mark.extra) for each in ALL_BUT_ONE)])
 def test_pruned_schedules_add_no_outcomes(case: Case, reductions) -> None:
     """With all reductions, and without each one that the search by paths applies, the outcomes are the same."""
     assert {outcome_of(leaf) for leaf in PathSearch(case.scenario, reductions=reductions)} == case.outcomes
@@ -157,6 +159,7 @@ def checked(name: str) -> Check:
     return check(scenario(name))
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.bulk(first=5)
 @pytest.mark.parametrize("name", NAMES)
 def test_library_checks_complete_and_cover_every_seed(name: str) -> None:
@@ -178,6 +181,7 @@ SCHEDULES = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("name", SCHEDULES)
 def test_schedule_count(name: str) -> None:
     """A fork that vanishes is a mistake that no fate may show."""
@@ -199,6 +203,7 @@ def test_check_reports_each_possible_fate_and_its_schedule() -> None:
     assert edit.fates["lost"].departures[0].startswith("step 1 (edit) comes at 10.8 s")
 
 
+@pytest.mark.extra
 def test_random_choices_are_described_in_words() -> None:
     found = failsim.loads(
         "scenario: a group goes where chance has it\n"
@@ -235,11 +240,11 @@ def test_condition_beyond_difference_constraints_is_inconclusive() -> None:
 @pytest.mark.slow
 def test_schedule_limit_is_inconclusive_but_keeps_counterexamples() -> None:
     found = CASES["three edits of one value in any order"]
-    checked = failsim.check(found, at_most=10)
+    checked = check(found, at_most=10, only_expected=True)
     assert (checked.schedules, checked.passed) == (10, None)
     assert checked.left[0].startswith("the search stopped early (--at-most 10 was reached), so some timings ")
     assert all(writes.always is None for writes in checked.writes.values())
-    assert failsim.check(scenario("maintenance-window"), at_most=40).passed is False
+    assert check(scenario("maintenance-window"), at_most=40, only_expected=True).passed is False
 
 
 def test_ctrl_c_stops_a_check_and_reports_partial_results() -> None:
@@ -283,6 +288,7 @@ def test_cli_output_matches_the_result(capsys: pytest.CaptureFixture[str]) -> No
     assert "edit is always lost, as expected" in out
 
 
+@pytest.mark.extra
 def test_cli_explains_labels_when_no_step_has_one(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
     unlabelled = "".join(line for line in text.split("expect:")[0].splitlines(keepends=True) if "as: " not in line)
@@ -294,6 +300,7 @@ def test_cli_explains_labels_when_no_step_has_one(capsys: pytest.CaptureFixture[
     assert "give it a label, such as 'as: edit'" in " ".join(out.split())
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_cli_shows_a_counterexample_or_the_remaining_work(capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "maintenance-window.yaml")

@@ -54,7 +54,7 @@ def test_merging_keeps_the_runs_that_end_before_a_pinned_fault(monkeypatch: pyte
     steps = EDIT | {"at": between("1s", "200s")}, STOP | {"at": "20s"}, START | {"at": "30s"}
     pinned = {"may/1/1": 1, "may/1/at/1": "250s"}
     scenario = make(*steps, may=[{"fault": "crash", "node": "B"}], choices=pinned, expect=KEPT)
-    assert failsim.check(scenario).passed is False
+    assert failsim.check(scenario, details=False).passed is False
 
 
 def test_the_position_in_a_batch_file_is_part_of_the_state() -> None:
@@ -147,6 +147,7 @@ def test_map_of_a_fault_and_of_the_timer_that_it_starts() -> None:
 # --- blame, shrink and tokens ---
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("start", [between("12s", "100s"), between("+2s", "+90s")], ids=["absolute", "relative"])
 @pytest.mark.parametrize("pinned", [{}, {"step/1/1": "1s"}], ids=["open", "pinned"])
 @pytest.mark.slow
@@ -157,6 +158,7 @@ def test_a_later_time_is_verified_in_the_whole_window_of_the_next_step(start: ob
     assert not 10 * SECOND < fix.at < 100 * SECOND
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_new_time_is_that_of_the_write_and_not_of_its_script() -> None:
     script = {"at": "5s", "on": "A", "shell": "cmd", "script": f"timeout /t 10\n{WRITE}\n"}

@@ -29,6 +29,7 @@ def sweep(scenario):
     return failsim.sweep(scenario, seeds=2)
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("command", [failsim.run, failsim.check, sweep])
 @pytest.mark.parametrize(
     ("scenario", "passed", "keys"),
@@ -69,7 +70,7 @@ def survive(folder, designs, *options):
     [
         (["new.yaml"], "35s", True),
         (["new.yaml"], "60s", False),
-        (["new.yaml", "old.yaml"], "35s", True),
+        pytest.param(["new.yaml", "old.yaml"], "35s", True, marks=pytest.mark.extra),
     ],
 )
 def test_a_review_tests_its_limit_on_downtime(tmp_path, files, limit, is_shown):
@@ -78,6 +79,7 @@ def test_a_review_tests_its_limit_on_downtime(tmp_path, files, limit, is_shown):
     assert ("With 30, App exceeds --max-downtime after a failure of node B." in output) is is_shown
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_comparison_names_a_setting_that_only_the_baseline_states(tmp_path):
     designs = {"new.yaml": crash(**PAIR), "old.yaml": crash(**PAIR, timing={"heartbeats_missed": 30})}
@@ -101,6 +103,7 @@ def test_a_small_check_finds_a_setting_that_decides_only_rare_timings():
     assert (result.passed, [note.key for note in result.deciding]) == (True, ["timing.node_boot"])
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("kind", "fault", "key"),
     [("Generic Service", "crash", "timing.heartbeats_missed"), ("Virtual Machine", "stop-service", "isolated_vms_run")],
@@ -136,6 +139,7 @@ def test_an_alternative_that_cannot_run_is_reported(monkeypatch):
     assert "With 30, the result is unknown: too long." in note.brief
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("seed", range(4))
 def test_the_output_agrees_with_the_oracle(seed, tmp_path):
     check_seed(seed, tmp_path)

@@ -73,6 +73,7 @@ def test_interrupted_check_reports_findings_and_is_incomplete(jobs: str) -> None
     assert all(writes["always"] is None for writes in document["writes"].values())
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="a signal to a session is POSIX")
 def test_interrupted_map_reports_partial_results() -> None:
@@ -86,6 +87,7 @@ def test_interrupted_map_reports_partial_results() -> None:
     assert f"Inconclusive: {document['left'][0]}" in " ".join(out.split())
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_search_leaves_no_reference_cycles() -> None:
     """No cycles: else its forks stay until they are looked for, which took ten times as long as to end otherwise."""

@@ -45,11 +45,13 @@ def test_a_long_path_stops_at_the_limit_and_stays_open_or_counts_as_skipped(boun
 
 
 @pytest.mark.parametrize(("threshold", "passed"), [(1024, None), (2, True)], ids=["long", "short"])
-def test_a_path_that_was_cut_short_proves_nothing(bouncing, threshold, passed):
+def test_a_path_that_was_cut_short_proves_nothing(bouncing, threshold, passed, monkeypatch):
+    monkeypatch.setattr("failsim.explore.samples.SEEDS", 1)
     with use_deadline(lambda: "the time is up"):
         assert check(bouncing(threshold)).passed is passed
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize(("threshold", "has_runs"), [(1024, False), (2, True)], ids=["long", "short"])
 def test_only_short_random_runs_are_made_after_the_limit(bouncing, threshold, has_runs):
     with use_deadline(lambda: "the time is up"):

@@ -74,6 +74,7 @@ def near(found: LossMap, draw: Random) -> tuple[int, int]:
     return first, min(max(second, least), most)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("save", ["300ms", "2s"])
 def test_runs_on_both_sides_of_every_outline_agree_with_the_map(save: str) -> None:
     found = made(save)
@@ -85,6 +86,7 @@ def test_runs_on_both_sides_of_every_outline_agree_with_the_map(save: str) -> No
         assert fates_of(found, {"step/1/1": first, "step/2/1": second}) in drawn.fates(first, second)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("milliseconds", [300, 301, 2000])
 def test_outline_moves_with_its_latency(milliseconds: int) -> None:
     """A write is lost if the power fails before its save completes, and kept otherwise."""
@@ -94,6 +96,7 @@ def test_outline_moves_with_its_latency(milliseconds: int) -> None:
     assert outlines == {"rejected": (-30_000_000, 0), "lost": (0, latency), "kept": (latency, 30_000_000)}
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(("shortest", "longest"), [(100, 300), (250, 2000)])
 def test_variable_latency_allows_both_fates_within_its_bounds(shortest: int, longest: int) -> None:
     """Kept is what the shortest save has saved in time, lost what the longest has not: by hand, from the bounds."""
@@ -116,6 +119,7 @@ def test_variable_latency_allows_both_fates_within_its_bounds(shortest: int, lon
             assert dict(fates)["edit"] == ("rejected" if second < first else "kept" if in_time else "lost")
 
 
+@pytest.mark.extra
 def test_map_of_a_window_and_a_latency_that_start_together() -> None:
     """The edit is lost where it and its save together end after the crash at 20 s."""
     found = made("{between: [100ms, 300ms]}", "20s")

@@ -149,6 +149,7 @@ def test_missing_dependency_on_the_witness_disk_is_noticed(monkeypatch):
         compare(scenario)
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_generated_suite_has_the_same_results_with_and_without_parts(seed, tmp_path):

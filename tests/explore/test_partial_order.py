@@ -42,6 +42,7 @@ until: 1min
 """
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "found", [CRASHED, procedure(5, groups=2, faults=1, pace="30s")], ids=["one group", "two groups"]
@@ -153,7 +154,7 @@ EDIT = f"do: {WRITE}, as: edit"
 )
 def test_immediate_step_is_tried_before_and_after_a_flush(node: str, act: str) -> None:
     found = failsim.loads(FLUSHED.format(node=node, act=act))
-    ((label, explored),) = failsim.check(found).writes.items()
+    ((label, explored),) = failsim.check(found, details=False).writes.items()
     assert set(explored.fates) == {"stranded", "lost"}
     assert {failsim.run(found, seed=seed).writes[label].fate for seed in range(40)} == {"stranded", "lost"}
 
@@ -217,6 +218,7 @@ DRAIN = [{"do": "Suspend-ClusterNode A -Drain -Wait"}]
 BOTH_FAIL = [{"at": "1s", "fault": "unavailable", "resource": f"{role}Disk", "node": "A"} for role in "GH"]
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
 @pytest.mark.parametrize("properties", [{}, {"AntiAffinityClassNames": "pair"}], ids=["independent", "rivals"])
 @pytest.mark.parametrize("steps", [DRAIN, BOTH_FAIL], ids=["drain", "failures"])

@@ -84,6 +84,7 @@ def test_an_edit_is_not_moved_above_a_backup() -> None:
     assert (lost.fate, lost.advised.fix) == (Fate.LOST, "")
 
 
+@pytest.mark.extra
 def test_the_terminal_and_the_page_recommend_what_fix_does(tmp_path: Path) -> None:
     script = f"{STOP}\n{EDIT}\nSet-ItemProperty HKLM:\\{APP} Mode fast\n{START}\n"
     file, cluster, page = tmp_path / "a.ps1", tmp_path / "a.yaml", tmp_path / "a.html"

@@ -59,6 +59,7 @@ BRIEFLY = {"for": {"between": ["2s", "25s"]}}
 EDIT = {"do": r"reg add HKLM\SOFTWARE\App /v Port /d 1 /f", "on": "A", "as": "port"}
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "change",

@@ -1,5 +1,7 @@
 """A resumed path must meet the same forks as the path that it branched from. Otherwise, the search skips timings."""
 
+import pytest
+
 import failsim
 from failsim.explore.checker.path import SymbolicPath
 from failsim.explore.checker.search import StopSearch
@@ -10,6 +12,7 @@ class Branch(int):
     """The index of a branch, with all branches of the fork that it was chosen for."""
 
 
+@pytest.mark.extra
 def test_each_recorded_decision_is_used_at_its_own_fork(monkeypatch):
     decide, matches = SymbolicPath.decide, []
 

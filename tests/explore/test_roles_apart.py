@@ -8,8 +8,6 @@ import failsim
 from failsim.explore.check import check
 from failsim.explore.checker.roles import search
 
-pytestmark = pytest.mark.slow
-
 DRAIN = {"do": "Suspend-ClusterNode N1 -Drain -Wait"}
 DRAIN_N2 = "Suspend-ClusterNode N2 -Drain -Wait"
 TWO_QUERIES = f"""$first = (Get-ClusterNode N1).State
@@ -124,6 +122,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("document", CASES.values(), ids=CASES)
 def test_the_failure_is_found(document, monkeypatch):
     monkeypatch.setattr(search, "JOINT_BRANCHES", 0)

@@ -81,6 +81,7 @@ def test_token_reuses_only_the_scenario_that_it_contains():
     assert decode_token(token, CLUSTER.load()).scenario.text == scenario.text
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("every", [False, True])
 def test_procedure_is_simulated_once_with_the_same_result(every, monkeypatch):
     simulated, start = [], ActiveRun.__init__

@@ -67,14 +67,16 @@ def slices(monkeypatch: pytest.MonkeyPatch) -> list[set[str]]:
         ("Get-ClusterResource | Where-Object State -eq Online", ""),
     ],
 )
-def test_script_after_a_failover_keeps_the_groups_that_it_uses(command: str, removed: str, slices) -> None:
+def test_script_after_a_failover_keeps_the_groups_that_it_uses(command: str, removed: str, slices, monkeypatch) -> None:
+    monkeypatch.setattr("failsim.explore.samples.SEEDS", 1)  # the random runs after an incomplete search
     script = {"at": {"between": ["+30s", "+31s"]}, "on": "B", "script": f"{WRITE}\n{command}"}
     checking.check(cluster(CRASH, script), at_most=2)
     assert slices[-1] == set(removed.split())
 
 
 @pytest.mark.parametrize("listing", ["Get-ClusterGroup | Where-Object OwnerNode -eq B", "cluster group"])
-def test_incomplete_check_names_the_line_that_lists_the_other_roles(listing: str) -> None:
+def test_incomplete_check_names_the_line_that_lists_the_other_roles(listing: str, monkeypatch) -> None:
+    monkeypatch.setattr("failsim.explore.samples.SEEDS", 1)  # the random runs after an incomplete search
     script = {"at": {"between": ["+30s", "+31s"]}, "on": "B", "script": f"{WRITE}\n{listing}"}
     crash = CRASH | {"at": {"between": ["+0s", "+1s"]}, "node": "B"}
     _, advice = checking.check(cluster(CRASH, script, crash), at_most=1).unfinished

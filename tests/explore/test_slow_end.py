@@ -93,6 +93,7 @@ def test_live_migrations_queue_even_if_their_time_is_stated(timing):
     assert timing or read_budget(run) == 7 < MIGRATION.usual / SECOND
 
 
+@pytest.mark.sampled(one_in=10)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(60))
 def test_a_range_starts_at_the_simulated_downtime(seed):
@@ -109,13 +110,14 @@ STATED = {"resource_online": "5s", "resource_offline": "5s"}
 
 @pytest.mark.slow
 @pytest.mark.parametrize("judge", [failsim.check, lambda each: failsim.sweep(each, seeds=20, jobs=1)])
-@pytest.mark.parametrize(("limit", "codes"), [("80s", WARNING), ("100s", [])])
+@pytest.mark.parametrize(("limit", "codes"), [("80s", WARNING), pytest.param("100s", [], marks=pytest.mark.extra)])
 def test_a_fault_can_be_worst_at_another_time_with_slow_durations(judge, limit, codes):
     result = judge(build(limit, steps=[MOVE], may=MAY_CRASH))
     assert (result.passed, list_codes(result)) == (True, codes)
     assert round(result.estimate.ranges["Shop"].high / SECOND) in (99, 100)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_the_budget_of_a_within_covers_a_fault_at_any_time():
     steps = [wait_for_recovery("30s")[1] | {"at": "100s"}]
@@ -145,7 +147,7 @@ def test_a_created_resource_is_unmeasured(timing, codes, stated):
 
 
 def test_a_slow_end_that_runs_out_of_time_is_no_clean_pass():
-    checked = failsim.check(build("5min", steps=[MOVE], may=MAY_CRASH))
+    checked = failsim.check(build("5min", steps=[MOVE], may=MAY_CRASH), details=False)
     with use_deadline(lambda: "the time is up"):
         assert "unknown: the time is up" in checked.all_warnings[0].text
 

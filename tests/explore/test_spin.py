@@ -35,6 +35,7 @@ def test_spin_reaches_the_fates_that_the_check_finds(model: str) -> None:
     assert {(fate,) for fate in checked.writes["edit0"].fates} == found.fates
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("edits", [1, 3])
 def test_minicheck_reaches_the_fates_that_spin_finds(edits: int) -> None:
     """Of several edits together. Without times: the check of a scenario reaches those that its latencies allow."""

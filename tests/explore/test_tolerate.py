@@ -13,8 +13,6 @@ from failsim.judge.warnings import list_failed_steps
 from failsim.report.result_summary import summarize_run, summarize_search
 from failsim.scenario.loader import load_dictionary, loads
 
-pytestmark = pytest.mark.slow
-
 NIGHT = Path(__file__).parents[2] / "scenarios" / "patch-night-with-edit.yaml"
 EDIT = {"at": "10s", "on": "A", "do": r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 1 /f", "as": "edit"}
 CRASH = {"fault": "crash", "node": "A"}
@@ -39,6 +37,8 @@ def list_notes(result):
     return "\n".join(summarize_search(result.to_json(), result.scenario.expect).list_notes())
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_the_bundled_night_passes_without_warnings_and_says_what_it_tolerates():
     checked = failsim.check(NIGHT, strict=True)
     assert checked.passed
@@ -46,6 +46,7 @@ def test_the_bundled_night_passes_without_warnings_and_says_what_it_tolerates():
     assert "tolerated loss of edit" in summarize_search(checked.to_json(), checked.scenario.expect).reason
 
 
+@pytest.mark.slow
 def test_the_bundled_night_fails_if_the_edit_is_made_on_the_drained_node():
     drain = "  - do: Suspend-ClusterNode NODE1 -Drain -Wait\n"
     text = NIGHT.read_text(encoding="utf-8").replace(drain, "").replace("  - at: 10s\n", f"{drain}  - at: +10s\n")
@@ -71,7 +72,10 @@ def test_the_window_must_fit(tolerate, passed):
     assert failsim.check(scenario(), tolerate=tolerate).passed is passed
 
 
-@pytest.mark.parametrize("without", [set(), {Reduction.JOINED, Reduction.SLICED}])
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "without", [set(), pytest.param({Reduction.JOINED, Reduction.SLICED}, marks=pytest.mark.extra)]
+)
 @pytest.mark.parametrize(
     ("steps", "may"),
     [
@@ -88,6 +92,12 @@ def test_an_avoidable_loss_fails(steps, may, without):
     assert check(scenario(*steps, may=may, tolerate="1h"), reductions=DEFAULT_REDUCTIONS - without).passed is False
 
 
+def test_an_avoidable_loss_fails_with_fewer_reductions():
+    moved = scenario(EDIT, may=[{"do": "Move-ClusterGroup G -Node B"}], tolerate="1h")
+    assert check(moved, reductions=DEFAULT_REDUCTIONS - {Reduction.JOINED, Reduction.SLICED}).passed is False
+
+
+@pytest.mark.extra
 def test_a_longer_wait_avoids_the_loss_of_a_delayed_save():
     assert check(scenario(EDIT, {"wait": "10s"}, CRASH, may=[FREEZE])).passed
 
@@ -142,6 +152,7 @@ def test_an_unmeasured_window_is_not_tolerated(monkeypatch):
     assert "no loss is tolerated" in checked.left[0]
 
 
+@pytest.mark.extra
 def test_a_report_says_what_it_tolerates():
     tolerant = scenario(tolerate="1s")
     reported = judge_scenario(tolerant, failsim.run(tolerant), RunSettings(check=True))
@@ -190,6 +201,7 @@ def test_only_a_rejection_that_the_fault_caused_has_no_warning(before, command, 
     assert bool(list(list_failed_steps(monitor))) is is_warned
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("kind", ["do", "script"])
 def test_the_order_is_mentioned_if_a_step_changes_the_preferred_owners(kind):
     groups = {"G": {"owner": "A", "preferred_owners": ["A", "B"], "resources": {"S": {}}}}

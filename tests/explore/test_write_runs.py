@@ -88,6 +88,7 @@ def agree(of: Scenario, until: int, without: frozenset[Reduction] = ALL - {Reduc
     return old.states == new.states and outcomes[0] == outcomes[1]
 
 
+@pytest.mark.extra
 def test_the_number_of_branches_does_not_grow_with_the_writes() -> None:
     def branches(count: int, reductions: frozenset[Reduction] = ALL) -> int:
         return len(list(PathSearch(script(writes(count)), reductions=reductions).ways()))
@@ -95,7 +96,9 @@ def test_the_number_of_branches_does_not_grow_with_the_writes() -> None:
     assert branches(12) == branches(24) < branches(12, ALL - {Reduction.WRITES})
 
 
-@pytest.mark.parametrize("saves", [5, 1, 2, 3, 4, 6, 7, 8])
+@pytest.mark.parametrize(
+    "saves", [5, 1, 2, 3, *(pytest.param(count, marks=pytest.mark.extra) for count in (4, 6, 7, 8))]
+)
 def test_every_state_is_reached_at_any_time(saves: int) -> None:
     assert agree(script(writes(14)), saves * SAVE + 25_000, HISTORIES)
 
@@ -138,6 +141,7 @@ def test_dropping_a_branch_without_a_condition_is_noticed(condition: str, monkey
     assert not agree(script(lines, *faults), 6 * SAVE + 25_000)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(sized(3, 400)))
 def test_interrupted_runs_keep_their_states_and_outcomes(seed: int) -> None:
@@ -170,6 +174,7 @@ def test_a_save_does_not_depend_on_the_saves_before_it(policy: str) -> None:
     assert dropped > 2
 
 
+@pytest.mark.extra
 def test_many_idle_deviations_are_removed_in_few_runs() -> None:
     crash = {"at": {"between": ["+0s", "+1s"]}, "fault": "crash", "node": "A"}
     work = CheckJob(script(writes(32), crash, pace={"between": ["0s", "1s"]}))

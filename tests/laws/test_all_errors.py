@@ -159,18 +159,21 @@ def test_the_cluster_is_valid():
     assert len(loads(CLUSTER + STEPS).steps) == 4
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("mistake", INDEPENDENT + FUNDAMENTAL, ids=lambda mistake: mistake[1])
 def test_one_mistake_gives_one_error(mistake):
     ((line, _),) = list_errors(mistake)
     assert plant([mistake]).splitlines()[line - 1] != (CLUSTER + STEPS).splitlines()[line - 1]
 
 
+@pytest.mark.sampled(one_in=15)
 @pytest.mark.parametrize("seed", range(30))
 def test_independent_mistakes_give_one_error_each(seed):
     mistakes = random.Random(seed).sample(INDEPENDENT, len(INDEPENDENT) - seed)
     assert list_errors(*mistakes) == sorted(list_errors(each)[0] for each in mistakes)
 
 
+@pytest.mark.sampled(one_in=10)
 @pytest.mark.parametrize("seed", range(30))
 def test_no_error_follows_from_another(seed):
     mistakes = random.Random(seed).sample(INDEPENDENT + FUNDAMENTAL, 8)

@@ -86,6 +86,7 @@ POINTS = tuple(range(9_950, 10_500, 50))
 """Milliseconds: before the update, between any two of its steps, and after it."""
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(("dies", "fault"), list(product(("N1", "N2", "N3"), ("crash", "stop-service", "freeze"))))
 def test_an_update_is_in_every_member_or_in_none_whoever_dies(dies: str, fault: str) -> None:
     """Sent by N2, N1 is the locker; a node goes at every point of it (fact 87)."""
@@ -109,6 +110,7 @@ def test_an_update_is_in_every_member_or_in_none_whoever_dies(dies: str, fault: 
     assert outcomes == ({1} if dies == "N3" else {None, 1})
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("second", range(10_000, 10_400, 50))
 def test_two_deaths_in_an_update(second: int) -> None:
     """The sender dies, and so does the node that completes the update."""
@@ -211,6 +213,7 @@ def _step(rng: random.Random, nodes: list[str], number: int) -> str:
             return f"fault: {fault}, node: {node}"
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("batch", range(10))
 def test_members_agree_at_every_quiet_instant(batch: int) -> None:
     """And the history explains every copy, and what the quorum disk has (asked by the run itself at its end)."""

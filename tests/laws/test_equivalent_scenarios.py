@@ -6,12 +6,14 @@ from tests import sizes
 from tests.laws.equivalent_scenarios import compare_names, compare_settings
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("seed", range(sizes.EQUIVALENTS))
 def test_renaming_nodes_changes_only_names(seed):
     renamed_result, result_of_renamed = compare_names(seed)
     assert renamed_result == result_of_renamed
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("seed", range(sizes.EQUIVALENTS))
 def test_a_step_and_the_file_set_a_setting_alike(seed):
     in_file, by_step = compare_settings(seed)

@@ -181,6 +181,7 @@ def test_a_late_save_is_rejected_although_the_new_owner_could_not_claim_the_disk
     assert (write.fate, write.cause) == ("stranded", "unsaved")
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("seed", range(sizes.FATES))
 def test_online_edit_survives_exactly_if_the_service_has_it(seed: int) -> None:
     check_seed(seed)

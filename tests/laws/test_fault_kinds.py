@@ -6,6 +6,7 @@ The test runs for each member of `FaultKind`, so a new kind fails until it has a
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from itertools import product
 from typing import Any
 
 import pytest
@@ -250,9 +251,17 @@ LAWS = (
     keeps_the_verdict_under_reductions,
 )
 
+ALWAYS_SEARCHED = ("crash", "freeze", "partition", "fail", "hang", "quorum-offline")
+"""The kinds for which `.ci/run` makes the costly search without reductions."""
 
-@pytest.mark.parametrize("law", LAWS)
-@pytest.mark.parametrize("kind", FaultKind)
+
+def list_cases() -> Iterator[object]:
+    for kind, law in product(FaultKind, LAWS):
+        is_extra = law is keeps_the_verdict_under_reductions and kind not in ALWAYS_SEARCHED
+        yield pytest.param(kind, law, marks=pytest.mark.extra if is_extra else ())
+
+
+@pytest.mark.parametrize(("kind", "law"), list(list_cases()))
 def test_every_kind(kind: FaultKind, law: Callable[[Example, list[Step | None], Step], None]) -> None:
     trials = list(list_trials(kind))
     assert trials, f"add an example of '{kind}' to EXAMPLES"

@@ -49,6 +49,7 @@ def check_seed(seed):
     return Counter(compared=1)
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.parametrize("seed", range(sizes.FROZEN_NODES))
 def test_a_freeze_ends_like_a_crash(seed):
     check_seed(seed)

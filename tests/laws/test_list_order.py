@@ -31,6 +31,7 @@ def assert_only_the_search_fails(document, departure):
     assert not find_note(checked)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("seed", range(sizes.REORDERED))
 def test_no_order_decides_silently(seed):
     assert compare_orders(seed) in LAWFUL
@@ -56,7 +57,8 @@ def test_no_order_decides_silently_if_a_tie_breaker_refuses_a_stop():
 @pytest.mark.parametrize(
     "leave", [{"do": "Restart-Computer -Force", "on": "D"}, {"fault": "crash", "node": "D", "for": "1min"}]
 )
-def test_any_node_can_take_over_the_witness(leave):
+def test_any_node_can_take_over_the_witness(leave, monkeypatch):
+    monkeypatch.setattr("failsim.explore.samples.SEEDS", 1)  # the search must find the failure, not a random run
     steps = [{"at": "10s", **leave}, split("AB", "CD", at="30min")]
     document = scenario("ABCD", steps, STAYS, {"preferred_owners": list("ABCD")}, quorum=CLOUD | {"witness_owner": "D"})
     assert_only_the_search_fails(document, "takes over the witness")
@@ -120,6 +122,7 @@ def test_the_first_owner_of_an_old_quorum_disk_is_mentioned():
     assert (checked.passed, find_note(checked)) == (True, "in the order B, A, the check fails")
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize(("preferred", "is_mentioned"), [("A", True), ("AB", False)])
 def test_survive_mentions_the_node_ids_if_they_complete_a_node_list(preferred, is_mentioned):
     cluster = scenario("ABC", [], {}, {"preferred_owners": list(preferred)})["cluster"]

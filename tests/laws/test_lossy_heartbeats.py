@@ -41,6 +41,7 @@ steps: [{", ".join(steps)}]
 """)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("seed", range(LOSSY_RUNS))
 def test_history_equals_that_with_every_heartbeat(seed, monkeypatch):
     rng = Random(seed)

@@ -35,6 +35,7 @@ def drawn(seed: int, *, largest: int = 5) -> Scenario:
     return failsim.loads(text.replace("  groups:", f"  quorum: {{{', '.join(stated)}}}\n  groups:", 1))
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(4))
 def test_only_a_majority_acts(batch: int) -> None:
     for seed in range(batch, sizes.MAJORITY, 4):

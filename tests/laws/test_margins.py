@@ -64,6 +64,7 @@ def assert_exact(draft, role, stall, limit):
         assert any(isinstance(each, events.NodeState | events.TimeoutExpired) for each in run.history) == (offset > 0)
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("draft", CLUSTERS.values(), ids=CLUSTERS)
 def test_the_stall_margins_are_exact(draft):

@@ -20,6 +20,7 @@ from tests.laws.membership import in_the_end, objections, timeline, two_views
 from tests.support.regressions import each_regression
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(4))
 def test_one_partition_survives_and_the_cluster_recovers(batch: int) -> None:
     for seed in range(batch, sizes.MEMBERSHIP, 4):

@@ -63,6 +63,7 @@ def make_scenario(seed):
     return night(may=faults[seed % 3], steps=[*draw.choice(acts), *draw.choice(pauses), MOVE])
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(sizes.OUTAGE_LIMITS))
 def test_reductions_keep_the_longest_outage_and_the_count(seed):
@@ -84,7 +85,9 @@ def test_reductions_keep_the_longest_outage_and_the_count(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("seconds", "count", "passed"), [(99, 9, True), (40, 9, False), (99, 1, False)])
+@pytest.mark.parametrize(
+    ("seconds", "count", "passed"), [pytest.param(99, 9, True, marks=pytest.mark.extra), (40, 9, False), (99, 1, False)]
+)
 def test_roles_that_are_searched_apart_keep_their_outages(monkeypatch, seconds, count, passed):
     monkeypatch.setattr(by_roles, "JOINT_BRANCHES", 0)
     draft = nodes("A", "B", "C", release=2022).having(may=[fault("crash", "B")])

@@ -91,9 +91,16 @@ def check_seed(seed):
     return tally
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.parametrize("batch", range(sizes.OUTDATED_COPIES))
 def test_only_written_values_change(batch):
     tally = sum((check_seed(seed) for seed in range(20 * batch, 20 * batch + 20)), Counter())
     assert tally["passed"], "the generator must reach a pass"
     assert tally["corrected"], "the generator must reach a fix"
+
+
+def test_only_written_values_change_in_a_pass_and_in_a_fix():
+    tally = sum(map(check_seed, (3, 4)), Counter())
+    assert tally["passed"]
+    assert tally["corrected"]

@@ -114,6 +114,7 @@ def observe(text):
     return run.history[1:], sorted((note.code, note.key) for note in run.all_warnings)
 
 
+@pytest.mark.sampled(one_in=10)
 @pytest.mark.parametrize("seed", range(sizes.REALISTIC))
 @pytest.mark.parametrize("form", [with_curly_quotes, with_powershell_spellings, as_format_list])
 def test_the_form_of_a_cluster_does_not_change_its_run(form, seed):

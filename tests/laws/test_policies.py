@@ -251,6 +251,7 @@ def undo_brings_back(plan: Scenario, policy: Policy, counts: Counter[str]) -> li
     return wrong
 
 
+@pytest.mark.sampled(one_in=7)
 @pytest.mark.parametrize("policy", BEYOND)
 @pytest.mark.parametrize("name", NAMES)
 def test_library_scenarios_report_every_lost_write(name: str, policy: Policy) -> None:

@@ -50,6 +50,7 @@ def describe_local_fates(verdict):
     return {str(write.fate) for write in verdict.writes if "Services" in str(write.key)}
 
 
+@pytest.mark.sampled(one_in=5)
 @LIMITED
 @OWNERS
 @WAYS
@@ -60,6 +61,7 @@ def test_a_value_without_a_checkpoint_is_needed_on_exactly_the_possible_owners(l
         assert describe_local_fates(run(case(*steps, *edits, **settings))) == {fate}
 
 
+@pytest.mark.sampled(one_in=5)
 @LIMITED
 @OWNERS
 @WAYS
@@ -71,6 +73,7 @@ def test_a_failover_and_its_explanation_use_the_possible_owners(limited, owners,
     assert (result.outages["G"][-1].end is None) is (owners == "A")
 
 
+@pytest.mark.sampled(one_in=5)
 @LIMITED
 @OWNERS
 def test_a_script_passes_if_it_changes_every_possible_owner(limited, owners):
@@ -117,6 +120,7 @@ def collect(folder, rows, differing):
     return [finding.node for finding in failsim.audit(folder).findings]
 
 
+@pytest.mark.sampled(one_in=5)
 @LIMITED
 @pytest.mark.parametrize("owners", ["AB", "ab"])
 def test_an_audit_compares_the_possible_owners(tmp_path, limited, owners):

@@ -9,6 +9,7 @@ from tests.design.builders import WITNESS_APART, document, role, searched
 from tests.smoke.tables import SERVICE, Script, app, cluster
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("seconds", [7, 45, 70])
 def test_no_moment_of_a_cut_link_to_storage_exceeds_the_reviewed_downtime(seconds):
     polls = dict.fromkeys(("LooksAlivePollInterval", "IsAlivePollInterval"), seconds * 1000)
@@ -50,6 +51,8 @@ def test_an_edit_after_a_direct_stop_of_another_service_is_lost_only_if_that_mov
 )
 def test_a_failed_restart_or_a_second_stop_can_move_the_role_before_an_edit(text, passed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    # Finding the shortest example takes most of the time, and cannot change the verdict.
+    monkeypatch.setattr("failsim.explore.checker.shortest._retime", lambda _searches, _outcome, witness, _: witness)
     for kind in ("Disabled", "Manual"):
         text = text.replace(f"<{kind}>", f"Invoke-Command A, B {{ Set-Service AgentSvc -StartupType {kind} }}")
     plan = cluster(groups=app(Svc=SERVICE, Agent={"parameters": {"ServiceName": "AgentSvc"}}))

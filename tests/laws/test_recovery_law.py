@@ -14,6 +14,7 @@ from tests.laws.recovery import check_seed, find_abandoned_roles, find_violation
 from tests.support.regressions import regression
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.parametrize("seed", range(sizes.RECOVERY_LAW))
 def test_cluster_recovers(seed: int) -> None:
     assert check_seed(seed) == []

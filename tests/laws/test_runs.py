@@ -22,6 +22,7 @@ from tests.library import NAMES, ROOT, scenario
 TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("name", TEN)
 def test_copied_world_continues_like_the_original(name: str) -> None:
     """A world is immutable data and the answers that its operations have received."""

@@ -15,6 +15,7 @@ from tests.library import NAMES, RUNBOOKS, build_scenario, variants
 from tests.support.saved_histories import assert_saved_verdict_is_equal
 
 
+@pytest.mark.sampled(one_in=7)
 @pytest.mark.parametrize("name", NAMES)
 def test_bundled_scenario(name):
     for scenario in variants(name):
@@ -37,6 +38,7 @@ def check_seed(seed, tmp_path):
     return Counter([f"{kind}: passed is {run.passed}"])
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.parametrize("seed", range(sizes.SAVED_HISTORIES))
 def test_generated_scenario(seed, tmp_path):
     check_seed(seed, tmp_path)

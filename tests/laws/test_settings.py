@@ -75,6 +75,7 @@ def observe(cluster, steps=()):
     return values, run.availability.roles["Guest"].downtime, warned, run.passed
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("name", NAMES)
 def test_a_command_and_any_spelling_act_like_the_file(name):
     value = choose_value(name)
@@ -222,6 +223,7 @@ def test_stated_ids_decide_the_next_owner_in_any_listed_order(nodes, last):
     assert "list-order" not in [each.code for each in checked.assumptions]
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_review_with_stated_ids_equals_that_of_the_sorted_list():
     def review(nodes, ids):

@@ -13,8 +13,6 @@ from failsim.judge.state_key import _write_content
 from tests.support.builder import nodes
 from tests.support.two_role_checks import shown
 
-pytestmark = pytest.mark.slow
-
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "App", r"SOFTWARE\App", Port=80).key(r"SOFTWARE\Logs", Dir="x")
 COMMANDS = {
     "ps1": {
@@ -163,6 +161,8 @@ def test_the_state_key_tells_the_statements_of_equal_writes_apart(text, count):
     assert len({_write_content(monitor, record) for record in monitor.records.values()}) == count
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_lines_that_write_in_only_some_timings_are_named_as_a_range():
     result = failsim.check_procedure("main.ps1", SHOP.load(), text=expand("EDIT~SAVED"), check=True, disturbed=True)
     assert "In some timings, lines 1-2 make no change." in shown(result)

@@ -47,6 +47,7 @@ def observe(scenario):
     return result.passed, result.failure_lines, result.availability.to_json(), len(scenario.steps)
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_a_loop_equals_its_expansion(tmp_path, seed):

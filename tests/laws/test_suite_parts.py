@@ -18,8 +18,6 @@ from failsim.limits.time_limit import Limits
 from failsim.report.markdown import markdown
 from failsim.report.page import page
 
-pytestmark = pytest.mark.slow
-
 MACHINES = ("VM1", "VM2", "VM3")
 STRICT, CHECK = RunSettings(strict=True), RunSettings(strict=True, check=True)
 PINNED = {"possible_owners": ["HV1"]}
@@ -98,6 +96,7 @@ def test_verdicts_are_those_of_the_whole_cluster(settings, changes, failing, mon
     assert [role for role, each in results.items() if not each.is_part] == failing
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "changes", [{}, {"VM3": {"timing": {"resource_online": "90s"}}}, {"VM2": PINNED, "VM3": PINNED}]
 )

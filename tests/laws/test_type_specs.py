@@ -85,6 +85,7 @@ def test_survive_uses_the_declared_start():
     assert new - old == 44 * SECOND
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.usefixtures("declared")
 def test_a_patch_night_with_six_roles_uses_the_declared_start():
@@ -115,6 +116,7 @@ DISTURBANCES = {
 }
 
 
+@pytest.mark.sampled(one_in=16)
 @pytest.mark.slow
 @pytest.mark.usefixtures("declared")
 @pytest.mark.parametrize("kind", ResourceType)

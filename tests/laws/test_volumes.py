@@ -93,11 +93,13 @@ def check_search(seed):
     return Counter({"skipped" if passed is None else "compared": 1})
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("seed", range(sizes.VOLUMES))
 def test_a_machine_is_down_while_its_volume_is(seed):
     check_seed(seed)
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("seed", range(sizes.VOLUMES))
 def test_machines_and_volumes_return_after_the_repair(seed):
     check_recovery(seed)

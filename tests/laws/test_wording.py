@@ -24,7 +24,7 @@ from tests.support.builder import fault, nodes
 from tests.support.failure_kinds import EDIT, FAILING, KEY
 from tests.support.scrambled_notes import scramble_notes
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("pytester")]  # an empty current folder
+pytestmark = pytest.mark.usefixtures("pytester")  # an empty current folder
 
 CHECK = "check --at-most 50"
 SWEEP = "sweep --seeds 3 --jobs 1"
@@ -76,6 +76,7 @@ def save(draft, name: str = "test.yaml") -> Path:
     return Path(name)
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.bulk(first=6)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_the_library(path):
@@ -83,6 +84,8 @@ def test_the_library(path):
         compare_wordings(partial(decide_file, command, path))
 
 
+@pytest.mark.slow
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("kind", FAILING)
 def test_each_kind_of_failure(kind):
     """Nearly all of the library passes, so it has few failures to word."""
@@ -95,6 +98,8 @@ def test_each_kind_of_failure(kind):
         assert compare_wordings(partial(decide_file, f"{command} --strict", path))[0] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 @pytest.mark.parametrize(("tolerate", "code"), [("1s", 0), ("1ms", 1)])
 def test_a_tolerated_loss(tolerate, code):
     path = save(TOLERATED.having(tolerate=tolerate))
@@ -102,6 +107,8 @@ def test_a_tolerated_loss(tolerate, code):
     assert (found, window["tolerated"]) == (code, not code)
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_a_tolerated_loss_in_a_sweep():
     path = save(TOLERATED.cluster(timing={"checkpoint_save": "20s"}).having(tolerate="1min"))
     code, [(_, _, [window])] = compare_wordings(partial(decide_file, "sweep --seeds 40 --jobs 1", path))
@@ -139,6 +146,8 @@ def compare_suites(cluster: str) -> tuple[int, int]:
     return code, len(rows)
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 @pytest.mark.bulk(first=1)
 @pytest.mark.parametrize("name", WEAK_CLUSTERS)
 def test_a_suite_with_expected_failures(name):
@@ -147,6 +156,7 @@ def test_a_suite_with_expected_failures(name):
     assert expected_failures
 
 
+@pytest.mark.slow
 @pytest.mark.long
 @pytest.mark.parametrize("path", list_clusters(), ids=lambda path: path.stem)
 def test_the_suite_of_a_larger_cluster(path):
@@ -156,12 +166,14 @@ def test_the_suite_of_a_larger_cluster(path):
 # --- the law notices a decision that reads text ---
 
 
+@pytest.mark.slow
 def test_a_planted_parse_of_a_loss_is_noticed(monkeypatch):
     monkeypatch.setattr(import_module("failsim.explore.check"), "may_be_unavoidable", lambda line: "(unsaved)" in line)
     with pytest.raises(AssertionError, match="the wording has changed"):
         test_a_tolerated_loss("1s", 0)
 
 
+@pytest.mark.slow
 def test_a_planted_parse_of_an_expected_failure_is_noticed(monkeypatch):
     generate_suite(WEAK_CLUSTERS["no witness"].to_yaml())
     monkeypatch.setattr(known_failures, "name_failure", lambda line: line.partition(": expected ")[0])

@@ -3,7 +3,6 @@
 Imports, comments and line breaks cost nothing, and a docstring costs one token, so squeezing the layout gains nothing.
 """
 
-import ast
 import io
 import re
 import tokenize
@@ -23,16 +22,15 @@ def read_subsystems() -> dict[str, list[str]]:
 
 def count_tokens(code: str) -> int:
     """Count as Python 3.11 does, for which an f-string is one token. Later versions split it into its parts."""
-    import_lines = set()
-    for node in ast.walk(ast.parse(code)):
-        if isinstance(node, ast.Import | ast.ImportFrom):
-            import_lines.update(range(node.lineno, node.end_lineno + 1))
-
     count = open_f_strings = 0
+    first_word = None  # of the statement
     for token in tokenize.generate_tokens(io.StringIO(code).readline):
         kind = tokenize.tok_name[token.type]
-        if kind in COUNTED and not open_f_strings and token.start[0] not in import_lines:
-            count += 1
+        if kind in COUNTED and not open_f_strings:
+            first_word = first_word or token.string
+            count += first_word not in ("import", "from")
+        elif kind == "NEWLINE":
+            first_word = None
         if kind == "FSTRING_START":
             open_f_strings += 1
         elif kind == "FSTRING_END":

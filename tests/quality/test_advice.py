@@ -206,6 +206,7 @@ def check_advice(plan: Scenario) -> Counter[str]:
     return counts
 
 
+@pytest.mark.sampled(one_in=8)
 @pytest.mark.bulk(first=80)
 @pytest.mark.parametrize("name", NAMES)
 def test_advice_fixes_library_scenarios(name: str) -> None:
@@ -249,6 +250,7 @@ def test_standard_fixes_rarely_help_when_there_is_no_advice() -> None:
     assert counts.total() <= CURABLE_AT_MOST * said, f"of {said} losses said to be beyond help: {dict(counts)}"
 
 
+@pytest.mark.sampled(one_in=8)
 @pytest.mark.parametrize("name", NAMES)
 def test_standard_fixes_never_help_library_writes_without_advice(name: str) -> None:
     counts: Counter[str] = Counter()

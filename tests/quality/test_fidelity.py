@@ -186,6 +186,7 @@ def test_disagreements_name_their_clauses() -> None:
         assert each.clauses
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("width", [40, 80, 200])
 def test_the_table_fits_its_terminal(width: int) -> None:
     out = io.StringIO()
@@ -213,6 +214,7 @@ def test_fidelity_command_output_and_exit_status(capsys: pytest.CaptureFixture[s
     assert (status, err.count("\n")) == (2, 1)
 
 
+@pytest.mark.sampled(one_in=9)
 @pytest.mark.bulk(first=2)
 @pytest.mark.parametrize("encoding", ["cp1252", "ascii", "utf-8"])
 @pytest.mark.parametrize("form", [(), ("--markdown",), ("--json",)])

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+import failsim
 from failsim.checkpoint.effects import Op
 from failsim.cluster import effects, group, resource
 from failsim.cluster.application import Reads
@@ -19,6 +20,7 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers import node_registries, polls, processes, starts_and_stops
 from failsim.simulated.run import run
 from tests.cluster.policies import STORIES, describe_history
+from tests.library import scenario
 from tests.support.planted_bugs import scenario_fails
 
 Break = Callable[[pytest.MonkeyPatch], None]
@@ -115,6 +117,8 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
 
 def caught(name: str) -> bool:
     """Whether the story or scenario turns red."""
+    if name == "ping-pong":  # without an end, a mistake can make it restart the resource thousands of times
+        return not failsim.run(scenario(name), until="10min").passed
     if name not in STORIES:
         return scenario_fails(name)
     try:
@@ -128,3 +132,7 @@ def test_a_planted_mistake_is_caught_by_the_stories_named_for_it(mistake: str, m
     plant, catchers = MISTAKES[mistake]
     plant(monkeypatch)
     assert not {name for name in catchers if not caught(name)}
+
+
+def test_the_shortened_scenario_passes_without_a_mistake() -> None:
+    assert not caught("ping-pong")

@@ -7,6 +7,7 @@ from types import ModuleType
 from typing import Any
 
 import pytest
+from hypothesis import Phase, settings
 from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
@@ -199,11 +200,14 @@ def turns_red(name: str) -> bool:
     for mark in marks:
         names = [mark.args[0]] if isinstance(mark.args[0], str) else list(mark.args[0])
         cases = [dict(zip(names, each if len(names) > 1 else [each], strict=True)) for each in mark.args[1]]
-    for case in cases:
-        try:
-            test(**case)
-        except Exception:
-            return True
+    with pytest.MonkeyPatch.context() as patch:
+        if own := getattr(test, "_hypothesis_internal_use_settings", None):  # shrinking a failure takes seconds
+            patch.setattr(test, "_hypothesis_internal_use_settings", settings(own, phases=[Phase.generate]))
+        for case in cases:
+            try:
+                test(**case)
+            except Exception:
+                return True
     return False
 
 

@@ -68,6 +68,7 @@ def features(model: RecoveryModel) -> set[str]:
     return {timeline["quorum"]["model"], *model.features, *causes, *(name for name in has if has[name])}
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_on_availability(batch: int) -> None:
     for seed in range(batch, sizes.DISASTERS, BATCHES):

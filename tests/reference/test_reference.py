@@ -25,36 +25,42 @@ from tests.support.regressions import each_regression, read_regressions
 BATCHES = 8
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_the_reference_agrees(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(generate(seed)), f"seed {seed}"
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_with_process_hangs_and_bad_configuration(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(with_policies(seed)), f"seed {seed}"
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_with_database_updates_and_membership_changes(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(with_updates(seed)), f"seed {seed}"
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_with_initially_offline_resources(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(with_offline(seed)), f"seed {seed}"
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_under_majority_quorum(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(with_votes(seed)), f"seed {seed}"
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("batch", range(BATCHES))
 def test_reference_agrees_when_restores_of_a_shared_key_fail(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):

@@ -14,12 +14,14 @@ from tests.laws.commands.faults import FAULTS
 from tests.laws.commands.search import LAWS, assert_laws, draw_cell
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_command_obeys_the_laws(command):
     assert_laws(draw_cell(Random(command), command=command))
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_obeys_the_laws(fault):

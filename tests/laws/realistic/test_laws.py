@@ -15,6 +15,7 @@ from tests.laws.realistic.shrink import shrink
 from tests.support.regressions import regression
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("seed", range(sizes.REALISTIC))
 @pytest.mark.parametrize("law", LAWS)
 def test_the_law_holds(law, seed):
