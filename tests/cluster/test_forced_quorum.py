@@ -198,13 +198,13 @@ def test_nodes_that_missed_the_forced_start_bring_their_own_copy_back() -> None:
 
 
 @pytest.mark.slow
-def test_check_finds_the_timing_in_which_the_change_is_missed() -> None:
-    def check(window: str) -> bool:
-        split = SPLIT.replace("10s", f"{{between: [{window}]}}")
-        return failsim.check(load(split, EDIT, *EAST_FAILS, FORCE, more="expect: {writes: {edit: kept}}\n")).passed
-
-    assert check("41s, 45s")
-    assert not check("39s, 45s")
+@pytest.mark.parametrize(
+    ("window", "passed"), [("39s, 45s", False), pytest.param("41s, 45s", True, marks=pytest.mark.extra)]
+)
+def test_check_finds_the_timing_in_which_the_change_is_missed(window: str, passed: bool) -> None:
+    split = SPLIT.replace("10s", f"{{between: [{window}]}}")
+    scenario = load(split, EDIT, *EAST_FAILS, FORCE, more="expect: {writes: {edit: kept}}\n")
+    assert failsim.check(scenario).passed is passed
 
 
 @pytest.mark.parametrize("command", ["Start-ClusterNode -FQ -PQ", "net start clussvc /fq /pq"])

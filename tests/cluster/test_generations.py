@@ -52,6 +52,7 @@ OTHERWISE = {
 """Scenarios of the library whose expectations fail under the generation that is not their own, and under which."""
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.slow
 @pytest.mark.parametrize("profile", Profile)
 @pytest.mark.parametrize("name", NAMES)

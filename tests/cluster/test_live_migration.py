@@ -222,6 +222,7 @@ def test_an_unreadable_drain_setting_is_reported():
     assert "DrainOnShutdown must be 0 or 1" in read_notes(REBOOT, properties={"DrainOnShutdown": "never"})
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.slow
 @pytest.mark.parametrize("role", [{}, {"preferred_owners": ["A", "B"]}])
 @pytest.mark.parametrize("step", [DRAIN, REBOOT, {"do": "Move-ClusterVirtualMachineRole VM"}])

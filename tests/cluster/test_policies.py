@@ -17,6 +17,7 @@ def test_a_policy_acts_as_documented(name: str) -> None:
     assert describe_history(run(story.scenario())[0]) == story.tells
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", STORIES)
 def test_skipping_heartbeats_preserves_policy_histories(name: str) -> None:

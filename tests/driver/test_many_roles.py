@@ -33,6 +33,7 @@ def load(machines, steps):
     return cluster.steps(*STEPS[steps]).having(until="20min").load()
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.slow
 @pytest.mark.parametrize("steps", STEPS)
 def test_calls_are_linear_in_the_machines(steps):
@@ -79,6 +80,7 @@ def test_a_review_draws_storage_that_holds_the_witness():
     assert build_diagram(review)["failures"][0]["examples"][0]["unusable"] == []
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_64_nodes_prune_a_partial_partition():
     cluster = nodes(*(f"N{number}" for number in range(64)), release=2022).cluster(quorum={"model": "NodeMajority"})

@@ -19,9 +19,10 @@ from tests.support.command_line import called
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\App")
 
 
-@pytest.mark.parametrize("batch", range(sized(2, 8)))
+@pytest.mark.sampled(one_in=5)
+@pytest.mark.parametrize("batch", range(sized(5, 20)))
 def test_all_planted_edits_are_found_and_none_is_invented(tmp_path: Path, batch: int) -> None:
-    for seed in range(25 * batch, 25 * batch + 25):
+    for seed in range(10 * batch, 10 * batch + 10):
         planted = Planted(seed)
         result = audit(planted.write(tmp_path / str(seed)))
         assert found(result) == planted.expected, seed
@@ -107,6 +108,8 @@ def test_the_last_line_agrees_with_the_exit_code(
     assert bool(result.reasons) == (code != 0)
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 @pytest.mark.parametrize("build", [17763, 3790])
 def test_advised_commands_can_be_run(tmp_path: Path, build: int) -> None:
     """Each line on the cluster that it is for, old or new: none is refused, or not understood."""
@@ -160,6 +163,8 @@ def test_two_groups_with_one_key_share_it(two: Path) -> None:
     assert ("shared", "Other", KEY.hklm, None, None) in found(audit(two))
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_mutated_folders_are_read_or_refused(tmp_path: Path) -> None:
     """Pieces missing, cut off, changed: a result or one line, never a traceback."""
     rng = random.Random(1)

@@ -185,6 +185,7 @@ def test_a_failover_cluster_instance_as_a_replica_is_inconclusive(
     assert "is both clustered and a replica" in " ".join(capsys.readouterr().out.split())
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "given"), [("MSSQLSERVER", {}), ("HR", {"closed": ("N2",)}), ("HR", {"MaskAll": True})]

@@ -14,6 +14,7 @@ from tests.inventory.collected import Planted
 from tests.support.command_line import called
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("seed", range(12))
 def test_scenario_starts_in_the_collected_state(tmp_path: Path, seed: int) -> None:
     planted = Planted(seed)

@@ -54,6 +54,7 @@ def procedure(rng: random.Random, lived: Lived) -> list[dict[str, Any]]:
     return [{**steps[0], "at": "1min"}, *steps[1:]]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("seed", range(sizes.PROMISES))
 def test_edit_kept_on_the_imported_cluster_is_kept_on_the_original(tmp_path: Path, seed: int) -> None:
     lived = Lived(seed)

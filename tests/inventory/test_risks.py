@@ -14,8 +14,6 @@ from tests.inventory.standins import Collector
 from tests.support.builder import nodes
 from tests.support.minimal_collection import KEY, collect
 
-pytestmark = pytest.mark.slow
-
 START = r"SYSTEM\CurrentControlSet\Services\ClusSvc : Start"
 TCPIP = r"SYSTEM\CurrentControlSet\Services\Tcpip\Parameters"
 DOMAIN = f"{TCPIP} : Domain"
@@ -89,6 +87,7 @@ HEALTHY = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(("changes", "rule", "text"), RISKY.values(), ids=RISKY)
 def test_a_risk_is_reported_without_changing_the_exit_code(tmp_path, changes, rule, text):
     result = failsim.audit(write(tmp_path, **changes))
@@ -127,6 +126,8 @@ def test_registry_findings_stay_on_the_first_screen(tmp_path, capsys):
     assert "[untried-standby]" in "".join(lines)
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_a_review_shows_the_same_current_faults(tmp_path):
     path = write(tmp_path, two={"State": "Paused", "Settings": {START: "4"}})
     (review,) = failsim.survive(path)
@@ -139,6 +140,7 @@ def test_faults_are_reported_if_the_cluster_cannot_be_simulated(tmp_path):
     assert "cannot be simulated" in result.unreviewed[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{}, {"MaskAll": True}, {"closed": ("B",)}])
 def test_the_collector_reads_single_values_but_no_identity(tmp_path, options):
     registry = {node: {f"HKLM\\{TCPIP}": {"Hostname": node, "Domain": f"{node}.example"}} for node in "AB"}
@@ -158,6 +160,7 @@ def test_the_collector_reads_single_values_but_no_identity(tmp_path, options):
     assert (".example" in manifest) == ("MaskAll" not in options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changes", "code"),
     [

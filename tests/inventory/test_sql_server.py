@@ -125,6 +125,7 @@ def collect(
     return (folder / "SQL2" / "registry.reg").read_text(encoding="utf-16")
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize(("instance", "service"), [("CRM", "MSSQL$CRM"), ("MSSQLSERVER", "MSSQLSERVER")])
 def test_default_collection_contains_every_planted_difference(tmp_path: Path, instance: str, service: str) -> None:

@@ -69,6 +69,7 @@ def test_a_superseded_write_passes_if_it_would_have_been_kept(lines: tuple[str, 
     assert (verdict.failures, verdict.passed) == ((), True)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(sizes.SUPERSEDED))
 def test_would_have_been_kept_agrees_with_a_run_without_the_later_writes(seed: int) -> None:

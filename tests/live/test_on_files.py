@@ -42,12 +42,14 @@ def test_most_of_the_library_can_run_live() -> None:
     assert len(LIVE) >= len(older) - 7
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.bulk(first=3)
 @pytest.mark.parametrize("name", LIVE)
 def test_live_run_matches_the_simulation(name: str, tmp_path: Path) -> None:
     assert same(run(scenario(name), tmp_path / "cluster", speed=AT_ONCE), name)
 
 
+@pytest.mark.extra
 def test_live_run_in_accelerated_real_time(tmp_path: Path) -> None:
     began = time.monotonic()
     live = run(scenario("wrong-node"), tmp_path / "cluster", speed=60)
@@ -62,6 +64,7 @@ BROKEN = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("broken", BROKEN)
 def test_a_broken_interpreter_is_noticed(broken: str, tmp_path: Path) -> None:
     """Either the history does not explain the registries any more, or the verdicts differ."""
@@ -109,6 +112,7 @@ def test_no_acknowledged_save_is_lost_to_a_kill(batch: int, tmp_path: Path) -> N
 # --- processes ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL, signal.SIGTERM])
 def test_no_process_outlives_failsim(how: signal.Signals, tmp_path: Path) -> None:
     command = [sys.executable, "-m", "failsim", "live", "scenarios/wrong-node.yaml", "--dir", str(tmp_path / "cluster")]

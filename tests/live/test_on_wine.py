@@ -58,6 +58,7 @@ def test_wine_run_in_accelerated_real_time(tmp_path: Path) -> None:
     assert same(on_wine(scenario("wrong-node"), tmp_path, speed=60), "wrong-node")
 
 
+@pytest.mark.extra
 @pytest.mark.bulk(first=1)
 @pytest.mark.parametrize("name", ["resurrected-value", "vanished-subkey", "key-next-door", "other-view"])
 def test_stock_reg_exe_confirms_the_verdict(name: str, tmp_path: Path) -> None:
@@ -96,6 +97,7 @@ BROKEN = {
 """Statements that break the backend, in every process of it."""
 
 
+@pytest.mark.extra
 @pytest.mark.bulk(first=1)
 @pytest.mark.parametrize("broken", BROKEN)
 def test_broken_backend_is_detected(broken: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -180,6 +182,7 @@ def act(registry: Registry | WineRegistry, drawn: random.Random) -> object:
     return None
 
 
+@pytest.mark.extra
 @pytest.mark.bulk(first=1)
 @pytest.mark.parametrize("seed", range(8))
 def test_scenario_keys_in_wine_behave_like_the_simulated_registry(seed: int, machine: WinePrefix) -> None:
@@ -221,6 +224,7 @@ until: 90s
 """
 
 
+@pytest.mark.extra
 def test_killing_wineserver_loses_unflushed_writes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The server is killed from outside, between the edit at 30 s and the lazy writer at 50 s."""
     sleep_until = LiveClock._sleep_until
@@ -303,6 +307,7 @@ def running(tmp_path: Path) -> Iterator[tuple[subprocess.Popen[bytes], set[int]]
         process.kill()
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL, signal.SIGTERM])
 def test_no_process_outlives_failsim(how: signal.Signals, running: tuple[subprocess.Popen[bytes], set[int]]) -> None:
     process, below = running
@@ -315,6 +320,7 @@ def test_no_process_outlives_failsim(how: signal.Signals, running: tuple[subproc
     gone(below, 5)
 
 
+@pytest.mark.extra
 @pytest.mark.bulk(first=2)
 @pytest.mark.parametrize("after", [0.5, 0.2, 0.3, 0.4, 0.7, 1.0])
 def test_no_process_outlives_failsim_killed_at_any_moment(after: float, tmp_path: Path) -> None:
@@ -327,6 +333,7 @@ def test_no_process_outlives_failsim_killed_at_any_moment(after: float, tmp_path
     gone(wines(tmp_path), 5)
 
 
+@pytest.mark.extra
 def test_wine_exits_when_all_failsim_processes_die(
     running: tuple[subprocess.Popen[bytes], set[int]], tmp_path: Path
 ) -> None:

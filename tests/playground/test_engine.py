@@ -35,7 +35,6 @@ for line in sys.stdin:
 """
 
 
-@pytest.mark.bulk(first=1)
 @pytest.mark.slow
 def test_both_versions_answer_as_the_native_engine_does(playground: Opener) -> None:
     page = playground()

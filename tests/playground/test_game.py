@@ -188,6 +188,7 @@ def test_no_command_reads_a_file(template, tmp_path, monkeypatch):
     assert not [name for name in opened if "planted" in name]
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_commands_that_multiply_keys_are_stopped():
     copies = [
@@ -205,6 +206,7 @@ def random_action(rng):
     return rng.choice([edit, edit, edit, OFFLINE, ONLINE, MOVE, PAUSE, STEP, RESUME, *on_node, *checkpoint])
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("seed", range(sizes.PLAYGROUND_GAMES))
 def test_the_picture_has_the_values_of_failsim_run(seed, tmp_path):
     rng = random.Random(seed)

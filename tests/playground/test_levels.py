@@ -41,7 +41,13 @@ def respond(level, actions):
     return play(level, tuple(actions), lambda _: None)
 
 
-@pytest.mark.parametrize("name", WITH_GOAL)
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=[pytest.mark.slow, pytest.mark.extra]) if name == "storm" else name
+        for name in WITH_GOAL
+    ],
+)
 def test_the_solution_uses_enabled_buttons_and_only_its_last_action_meets_the_goal(name):
     level = LEVELS[name]
     assert not respond(level, ()).revealed
@@ -112,6 +118,7 @@ def test_a_time_outside_the_previous_turn_is_moved_into_it(at, expected):
     assert f"at: {expected}" in respond(LEVELS["power-cut"], [EDIT, Action("crash", "NODE1", at=at)]).scenario
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_winning_the_storm_replays_the_crash_that_the_second_edit_repairs():
     goal = respond(LEVELS["storm"], LEVELS["storm"].solution).goal
@@ -141,6 +148,7 @@ def test_checking_the_downloaded_scenario_continues_the_lesson(tmp_path, name, a
     assert ("a change by step" in result.stdout) == ("on purpose" in expected)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.parametrize("name", WITH_GOAL)
 def test_a_level_that_rests_on_an_assumed_behavior_says_so(name):

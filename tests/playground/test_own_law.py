@@ -17,6 +17,7 @@ from tests.playground.own_player import COLLECTED, Player, copy_cluster, list_cl
 from tests.support.click_runner import call
 
 
+@pytest.mark.sampled(one_in=6)
 @pytest.mark.slow
 @pytest.mark.parametrize("cluster", [*list_clusters(), COLLECTED], ids=lambda path: path.stem)
 @pytest.mark.parametrize("seed", range(sizes.OWN_GAMES))

@@ -74,6 +74,6 @@ cluster:
 
     for longest, exit_code in ("45s", 0), ("40s", 0), ("105s", 1):
         cluster.write_text(text.replace("45s", longest), "utf-8")
-        done = call("report", "--check", "--strict", "--out", tmp_path / "reports", path)
+        done = call("report", "--form", "junit", "--check", "--strict", "--out", tmp_path / "reports", path)
         assert done.exit_code == exit_code, done.output
         assert exit_code or "Only one timing was tried, because" in done.output

@@ -48,6 +48,7 @@ def test_moment_shows_each_value_its_location_and_its_origin() -> None:
     assert rows(run.at("21.3s"))[1] == ["Port", "80", "80", "80"]
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("name", NAMES)
 def test_every_moment_matches_the_ledger(name: str) -> None:
     """At each time at which something happens, the tables are those of a ledger that was fed so far."""
@@ -113,6 +114,7 @@ def test_a_check_shows_each_fate_with_its_shortest_schedule() -> None:
     assert "edit depends on the timing" in parsed(checked).text_content()
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_sweep_shows_shares_and_intervals() -> None:
     swept = failsim.sweep(RACE, seeds=100)
@@ -158,6 +160,7 @@ def test_hostile_names_are_escaped() -> None:
     assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_result_is_one_line_in_a_terminal() -> None:
     checked, run = failsim.check(RACE), failsim.run(RACE)
@@ -178,6 +181,7 @@ def test_result_is_one_line_in_a_terminal() -> None:
     assert repr(failsim.replay(checked.writes["edit"].fates["lost"].replay).writes["edit"]) == "<edit: lost (unsaved)>"
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_check_and_a_map_are_made_under_either_profile() -> None:
     for profile in ("nt4", "wsfc"):

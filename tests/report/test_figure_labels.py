@@ -14,8 +14,6 @@ from failsim.report import figures
 from failsim.report.timeline import timeline
 from tests.library import NAMES, verdict_of
 
-pytestmark = pytest.mark.slow
-
 CROWDED = ("12-forced-quorum", "13-rolling-patch", "merge-conflict", "sql-certificate")
 
 NIGHT = r"""
@@ -77,6 +75,8 @@ def list_flaws(ax):
     return flaws
 
 
+@pytest.mark.slow
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.bulk(first=len(CROWDED))
 @pytest.mark.parametrize("name", dict.fromkeys((*CROWDED, *NAMES)))
 def test_labels_of_a_bundled_scenario_are_readable(name):
@@ -104,6 +104,7 @@ def test_the_measurement_finds_each_kind_of_flaw():
     assert flaws == [("overlap", "one", "two"), ("crossed", "three"), ("clipped", "a long text")]
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize("linear", [False, True])
 def test_a_long_run_has_readable_times_and_the_lost_value(linear):
     ax = draw_run(run_night(1), linear=linear)
@@ -113,6 +114,7 @@ def test_a_long_run_has_readable_times_and_the_lost_value(linear):
     assert any(len(line.get_xdata()) for line in ax.lines if line.get_marker() == "$//$") is not linear
 
 
+@pytest.mark.extra
 def test_a_large_cluster_is_shortened_and_counts_what_is_not_shown():
     ax = draw_run(run_night(12))
     assert list_flaws(ax) == []
@@ -122,6 +124,7 @@ def test_a_large_cluster_is_shortened_and_counts_what_is_not_shown():
     assert "Not shown: 9 resources, 11 checkpoints and the outages of 9 more roles." in texts
 
 
+@pytest.mark.extra
 def test_a_split_and_the_missing_votes_are_drawn():
     verdict = verdict_of("12-forced-quorum")
     data = timeline(verdict)
@@ -138,6 +141,8 @@ def test_a_loss_map_has_readable_times(start, end, tick):
     assert tick in list_texts(ax)
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_the_survival_table_heads_its_notes(tmp_path, monkeypatch):
     from failsim.cli import main
     from failsim.report.figures import survival

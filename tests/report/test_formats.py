@@ -147,6 +147,7 @@ def imported(data: bytes, folder: Path) -> dict[str, Any]:
     return found
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["offline-edit", "merge-conflict", "wrong-side"])
 def test_speedscope_finds_the_spans_of_the_history(name: str, tmp_path: Path) -> None:
@@ -205,6 +206,7 @@ def strict() -> dict[str, Any]:
     return found
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_every_library_history_matches_the_schema() -> None:
     jsonschema.Draft202012Validator.check_schema(schema())

@@ -28,6 +28,7 @@ def explanation(output):
     return [line for line in output.splitlines() if not re.match(r"a\.ps1:\d+: ", line)]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("width", [80, 100])
 def test_many_reasons_are_counted_and_verbose_prints_them(width):

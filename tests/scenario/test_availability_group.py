@@ -52,6 +52,7 @@ def test_a_setting_survives_only_on_every_replica(edit: str) -> None:
     assert outcome(f"$n = 'SALESLSN'; {edit}") == (False, {("SQL01", "unprotected")})
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(
     "restart",
     [
@@ -122,6 +123,7 @@ JOINED = (
 )
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "replicas",
     [

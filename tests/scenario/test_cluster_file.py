@@ -139,6 +139,7 @@ def override(settings, cluster=WHOLE):
     return failsim.load(SCENARIO)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("settings", "old", "new"),
     [

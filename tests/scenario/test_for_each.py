@@ -69,12 +69,12 @@ def test_a_spreadsheet_can_save_the_table(load, encoding):
     assert [(name, each.known_failures) for name, each in tests.items()] == [("shop", ("quorum",))]
 
 
-@pytest.mark.parametrize("command", ["run", "check", "report"])
+@pytest.mark.parametrize("command", ["run", "check", "report --form junit"])
 @pytest.mark.parametrize(("known", "code"), [("roles: Shop", 0), ("quorum", 1)])
 def test_only_a_listed_failure_is_expected(load, tmp_path, monkeypatch, command, known, code):
     load(table=f"{HEADER}Shop,test,move,1s\nShop,fails,move,{known}\n")
     monkeypatch.chdir(tmp_path)
-    assert CliRunner().invoke(main, [command, "move.yaml::shop"], catch_exceptions=False).exit_code == code
+    assert CliRunner().invoke(main, [*command.split(), "move.yaml::shop"], catch_exceptions=False).exit_code == code
 
 
 @pytest.mark.parametrize(("recorded", "advice"), [(1, "RestartDelay of Web from 9000 ms back to 1 ms"), (9000, "")])

@@ -25,6 +25,7 @@ def results(given):
     return failsim.run(loaded), failsim.check(loaded), failsim.sweep(loaded, seeds=2, jobs=1)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("given", "named"),
     [

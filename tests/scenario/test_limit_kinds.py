@@ -94,10 +94,10 @@ def test_an_objective_that_applies_to_nothing_is_rejected(write, text, row, mess
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["run", "check", "report"])
+@pytest.mark.parametrize("command", ["run", "check", "report --form junit"])
 def test_the_upgrade_line_appears_only_where_its_edit_works(write, command):
     def call(*content):
-        result = CliRunner().invoke(main, [command, write(*content), "--strict"], catch_exceptions=False)
+        result = CliRunner().invoke(main, [*command.split(), write(*content), "--strict"], catch_exceptions=False)
         return result.exit_code, "add 'limits: regression' to the scenario" in " ".join(result.output.split())
 
     assert call(CRASH) == call(LITERAL) == (1, True)
@@ -111,6 +111,7 @@ def test_a_shrunk_test_keeps_the_kind_of_its_limits(write):
     assert failsim.loads(failsim.shrink(failsim.run(f"{name}::shop").replay).text).has_regression_limits
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_init_names_the_roles_without_measured_times(write):
     measured = "Mail: {resources: {Relay: {timing: {resource_online: 5s, resource_offline: 3s}}}}, Shop:"

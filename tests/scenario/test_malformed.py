@@ -91,12 +91,14 @@ def test_reg_file_cannot_initialize_the_cluster_database(tmp_path: Path) -> None
 VALIDATOR = Draft202012Validator(schema())
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_an_independent_validator_accepts_the_library(path: object) -> None:
     data = Path(str(path)).read_bytes()
     VALIDATOR.validate(compose(data, str(path)).data())
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_schema_is_valid_json_schema() -> None:
     Draft202012Validator.check_schema(schema())

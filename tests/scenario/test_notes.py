@@ -109,6 +109,7 @@ def test_every_key_is_in_the_table_or_known_to_be_used() -> None:
         assert not unclassified, "add each to failsim.scenario.notes.IGNORED or to ALWAYS_USED"
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.slow
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_a_setting_with_a_warning_changes_nothing(cluster: str) -> None:
@@ -120,6 +121,7 @@ def test_a_setting_with_a_warning_changes_nothing(cluster: str) -> None:
     ] == []
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.slow
 @pytest.mark.parametrize("key", sorted(key for key in SETTINGS if key.startswith("timing.") and key not in IN_TABLE))
 def test_a_timer_without_a_warning_acts_alike_in_both_profiles(key: str) -> None:

@@ -50,6 +50,7 @@ def empty_key(agent: Agent) -> None:
     agent.restore_key(cases.HOME, KeyTree())
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.slow
 @pytest.mark.parametrize("batch", [False, True], ids=["prompt", "batch file"])
 def test_every_word_arrives_unchanged_and_nothing_else_runs(agent: Agent, batch: bool) -> None:

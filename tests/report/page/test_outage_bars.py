@@ -33,6 +33,7 @@ def run(*steps, roles=2):
     return failsim.run(failsim.loads(write_scenario(*steps, roles=roles)))
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_the_segments_add_up_to_the_downtime():
     for name in NAMES:

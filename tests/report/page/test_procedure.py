@@ -87,6 +87,7 @@ def test_a_string_has_no_hash_because_its_encoding_is_unknown():
     assert not hashes(result.to_html())
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("pwsh"), reason="needs PowerShell")
 def test_the_hash_is_the_one_that_powershell_prints(tmp_path):

@@ -64,6 +64,7 @@ def test_examples_agree_with_the_search_and_with_their_votes():
                     assert example["votes"].suffice(example["members"], example["witness"]), failure["name"]
 
 
+@pytest.mark.extra
 def test_conclusion_names_the_resource_with_one_possible_owner():
     assert "N1 is not a possible owner of Renderer. [no-failover]</li>" in render()
 
