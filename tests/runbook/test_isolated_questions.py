@@ -38,6 +38,7 @@ READS = [
 ]
 
 
+@pytest.mark.extra
 @pytest.mark.bulk(first=1)
 @pytest.mark.slow
 @pytest.mark.parametrize("read", READS)
@@ -46,6 +47,7 @@ def test_blocks_that_each_read_their_own_value_are_independent(read):
     assert (result.passed, count_cases(result)) == (True, 7)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_blocks_that_create_or_correct_their_own_value_are_independent():
     result = check(
@@ -148,7 +150,8 @@ def on_each_node(*lines, drains=False):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("spelling", [each for each in SPELLINGS if each != "Test-Path"])
+@pytest.mark.sampled(one_in=5)
+@pytest.mark.parametrize("spelling", ["different", "second read", "variable", "try", "helper"])
 def test_create_or_correct_needs_few_cases_in_any_spelling(spelling):
     body = spell(SPELLINGS[spelling], KEY, "$name")
     result = check_open(HELPER, f"foreach ($name in 'A', 'B', 'C', 'D', 'E', 'F') {{ {body} }}")
@@ -156,6 +159,7 @@ def test_create_or_correct_needs_few_cases_in_any_spelling(spelling):
     assert count_cases(result) <= 25  # of 64 to 729
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_failures_that_a_rolling_change_cannot_notice_are_not_run(monkeypatch):
     tried, add = [], failures.Tally.add

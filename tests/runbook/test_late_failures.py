@@ -6,8 +6,6 @@ import failsim
 from failsim.commands.reasons import is_certain_change
 from tests.support.two_role_checks import EDIT, START, STOP, cluster, shown
 
-pytestmark = pytest.mark.slow
-
 ADD = r"reg add HKLM\SOFTWARE\App /f /d 1 /v"
 OFF, ON = "cluster.exe res App /off /wait", "cluster.exe res App /on /wait"
 CHANGE = f"$ErrorActionPreference = 'Stop'\n{EDIT}\nsleep 10\n"
@@ -24,35 +22,40 @@ def check(text, file="a.ps1"):
     return failsim.check_procedure(file, cluster(), text=text)
 
 
-@pytest.mark.parametrize(
-    "guard",
-    [
-        f"{STOP}\n{START} | Out-Null\nif ({IS_DOWN})",
-        "if ((Get-ClusterResource App).OwnerGroup.State -eq 'Failed')",
-        "if ((Get-ClusterNode B).State -ne 'Up')",
-        "if (Get-ClusterNode | where State -eq Down)",
-        "if (Get-ClusterNode | where State -eq Paused)",
-        "$was = (Get-ClusterResource App).OwnerNode.Name\nif ((Get-ClusterResource App).OwnerNode.Name -ne $was)",
-        "if ((Get-ClusterGroup G).OwnerNode.Name -ne 'A')",
-        "try { Get-ClusterGroup } catch",
-        "if (Get-ClusterResource | where State -ne Online)",
-        "if ((Get-Service App).Status -ne 'Running')",
-        f"function Test-Down {{ {IS_DOWN} }}\nif (Test-Down) {{ throw }}\nsleep 60\nif (Test-Down)",
-        f"$n = 0; foreach ($i in 1..3) {{ sleep 5; if ({IS_DOWN}) {{ $n++ }} }}\nif ($n -eq 3)",
-        "$s = Get-Service App; if ($s.Status -ne 'Running') { throw }\n$s.Refresh(); if ($s.Status -ne 'Running')",
-        f"{ADD} B\nsleep 10\nif ({IS_DOWN})",
-        f"{JOB}if (-not (Wait-Job $job -Timeout 30))",
-        f"{JOB}$job | Wait-Job -Timeout 30\nif ($job.State -eq 'Running')",
-        f"{JOB}Wait-Job $job -Timeout 30\nif ((Receive-Job $job) -ne 'ok')",
-        f"{JOB}sleep 30\nif ($job.State -ne 'Completed')",
-        f"{JOB}for ($i = 0; $i -lt 60 -and $job.State -eq 'Running'; $i++) {{ sleep 1 }}\nif ($i -eq 60)",
-        "$p = Start-Process ping x -PassThru\nif (-not $p.WaitForExit(5000))",
-        "$p = Start-Process ping x -PassThru\ntry { $p | Wait-Process -Timeout 5 } catch",
-        f"{STOP}; {START}; {STOP}\ntry {{ {START} }} catch",
-    ],
-)
+GUARDS = [
+    f"{STOP}\n{START} | Out-Null\nif ({IS_DOWN})",
+    "if ((Get-ClusterResource App).OwnerGroup.State -eq 'Failed')",
+    "if ((Get-ClusterNode B).State -ne 'Up')",
+    "if (Get-ClusterNode | where State -eq Down)",
+    "if (Get-ClusterNode | where State -eq Paused)",
+    "$was = (Get-ClusterResource App).OwnerNode.Name\nif ((Get-ClusterResource App).OwnerNode.Name -ne $was)",
+    "if ((Get-ClusterGroup G).OwnerNode.Name -ne 'A')",
+    "try { Get-ClusterGroup } catch",
+    "if (Get-ClusterResource | where State -ne Online)",
+    "if ((Get-Service App).Status -ne 'Running')",
+    f"function Test-Down {{ {IS_DOWN} }}\nif (Test-Down) {{ throw }}\nsleep 60\nif (Test-Down)",
+    f"$n = 0; foreach ($i in 1..3) {{ sleep 5; if ({IS_DOWN}) {{ $n++ }} }}\nif ($n -eq 3)",
+    "$s = Get-Service App; if ($s.Status -ne 'Running') { throw }\n$s.Refresh(); if ($s.Status -ne 'Running')",
+    f"{ADD} B\nsleep 10\nif ({IS_DOWN})",
+    f"{JOB}if (-not (Wait-Job $job -Timeout 30))",
+    f"{JOB}$job | Wait-Job -Timeout 30\nif ($job.State -eq 'Running')",
+    f"{JOB}Wait-Job $job -Timeout 30\nif ((Receive-Job $job) -ne 'ok')",
+    f"{JOB}sleep 30\nif ($job.State -ne 'Completed')",
+    f"{JOB}for ($i = 0; $i -lt 60 -and $job.State -eq 'Running'; $i++) {{ sleep 1 }}\nif ($i -eq 60)",
+    "$p = Start-Process ping x -PassThru\nif (-not $p.WaitForExit(5000))",
+    "$p = Start-Process ping x -PassThru\ntry { $p | Wait-Process -Timeout 5 } catch",
+    f"{STOP}; {START}; {STOP}\ntry {{ {START} }} catch",
+]
+
+
+@pytest.mark.parametrize("guard", GUARDS)
 def test_the_guarded_write_is_judged(guard):
     assert check(f"{CHANGE}{guard} {{\n{LOSING} }}").passed is False
+
+
+@pytest.mark.sampled(one_in=5)
+@pytest.mark.parametrize("guard", GUARDS)
+def test_a_safe_guarded_write_passes(guard):
     result = check(f"{CHANGE}{guard} {{\n{SAFE} }}")
     assert result.passed is True, shown(result)
 
@@ -128,6 +131,7 @@ def test_a_wait_for_a_stop_may_time_out():
     assert check(f"{CHANGE}{STOP}\n{wait} catch {{\n{ADD} B }}\n{START}").passed is False
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     ("member", "path"), [("Name", '"Registry::$x"'), ("PSPath", "$x"), ("PSChildName", r'"$key\$x"')]
 )

@@ -67,6 +67,7 @@ AROUND = {
 }
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("text", AROUND.values(), ids=AROUND)
 def test_text_around_a_command_is_ignored(text: str) -> None:
     assert edits(text) == [("NODE1", "Port")]

@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.scripts.runbook.fix import START_IN_CLUSTER
 from tests.judge.builder import KEY, case
+from tests.runbook.small_checks import try_only
 
 CLUSTER = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}, "B": {KEY: {"Database": "OLD"}}})
 REMOVE = r"Remove-ClusterCheckpoint -ResourceName App -CheckpointName SOFTWARE\App -Force"
@@ -43,7 +44,8 @@ def test_a_comment_accepts_the_loss():
 
 
 @pytest.mark.parametrize("file", ["change.ps1", "change.txt"])
-def test_a_role_without_its_checkpoint_is_disturbed_although_nothing_is_written(file):
+def test_a_role_without_its_checkpoint_is_disturbed_although_nothing_is_written(file, monkeypatch):
+    try_only(monkeypatch, "somebody moves G")
     result = check(REMOVE, "Start-Sleep 30", ADD, file=file, check=True, disturbed=True)
     assert result.check.passed is True
     assert result.disturbed["somebody moves G"].passed is False

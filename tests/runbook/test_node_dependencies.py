@@ -78,6 +78,7 @@ def test_an_edit_that_depends_on_its_node_gets_a_manual_fix(file, text, options,
     assert remedy in found.refusal
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("file", "text"),
     [

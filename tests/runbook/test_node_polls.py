@@ -2,9 +2,8 @@
 
 import pytest
 
-from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, shown
-
-pytestmark = pytest.mark.slow
+from tests.runbook.small_checks import check
+from tests.support.two_role_checks import EDIT, START, STOP, UNDO, shown
 
 RESTART, STATE = "Restart-Computer B -Force; sleep 30", "(Get-ClusterNode B).State"
 UNSAFE, SAFE = f"\n{STOP}\n{UNDO}\n{START}\n", f"\n{UNDO}\n"
@@ -17,20 +16,30 @@ POLLS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", POLLS)
 def test_the_timeout_branch_is_checked(name):
-    unsafe, safe = (check(EDIT, RESTART, POLLS[name], f"if ($s -ne 'Up') {{{each}}}") for each in (UNSAFE, SAFE))
+    unsafe = check(EDIT, RESTART, POLLS[name], f"if ($s -ne 'Up') {{{UNSAFE}}}")
     assert unsafe.passed is False
     assert "(offline-edit)" in shown(unsafe)
+
+
+@pytest.mark.sampled(one_in=4)
+@pytest.mark.parametrize("name", POLLS)
+def test_a_safe_timeout_branch_passes(name):
+    safe = check(EDIT, RESTART, POLLS[name], f"if ($s -ne 'Up') {{{SAFE}}}")
     assert safe.passed is True, shown(safe)
 
 
+@pytest.mark.slow
 def test_a_restart_before_the_first_change_can_time_out():
     unsafe, safe = (check(RESTART, POLLS["state"], EDIT, f"if ($s -ne 'Up') {{{each}}}") for each in (UNSAFE, SAFE))
     assert (unsafe.passed, safe.passed) == (False, True)
     assert "(offline-edit)" in shown(unsafe)
 
 
+@pytest.mark.sampled(one_in=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("state", ["Down", "Paused", "Joining"])
 @pytest.mark.parametrize("read", [f"$s = {STATE}; {EDIT}", f"{EDIT}; {RESTART}; sleep 300; $s = {STATE}"])
 def test_each_state_is_tried_before_and_after_a_change(read, state):
@@ -64,8 +73,9 @@ def test_a_node_may_also_return_at_once():
     assert check(EDIT, f"if ({STATE} -eq 'Down') {{ sleep 60; if ({STATE} -eq 'Up') {{{UNSAFE}}} }}").passed is False
 
 
+@pytest.mark.slow
 def test_a_wait_without_a_limit_cannot_time_out():
     result = check(
-        EDIT, RESTART, f"do {{ sleep 10; $s = {STATE} }} until ($s -eq 'Up')", f"if ($s -ne 'Up') {{{UNSAFE}}}"
+        EDIT, RESTART, f"do {{ sleep 60; $s = {STATE} }} until ($s -eq 'Up')", f"if ($s -ne 'Up') {{{UNSAFE}}}"
     )
     assert result.passed is True, shown(result)

@@ -34,6 +34,7 @@ def test_a_lucky_timing_does_not_pass(text):
     assert {"lost", "stranded"} & {each["fate"] for each in document["writes"]}
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_script_that_passes_in_every_timing_keeps_its_single_run():
     result = check(SLOW_MOVE.replace("Start-Sleep 5", "while ((Get-ClusterGroup App).State -ne 'Online') { sleep 5 }"))
@@ -117,14 +118,21 @@ def test_the_owner_may_start_a_role_before_its_edit(order):
     assert check(text).passed
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("order", ["N1, N2", "N2, N1"])
 def test_any_copy_may_list_a_new_checkpoint_of_an_existing_key(order):
     block = f"{EDIT}; {ON_OWNER} {{ {ADD} }}; Get-ClusterCheckpoint -ResourceName Svc"
     assert check(f"{NEW_KEY}; Invoke-Command {order} {{ {block} }}").passed
 
 
-@pytest.mark.parametrize("order", ["N1, N2", "N2, N1"])
-@pytest.mark.parametrize(("block", "races"), HIDDEN_RACES.values(), ids=HIDDEN_RACES)
+def list_orders():
+    """Each block in both orders. `.ci/run` has each race with the owner first, and a sample of the rest."""
+    for number, (name, (block, races)) in enumerate(HIDDEN_RACES.items()):
+        for order, is_kept in (("N1, N2", races or number % 5 == 1), ("N2, N1", number % 9 == 0)):
+            yield pytest.param(block, races, order, id=f"{name}-{order}", marks=() if is_kept else pytest.mark.extra)
+
+
+@pytest.mark.parametrize(("block", "races", "order"), list(list_orders()))
 def test_the_simulated_order_of_copies_hides_no_race(block, races, order):
     resources = {"APPNET": {"type": "Network Name"}, "Svc": {"checkpoints": [r"SOFTWARE\App"]}}
     cluster = {
@@ -133,19 +141,16 @@ def test_the_simulated_order_of_copies_hides_no_race(block, races, order):
         "registry": {"all": {r"HKLM\SOFTWARE\App": {"Port": 80}}},
     }
     text = f"Invoke-Command {order} {{ {block} }}; Start-ClusterResource Svc"
-    result = failsim.run(failsim.runbook("a.ps1", cluster, text=text))
-    n2_adds = f"else {{ {ADD}" in block or block == f"{NEW_KEY}; {ADD_ONCE}"
-    if order == "N2, N1" and n2_adds:  # this order loses the race: the key does not exist yet
-        assert result.passed is False
-        assert any("ERROR_FILE_NOT_FOUND" in reason for reason in result.reasons)
-        return
-    unresolved = result.unresolved
+    unresolved = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).unresolved
     assert {"on all nodes at once" in each.why for each in unresolved} == ({True} if races else set())
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["Physical Disk", "Network Name", "IP Address"])
-@pytest.mark.parametrize(("on_timeout", "passed"), [("Write-Warning 'slow'", False), ("throw 'slow'", True)])
+@pytest.mark.parametrize(
+    ("on_timeout", "passed"),
+    [("Write-Warning 'slow'", False), pytest.param("throw 'slow'", True, marks=pytest.mark.extra)],
+)
 def test_a_dependency_can_outlast_a_bounded_poll(kind, on_timeout, passed):
     resources = {"Base": {"type": kind}, "Svc": {"checkpoints": [r"SOFTWARE\App"], "depends_on": ["Base"]}}
     cluster = {

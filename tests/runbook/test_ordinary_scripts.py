@@ -49,6 +49,7 @@ def test_a_name_with_special_characters_gets_a_verdict_or_a_message(field, name)
     assert failsim.check_procedure("a.ps1", cluster, text=f"{stop}\n{edit}").passed is False
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("name", [r"File Server (\\NAME)", "a/b [c] {d} %e $f*", "a(b[c"])
 @pytest.mark.parametrize(
     "field", ["instance", "instance_id", "network_name", "role", "disks", "data_root", "availability_group", "listener"]
@@ -77,11 +78,15 @@ LEVEL, SET_LEVEL = f"(Get-ItemProperty {LSA}).Level", f"Set-ItemProperty {LSA} L
     [
         (f"if ({LEVEL} -ne 5) {{ {SET_LEVEL} }}", True),
         (f"$old = {LEVEL}; if ($old -eq 5) {{ 'done' }} else {{ {SET_LEVEL} }}", True),
-        (f"$old = {LEVEL}; if ($null -eq $old -or $old -ne 5) {{ {SET_LEVEL} }}", True),
-        (f"if ((Get-ItemProperty {LSA} -Name Level).Level -ne 5) {{ {SET_LEVEL} }}", True),
-        (f"$old = {LEVEL}; if ([int]$old -ne 5) {{ {SET_LEVEL} }}", True),
-        (f"if ((Get-Item {LSA}).GetValue('Level') -ne 5) {{ {SET_LEVEL} }}", True),
-        (f"switch ({LEVEL}) {{ 5 {{ }} default {{ {SET_LEVEL} }} }}", True),
+        pytest.param(
+            f"$old = {LEVEL}; if ($null -eq $old -or $old -ne 5) {{ {SET_LEVEL} }}", True, marks=pytest.mark.extra
+        ),
+        pytest.param(
+            f"if ((Get-ItemProperty {LSA} -Name Level).Level -ne 5) {{ {SET_LEVEL} }}", True, marks=pytest.mark.extra
+        ),
+        pytest.param(f"$old = {LEVEL}; if ([int]$old -ne 5) {{ {SET_LEVEL} }}", True, marks=pytest.mark.extra),
+        pytest.param(f"if ((Get-Item {LSA}).GetValue('Level') -ne 5) {{ {SET_LEVEL} }}", True, marks=pytest.mark.extra),
+        pytest.param(f"switch ({LEVEL}) {{ 5 {{ }} default {{ {SET_LEVEL} }} }}", True, marks=pytest.mark.extra),
         (f"if ([int]{LEVEL} -ne 0) {{ Set-ItemProperty {LSA} Level 0 }}", None),
         (f"if ((Get-Item {LSA}).GetValue('Level', 5) -ne 5) {{ {SET_LEVEL} }}", None),
         (f"switch ({LEVEL}) {{ 5 {{ }} 4 {{ }} default {{ {SET_LEVEL} }} }}", None),

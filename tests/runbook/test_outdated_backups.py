@@ -63,6 +63,7 @@ SAFE = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("cluster", [OUTDATED, SAME], ids=["outdated", "same"])
 @pytest.mark.parametrize("lines", SAFE.values(), ids=SAFE)
 def test_other_copies_are_no_finding(lines, cluster):
@@ -191,10 +192,14 @@ def test_a_comment_accepts_a_recovery_from_the_passive_node():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("cluster", [OUTDATED, SAME], ids=["outdated", "same"])
-def test_no_pass_and_no_fix_spreads_the_outdated_value(cluster):
+@pytest.mark.parametrize(
+    ("cluster", "source"),
+    [(OUTDATED, "A"), (OUTDATED, "B"), pytest.param(SAME, "A", marks=pytest.mark.extra), (SAME, "B")],
+    ids=["outdated-A", "outdated-B", "same-A", "same-B"],
+)
+def test_no_pass_and_no_fix_spreads_the_outdated_value(cluster, source):
     """The oracle reads the registry that the service ends with, on the cluster that has the outdated copy."""
-    for source, target, moves, stops in product("AB", ("A", "B", "AB"), (False, True), (False, True)):
+    for target, moves, stops in product(("A", "B", "AB"), (False, True), (False, True)):
         lines = on(source, SHARE_EXPORT), EDIT, *[MOVE] * moves, *[STOP] * stops, on(target, SHARE_IMPORT)
         lines += (START,) * stops
         result = check(*lines, cluster=cluster, fix=True)

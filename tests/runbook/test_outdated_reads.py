@@ -126,6 +126,7 @@ SAFE = {
 }
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize("lines", SAFE.values(), ids=SAFE)
 def test_a_read_that_affects_no_write_on_the_owner_node_is_no_finding(lines):
     result = check(*lines)
@@ -179,6 +180,7 @@ def check_with_undo(load, *lines):
     return list_rules(check("param([switch]$Rollback)", undo, *lines, f"sp {PATH} Data 7"))
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(("save", "load"), BACKUPS.values(), ids=BACKUPS)
 def test_a_backup_is_followed_after_an_error_that_outdated_data_causes(save, load):
     assert check_with_undo(load, READ, save, FAIL_ON_DRIFT) == ["unsafe-undo"]
@@ -204,6 +206,7 @@ def test_a_skipped_change_is_found_after_an_error():
     assert list_rules(check(READ, FAIL_ON_DRIFT, READ_OWNER, change)) == []
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_skipped_change_is_assumed_in_a_very_long_script():
     lines = READ, "if ($old -eq 1) { exit 0 }", "1..600 | % { Write-Host $_; sleep 1 }", f"sp {PATH} Data 1"
@@ -220,6 +223,7 @@ ON_EACH_NODE = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("lines", ON_EACH_NODE.values(), ids=ON_EACH_NODE)
 def test_the_same_computed_edit_on_each_node_is_no_finding(lines):
     result = check(*lines, passive=5)
@@ -261,6 +265,7 @@ def test_a_change_that_only_a_passive_node_already_has_is_a_warning(nodes, rules
     assert list_rules(check(f"Invoke-Command {nodes} {{ {SET_AND_VERIFY} }}")) == rules
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize(("read", "rules"), [(READ, ["unverified-copy"]), (READ_OWNER, [])])
 def test_a_write_to_another_key_does_not_hide_a_skipped_change(read, rules):
     other = r"if ($old -eq 1) { exit }; Invoke-Command A, B { sp HKLM:\SOFTWARE\Free Port 3 }"
@@ -273,6 +278,7 @@ def test_data_without_the_runs_own_edit_is_suspect_in_a_branch_that_it_selects(d
     assert list_rules(check(*lines, passive=5)) == rules
 
 
+@pytest.mark.extra
 def test_an_unneeded_rollback_is_no_skipped_change_after_an_error():
     lines = READ, FAIL_ON_DRIFT, f"sp {PATH} Port 81", f"{IF_NOT_MOVED} {{ sp {PATH} Port 80; throw 'no' }}"
     assert list_rules(check(*lines)) == []
@@ -291,11 +297,16 @@ OTHER_GUARDS = {
 
 @pytest.mark.parametrize("edit", OTHER_GUARDS.values(), ids=OTHER_GUARDS)
 def test_the_form_of_a_check_for_the_original_data_does_not_matter(edit):
-    write = f"sp {PATH} Data ($old + 1)"
-    assert list_losses(check(edit, READ, write)) == ["Data = 5 reverts to 2"]
-    assert list_rules(check(edit, READ_OWNER, write)) == []
+    assert list_losses(check(edit, READ, f"sp {PATH} Data ($old + 1)")) == ["Data = 5 reverts to 2"]
 
 
+@pytest.mark.sampled(one_in=6)
+@pytest.mark.parametrize("edit", OTHER_GUARDS.values(), ids=OTHER_GUARDS)
+def test_the_owners_data_is_safe_after_any_form_of_the_check(edit):
+    assert list_rules(check(edit, READ_OWNER, f"sp {PATH} Data ($old + 1)")) == []
+
+
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("repeat", ["", LATER_EDIT])
 @pytest.mark.parametrize(("data", "rules"), [("($old + 1)", ["unverified-copy"]), ("7", [])])
 def test_a_check_does_not_make_data_without_the_runs_own_edit_current(repeat, data, rules):
@@ -303,6 +314,7 @@ def test_a_check_does_not_make_data_without_the_runs_own_edit_current(repeat, da
     assert list_rules(check(*lines, passive=5)) == rules
 
 
+@pytest.mark.extra
 def test_a_verified_move_is_no_check_for_the_original_data():
     move = f"{IF_NOT_MOVED} {{ throw 'no' }}"
     skipped = f"sp {PATH} Data 6", READ, f"if ($old -eq 6) {{ {move}; {LATER_EDIT} }}"
@@ -323,6 +335,7 @@ LATER_USES = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("use", LATER_USES.values(), ids=LATER_USES)
 @pytest.mark.parametrize(("port", "rules"), [("$p.Port", ["unverified-copy"]), ("81", [])])
 def test_an_unchecked_value_is_followed_although_no_change_is_predicted(use, port, rules):
@@ -331,6 +344,7 @@ def test_an_unchecked_value_is_followed_although_no_change_is_predicted(use, por
     assert list_rules(check(*lines, passive=5)) == rules
 
 
+@pytest.mark.extra
 @pytest.mark.parametrize(("data", "rules"), [("$p.Port", ["unverified-copy"]), ("81", [])])
 def test_a_second_check_does_not_hide_the_use_of_another_value(data, rules):
     guard = f"$p = Invoke-Command B {{ gp {PATH} }}; if ($p.Data -ne 5) {{ throw 'no' }}"

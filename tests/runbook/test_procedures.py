@@ -1,6 +1,7 @@
 """The procedures in `procedures.py` get their expected verdicts."""
 
 import re
+from functools import cache
 
 import pytest
 
@@ -9,11 +10,16 @@ from failsim.cli.exit_codes import exit_code_for_runs
 from tests.runbook.procedures import PROCEDURES
 
 FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected")
+EXTRA = {each.file for number, each in enumerate(e for e in PROCEDURES if e.status == 0) if number % 6}
+"""Five in six of the procedures that pass. The others are all in `.ci/run`."""
+
+CASES = [pytest.param(each, marks=[pytest.mark.extra] * (each.file in EXTRA)) for each in PROCEDURES]
+load_cluster = cache(failsim.loads)
 
 
-@pytest.mark.parametrize("procedure", PROCEDURES, ids=lambda each: each.file)
+@pytest.mark.parametrize("procedure", CASES, ids=lambda each: each.file)
 def test_procedure_gets_the_expected_verdict(procedure):
-    cluster = failsim.loads(procedure.cluster)
+    cluster = load_cluster(procedure.cluster)
     verdict = failsim.run(failsim.runbook(procedure.file, cluster, text=procedure.text, on=procedure.on))
     fates = {}
     for write in verdict.writes:

@@ -5,8 +5,6 @@ import pytest
 import failsim
 from tests.support.two_role_checks import EDIT, START, STOP, cluster, shown
 
-pytestmark = pytest.mark.slow
-
 ADD = r"reg add HKLM\SOFTWARE\App /f /d 1 /v"
 OFF, ON = "cluster.exe res App /off /wait", "cluster.exe res App /on /wait"
 

@@ -82,12 +82,14 @@ def test_a_lost_change_is_not_blamed_on_its_rollback(check):
     assert lines[-1].endswith("the change itself fails, not its rollback.")
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("script", [f"{CHANGE}\n{IF} {{ {UNDO}90 }}", f"{IF} {{ {CHANGE} }} else {{ {UNDO} }}"])
 def test_another_value_or_an_alternative_is_no_rollback(check, script):
     _, lines = check(script)
     assert not any("rollback" in line for line in lines)
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("script", "condition"),
     [

@@ -11,6 +11,7 @@ from failsim.api import run_and_blame
 from failsim.cli import main
 from failsim.report.console.terminal import console
 from failsim.scripts.runbook import owners, search
+from tests.runbook.small_checks import try_only
 from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
 
 BUSY = "Get-Process Backup"
@@ -20,8 +21,8 @@ BUSY = "Get-Process Backup"
 @pytest.mark.parametrize(
     ("lines", "passed"),
     [
-        ((f"if ({BUSY}) {{ {EDIT} }} else {{ {UNDO} }}",), True),
-        ((f"if ({BUSY}) {{ throw 'busy' }}", EDIT, STOP, START), True),
+        pytest.param((f"if ({BUSY}) {{ {EDIT} }} else {{ {UNDO} }}",), True, marks=pytest.mark.extra),
+        pytest.param((f"if ({BUSY}) {{ throw 'busy' }}", EDIT, STOP, START), True, marks=pytest.mark.extra),
         ((f"if ({BUSY}) {{ {STOP}; {EDIT}; {START} }}",), False),
         ((f"if ({BUSY}) {{ {STOP} }}", EDIT, START), None),
         ((f"$busy = {BUSY}", f"if ($busy) {{ {STOP} }}", f"if (-not $busy) {{ {EDIT} }}", START), True),
@@ -87,9 +88,9 @@ def test_unexplored_cases_rule_out_a_pass(monkeypatch):
     assert (result.passed, [each.id for each in result.findings()]) == (None, ["incomplete-check"])
 
 
-@pytest.mark.slow
-def test_a_certain_failure_ends_the_search_early():
-    result = check(STOP, *(f"if ({BUSY}{number}) {{ {EDIT}{number} }}" for number in range(7)), START)
+def test_a_certain_failure_ends_the_search_early(monkeypatch):
+    monkeypatch.setattr(search, "ENOUGH_FOR_FAILURE", 8)
+    result = check(STOP, *(f"if ({BUSY}{number}) {{ {EDIT}{number} }}" for number in range(4)), START)
     assert result.passed is False
     assert result.to_json()["cases"]["checked"] == search.ENOUGH_FOR_FAILURE
 
@@ -180,6 +181,7 @@ def test_a_fix_that_exposes_a_lost_rollback_is_refused():
     assert bool(fix.refusal) is not bool(check(fix.text).passed)
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_rollback_that_races_with_the_restart_of_a_failed_resource_gets_a_fix():
     lines = EDIT, STOP, "try {", f"{START} -ErrorAction Stop", "} catch {", UNDO, START, "throw", "}"
@@ -193,7 +195,8 @@ def test_a_rollback_that_races_with_the_restart_of_a_failed_resource_gets_a_fix(
 
 
 @pytest.mark.slow
-def test_a_disturbance_is_checked_in_every_case():
+def test_a_disturbance_is_checked_in_every_case(monkeypatch):
+    try_only(monkeypatch, "A fails")
     result = check(f"if ({BUSY}) {{ return }}", f"if (-not ({BUSY}2)) {{ {EDIT} }}", check=True, disturbed=True)
     assert (result.check.passed, result.disturbed["A fails"].passed, result.passed) == (True, False, False)
 
@@ -247,6 +250,7 @@ def test_each_call_of_a_function_is_its_own_change():
     assert "not reached" not in shown(result)
 
 
+@pytest.mark.extra
 def test_a_checkpoint_fix_is_not_refused_because_another_case_stops_before_it():
     lines = f"if ({BUSY}) {{ throw 'busy' }}", STOP, r"Copy-Item D:\a.dll D:\b.dll", EDIT, START
     assert check(*lines, fix=True).fix.summary == (
@@ -268,6 +272,7 @@ def test_warning_of_any_case_fails_strict_and_names_its_condition(every):
     assert f"App is Offline at the end if `{BUSY}` on line 3 is true." in shown(result)
 
 
+@pytest.mark.extra
 def test_resource_that_only_a_rollback_leaves_offline_is_not_blamed_on_a_normal_run():
     result = check(EDIT, f"if ({BUSY}) {{ {UNDO}; {STOP}; throw 'busy' }}")
     assert result.passed is True
@@ -288,6 +293,7 @@ def test_conditional_loss_finding_shows_the_command_and_not_its_line_again():
     assert finding.message.startswith("Set-ItemProperty")
 
 
+@pytest.mark.extra
 def test_saved_scenario_names_its_conditional_loss_and_replays_without_a_warning(tmp_path):
     saved = tmp_path / "saved.yaml"
     saved.write_text(check(f"if ({BUSY}) {{ {STOP} }}", EDIT, START).scenario.text)

@@ -16,6 +16,7 @@ from failsim.scripts.runbook.accept import accept
 from failsim.scripts.runbook.disturbances.stops import accepting_rejections, list_left, require_undoing
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions
 from failsim.scripts.runbook.result import ProcedureResult
+from tests.runbook.small_checks import try_only
 from tests.support.builder import nodes
 from tests.support.clusters import ONE_ROLE
 from tests.support.disturbed_checks import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
@@ -125,7 +126,8 @@ Invoke-Command $owner {{ Set-ItemProperty HKLM:\\SOFTWARE\\R Port 81 -Type $usin
 
 
 @pytest.mark.slow
-def test_strict_fails_on_a_warning_that_only_a_passing_disturbed_run_has() -> None:
+def test_strict_fails_on_a_warning_that_only_a_passing_disturbed_run_has(monkeypatch: pytest.MonkeyPatch) -> None:
+    try_only(monkeypatch, MOVE)
     result = run_disturbed(RETYPE)
     assert [(each.location.line, each.id) for each in result.findings()] == [(4, "type-change")]
     assert (result.passed, replace(result, strict=True).passed) == (True, False)
@@ -140,7 +142,8 @@ def test_strict_fails_on_a_warning_that_only_a_passing_disturbed_run_has() -> No
     ],
     ids=["warning", "halfway"],
 )
-def test_comments_accept_these_findings(script: str, rule: str) -> None:
+def test_comments_accept_these_findings(script: str, rule: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    try_only(monkeypatch, MOVE)
     result = run_disturbed(script)
     assert (result.passed, result.findings()) == (True, [])
     assert [each.id for each, _ in result.suppressed()] == [rule]
@@ -157,12 +160,14 @@ def test_a_script_does_not_start_on_a_node_that_has_failed() -> None:
     assert disturbed("while (-not (Get-ClusterGroup G)) { Start-Sleep 600 }", "A fails").passed
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_connection_that_a_failure_refuses_is_a_rejected_command() -> None:
     result = run_disturbed(f"Invoke-Command B {{ {START} }}")
     assert (result.passed, result.findings()) == (True, [])
 
 
+@pytest.mark.extra
 @pytest.mark.slow
 def test_a_failing_disturbance_reports_nothing_twice_and_nothing_about_the_failover() -> None:
     remove, add = PAIRS[Condition.REMOVED]

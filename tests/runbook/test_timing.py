@@ -88,7 +88,7 @@ UNTIL_ONLINE = "while ((Get-ClusterGroup Role).State -ne 'Online') { Start-Sleep
         (("Suspend-ClusterNode A -Drain", EDIT), False),
         (("Move-ClusterGroup Role -Wait 0", "Start-Sleep 10", ON_OWNER), False),
         (("Move-ClusterGroup Role -Wait 0", "Start-Sleep 45", ON_OWNER), False),
-        (("Move-ClusterGroup Role -Wait 0", UNTIL_ONLINE, ON_OWNER), True),
+        pytest.param(("Move-ClusterGroup Role -Wait 0", UNTIL_ONLINE, ON_OWNER), True, marks=pytest.mark.extra),
         (("Move-ClusterGroup Role -Wait 10", ON_B), False),
         (("cluster group Role /moveto", ON_B), False),
         ((*["Move-ClusterGroup Role -Wait 10"] * 2, f"if {IS_ONLINE} {{ {EDIT} }}"), False),
@@ -134,6 +134,7 @@ def test_slow_resource_outlasts_a_wait_with_a_limit(wait: str) -> None:
     assert check(wait, ON_B).passed is False
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.bulk(first=6)
 @pytest.mark.slow
 @pytest.mark.parametrize("give_up", ["throw 'Timeout'", "exit 1"])
@@ -152,14 +153,20 @@ FAILBACK = "Suspend-ClusterNode A -Drain -Wait; Resume-ClusterNode A -Failback I
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("start", "node", "edit"), [(FAILBACK, "A", EDIT), ("Suspend-ClusterNode A -Drain", "B", ON_B)]
-)
-def test_role_can_be_online_because_its_move_has_not_begun(start: str, node: str, edit: str) -> None:
+@pytest.mark.parametrize(("start", "edit"), [(FAILBACK, EDIT), ("Suspend-ClusterNode A -Drain", ON_B)])
+def test_role_can_be_online_because_its_move_has_not_begun(start: str, edit: str) -> None:
     result = check(start, UNTIL_ONLINE, edit)
     assert result.passed is False
     [lost] = (write for run in result.examples.values() for write in run.writes if write.fails and write.advised.fix)
     assert lost.advised.fix.startswith("wait until the role is online on its destination node")
+
+
+@pytest.mark.extra
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("start", "node", "edit"), [(FAILBACK, "A", EDIT), ("Suspend-ClusterNode A -Drain", "B", ON_B)]
+)
+def test_waiting_for_the_destination_node_passes(start: str, node: str, edit: str) -> None:
     until_moved = f"while ((Get-ClusterGroup Role).OwnerNode.Name -ne '{node}') {{ Start-Sleep 5 }}"
     assert check(start, until_moved, UNTIL_ONLINE, edit).passed
 
@@ -190,7 +197,9 @@ def test_loop_that_only_logs_its_count_is_not_outlasted(loop: str, monkeypatch: 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("limit", "passed"), [("", True), ("if %n% gtr 8 goto edit", None)])
+@pytest.mark.parametrize(
+    ("limit", "passed"), [pytest.param("", True, marks=pytest.mark.extra), ("if %n% gtr 8 goto edit", None)]
+)
 def test_batch_loop_passes_quickly_unless_its_count_ends_it(
     limit: str, passed: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:

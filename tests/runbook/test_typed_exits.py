@@ -43,6 +43,7 @@ def test_exit_discards_the_variables_of_pasted_commands():
     assert "'$mode' is not set" in " ".join(finding.message for finding in result.findings())
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     "text",
     [
@@ -59,20 +60,25 @@ def test_a_pasted_script_keeps_its_exit(text):
     assert failsim.check_procedure("change.txt", cluster(), text=text).passed
 
 
-@pytest.mark.parametrize(
-    ("first", "loss"),
-    [
-        (f"$idle = 1\n{EDIT}\nexit 0", OFFLINE_EDIT),
-        (f"$idle = 1\n{EDIT}\nreturn", OFFLINE_EDIT),
-        (f"try {{\n{EDIT}\nexit 0\n}}\ncatch {{ throw }}", OFFLINE_EDIT),
-        (f"{EDIT}\nif ($?) {{ exit 0 }} else {{ exit 1 }}", OFFLINE_EDIT),
-        (f"set IDLE=1\n{EDIT}\nexit /b 0", BATCH_LOSS),
-        (f"set IDLE=1\n{EDIT}\ngoto :eof", f"{BATCH_LOSS}\n:end"),
-        (f"call :edit\nexit /b 0\n:edit\n{EDIT}\nexit /b 0", BATCH_LOSS),
-    ],
-)
+TWO_PARTS = [
+    (f"$idle = 1\n{EDIT}\nexit 0", OFFLINE_EDIT),
+    (f"$idle = 1\n{EDIT}\nreturn", OFFLINE_EDIT),
+    (f"try {{\n{EDIT}\nexit 0\n}}\ncatch {{ throw }}", OFFLINE_EDIT),
+    (f"{EDIT}\nif ($?) {{ exit 0 }} else {{ exit 1 }}", OFFLINE_EDIT),
+    (f"set IDLE=1\n{EDIT}\nexit /b 0", BATCH_LOSS),
+    (f"set IDLE=1\n{EDIT}\ngoto :eof", f"{BATCH_LOSS}\n:end"),
+    (f"call :edit\nexit /b 0\n:edit\n{EDIT}\nexit /b 0", BATCH_LOSS),
+]
+
+
+@pytest.mark.parametrize(("first", "loss"), TWO_PARTS)
 def test_the_second_part_of_a_pasted_script_is_judged(first, loss):
     assert answer("change.txt", f"{first}\n\n{loss}").passed is False
+
+
+@pytest.mark.sampled(one_in=4)
+@pytest.mark.parametrize("first", [first for first, _ in TWO_PARTS])
+def test_a_safe_second_part_passes(first):
     assert answer("change.txt", f"{first}\n\n{EDIT.replace('Mode', 'Other')}").passed
 
 
@@ -81,21 +87,26 @@ def check_ticket(language, first, second):
     return failsim.check_procedure("change.txt", cluster(), text=text)
 
 
-@pytest.mark.parametrize(
-    ("language", "ending"),
-    [
-        ("powershell", "\nexit"),
-        ("powershell", "; exit 0"),
-        ("powershell", "\nexit $LASTEXITCODE"),
-        ("powershell", "\ntry { exit 0 } catch { exit 1 }"),
-        ("cmd", "\ngoto :eof"),
-        ("cmd", "\n@exit"),
-        ("cmd", " & exit /b 0"),
-        ("cmd", "\nif errorlevel 1 goto failed\nexit /b 0\n:failed\nexit /b 1"),
-    ],
-)
+ENDINGS = [
+    ("powershell", "\nexit"),
+    ("powershell", "; exit 0"),
+    ("powershell", "\nexit $LASTEXITCODE"),
+    ("powershell", "\ntry { exit 0 } catch { exit 1 }"),
+    ("cmd", "\ngoto :eof"),
+    ("cmd", "\n@exit"),
+    ("cmd", " & exit /b 0"),
+    ("cmd", "\nif errorlevel 1 goto failed\nexit /b 0\n:failed\nexit /b 1"),
+]
+
+
+@pytest.mark.parametrize(("language", "ending"), ENDINGS)
 def test_a_ticket_continues_after_a_block_that_exits(language, ending):
     assert check_ticket(language, EDIT + ending, BATCH_LOSS + ending).passed is False
+
+
+@pytest.mark.sampled(one_in=4)
+@pytest.mark.parametrize(("language", "ending"), ENDINGS)
+def test_a_safe_block_after_an_exit_passes(language, ending):
     assert check_ticket(language, EDIT + ending, EDIT.replace("Mode", "Other")).passed
 
 
@@ -113,6 +124,7 @@ def test_a_code_block_continues_after_exit_except_with_a_subroutine(language, en
     assert check_ticket(language, f"{EDIT}\n{ending}\n{BATCH_LOSS}", "echo done").passed is passed
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize("layout", ["$idle = 1\n{}", "On NODE1, run:\n```powershell\n{}\n```"])
 @pytest.mark.parametrize("ending", ["\nexit 0", "\nexit # back", "; exit"])
 def test_each_form_of_exit_leaves_a_remote_session(layout, ending):

@@ -5,8 +5,6 @@ import pytest
 import failsim
 from tests.support.two_role_checks import EDIT, START, STOP, cluster, shown
 
-pytestmark = pytest.mark.slow
-
 UNDO = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 80"
 STRICT = "$ErrorActionPreference = 'Stop'"
 PROBE = "try { Invoke-WebRequest http://app }"
@@ -49,6 +47,7 @@ def test_a_handler_that_no_failure_enters_prevents_a_pass(comment, passed):
     assert check(f"try {{ {EDIT} -ea Continue }} catch {{|{UNDO} {comment}|}}").passed is passed
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "text",
     [
@@ -65,6 +64,8 @@ def test_a_write_that_known_values_rule_out_does_not(text):
     assert check(f"{STRICT}; $undo = $false|{text}").passed is True
 
 
+@pytest.mark.extra
+@pytest.mark.slow
 def test_a_pass_that_rests_on_the_limit_of_a_wait_says_so():
     wait = "foreach ($i in 1..200) { if ((Get-ClusterResource App).State -eq 'Online') { break }; Start-Sleep 60 }"
     result = check(f"{STOP}|{START} -Wait 0|{wait}|{UNDO}|Start-Sleep 30")
@@ -119,6 +120,7 @@ OTHER_MODES = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("text", OTHER_MODES.values(), ids=OTHER_MODES)
 def test_an_error_does_not_make_another_mode_a_handler(text):
     assert check(f"{STRICT}|{BACK}|{text}").passed is True

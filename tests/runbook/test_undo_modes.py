@@ -4,9 +4,8 @@ import pytest
 
 import failsim
 from failsim.scripts.runbook import undo
-from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, WITHOUT_OLD_DATA, check, cluster, shown
-
-pytestmark = pytest.mark.slow
+from tests.runbook.small_checks import CLUSTER, check, cluster
+from tests.support.two_role_checks import EDIT, START, STOP, UNDO, WITHOUT_OLD_DATA, shown
 
 KEY = r"HKLM:\SOFTWARE\App"
 SET = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d"
@@ -34,6 +33,7 @@ def list_findings(result):
     return [(finding.location.line, finding.id) for finding in result.findings()]
 
 
+@pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(
     ("template", "arguments", "name"),
     [
@@ -107,6 +107,7 @@ def test_a_cluster_file_with_the_new_data_gives_the_usual_failure():
     assert list_findings(result) == [(3, "offline-edit"), (4, "not-reached")]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     ("change", "back"),
     [
@@ -191,6 +192,7 @@ def test_other_switches_cost_no_run(name, monkeypatch):
     assert list_findings(result) == [(3, "not-reached")]
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     "template",
     [
@@ -244,6 +246,7 @@ INDIRECT_MODES = {
 }
 
 
+@pytest.mark.sampled(one_in=5)
 @pytest.mark.parametrize(("template", "arguments", "name"), INDIRECT_MODES.values(), ids=INDIRECT_MODES)
 def test_an_input_is_followed_to_its_test(template, arguments, name):
     result = check_template(template, is_safe=False, arguments=arguments.split())
@@ -265,6 +268,7 @@ NO_MODES = {
 }
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("template", NO_MODES.values(), ids=NO_MODES)
 def test_what_the_user_does_not_select_costs_no_run(template, monkeypatch):
     monkeypatch.setattr(undo, "_apply_change", None)
@@ -280,6 +284,7 @@ MENUS = {
 }
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("template", MENUS.values(), ids=MENUS)
 def test_an_undo_behind_an_unknown_value_is_found_by_what_it_writes(template):
     (warning,) = check_template(template, is_safe=False).findings()

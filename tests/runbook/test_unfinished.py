@@ -50,6 +50,7 @@ def test_work_that_no_case_completes_fails(lines):
     assert run_case(script(*lines), result.verdict.uncertainty.cases.answers).passed is False
 
 
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize(
     "lines",
     [
@@ -68,6 +69,7 @@ def test_unfinished_work_passes_and_is_printed(lines):
     assert [finding.id for finding in result.findings()] == ["checkpoint-removed"] * (REMOVE in lines)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("end", ["throw", "exit 0"])
 @pytest.mark.parametrize("key", [TRACE, UNLISTED])
 def test_a_node_that_is_back_at_its_original_data_is_unchanged(key, end):
@@ -83,6 +85,7 @@ def test_unfinished_work_is_a_warning_if_the_script_exits_with_0():
     assert "the script ends with this value changed only on A. Its exit code still reports success." in text
 
 
+@pytest.mark.extra
 def test_a_change_is_not_lost_if_the_checkpoint_of_its_rollback_will_replace_it():
     change = f"Invoke-Command A, B {{ {PORT} 443 }}"
     result, _ = check("Stop-ClusterGroup Role", REMOVE, change, on_error(f"{PORT} 80; {ADD}"), ADD)

@@ -6,8 +6,6 @@ import failsim
 from tests.runbook.one_case import CLUSTER, TRACE
 from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
 
-pytestmark = pytest.mark.slow
-
 SET = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d"
 OFF, ON = "cluster res App /off /wait", "cluster res App /on /wait"
 IS_DOWN = "(Get-ClusterResource App).State -ne 'Online'"
@@ -110,6 +108,7 @@ def test_a_silent_script_may_check_the_result_or_only_read(text):
 # --- a health check after a start that has failed ---
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "handler",
     [f"try {{ {PROBE} }} catch", "if (-not (Test-NetConnection app -Port 8080).TcpTestSucceeded)"],

@@ -6,8 +6,6 @@ import failsim
 from tests.scripts.stored import run_without_cases
 from tests.support.two_role_checks import EDIT, START, STOP, cluster, shown
 
-pytestmark = pytest.mark.slow
-
 FILES = r"Get-ChildItem D:\s"
 COUNT = r"set N=0|for %%f in (D:\s\*.err) do"
 WATCH = "$w = [Diagnostics.Stopwatch]::StartNew();"
@@ -100,6 +98,7 @@ def test_a_branch_that_rests_on_an_assumption_is_checked(text):
     assert "conditional-loss" in shown(result)
 
 
+@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "text",
     [

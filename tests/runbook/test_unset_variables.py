@@ -5,8 +5,6 @@ import pytest
 import failsim
 from tests.support.two_role_checks import CLUSTER
 
-pytestmark = pytest.mark.slow
-
 NAMED = CLUSTER.cluster(nodes=["NODE1", "NODE2"]).role("G", owner="NODE1").role("H", owner="NODE1")
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port $port"
 

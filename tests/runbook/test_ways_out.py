@@ -6,8 +6,6 @@ from click.testing import CliRunner
 from failsim.cli import main
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check
 
-pytestmark = pytest.mark.slow
-
 REMOVE = r"Remove-ClusterCheckpoint -ResourceName App -CheckpointName SOFTWARE\App -Force"
 ADD = r"Add-ClusterCheckpoint -ResourceName App -RegistryCheckpoint SOFTWARE\App"
 ON_ALL, BACK = f"Invoke-Command A, B {{ {EDIT} }}", f"Invoke-Command A, B {{ {UNDO} }}"
@@ -32,6 +30,8 @@ def list_removals(result):
     return [finding for finding in result.findings() if finding.id == "checkpoint-removed"]
 
 
+@pytest.mark.slow
+@pytest.mark.sampled(one_in=5)
 @MODES
 @pytest.mark.parametrize("guard", GUARDS)
 def test_a_guard_after_the_removal_is_reported(start, edit, guard):
@@ -42,6 +42,8 @@ def test_a_guard_after_the_removal_is_reported(start, edit, guard):
     assert warning.message.startswith("with the argument -Rollback") == bool(start)
 
 
+@pytest.mark.slow
+@pytest.mark.sampled(one_in=5)
 @MODES
 @pytest.mark.parametrize("guard", [RESOURCE, NODE, OWNER])
 def test_a_guard_before_the_removal_or_with_finally_is_safe(start, edit, guard):
@@ -56,10 +58,13 @@ def test_an_exit_that_needs_another_owner_is_reported(start, edit):
     assert "stays removed if B owns G." in warning.message
 
 
+@pytest.mark.slow
+@pytest.mark.extra
 def test_a_line_of_both_modes_has_one_warning():
     assert len(list_removals(check(SWITCH, REMOVE, NODE, f"if ($Rollback) {{ {BACK} }} else {{ {ON_ALL} }}", ADD))) == 1
 
 
+@pytest.mark.sampled(one_in=2)
 @MODES
 def test_the_warning_can_be_suppressed(start, edit):
     result = check(start, f"{REMOVE} # failsim: ignore[checkpoint-removed] agreed", OWNER, edit, ADD, strict=True)
@@ -77,8 +82,7 @@ def fix(tmp_path, monkeypatch):
     return run
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("assignment", ["", "$result = "])
+@pytest.mark.parametrize("assignment", [pytest.param("", marks=pytest.mark.extra), "$result = "])
 def test_fix_reports_untested_checkpoint_commands(fix, assignment):
     result = fix(STOP, "Copy-Item a b", assignment + EDIT, START)
     assert result.exit_code == 0
