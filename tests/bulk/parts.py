@@ -32,6 +32,7 @@ class Seeds:
     search: Search
     weight = 1
     unit = "seeds"
+    sizes = "long"
 
     @property
     def title(self) -> str:
@@ -48,12 +49,16 @@ class Seeds:
 
 @dataclass(frozen=True)
 class Suite:
-    """The tests that the pytest arguments in `selection` choose. They get as much time as `weight` searches."""
+    """The tests that the pytest arguments in `selection` choose. They get as much time as `weight` searches.
+
+    `sizes`: the value of FAILSIM_TESTS, which selects the counts in `sizes.py`.
+    """
 
     name: str
     title: str
     selection: tuple[str, ...]
     weight: int
+    sizes: str = "long"
     unit = "tests"
 
     def worker_command(self, turn: Turn) -> list[str]:
@@ -61,7 +66,7 @@ class Suite:
         return [sys.executable, "-m", "tests.bulk.pytest_worker", json.dumps(job)]
 
     def repeat_command(self, case: str, seed: int) -> str:
-        return f"FAILSIM_TESTS=long python -m pytest -n 0 --hypothesis-seed={seed} {shlex.quote(case)}"
+        return f"FAILSIM_TESTS={self.sizes} python -m pytest -n 0 --hypothesis-seed={seed} {shlex.quote(case)}"
 
 
 @dataclass(frozen=True)
@@ -73,6 +78,7 @@ class Program:
     command: tuple[str, ...]
     weight = 1
     unit = "runs"
+    sizes = "usual"
 
     def worker_command(self, turn: Turn) -> list[str]:
         return list(self.command)

@@ -52,7 +52,7 @@ class Worker:
             self.process = subprocess.Popen(
                 progress.part.worker_command(turn),
                 cwd=ROOT,
-                env={**os.environ, "FAILSIM_TESTS": "long"},
+                env={**os.environ, "FAILSIM_TESTS": progress.part.sizes},
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,

@@ -106,6 +106,7 @@ def test_time_is_shared_by_weight_even_if_turns_overrun(monkeypatch, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.extra
 def test_two_workers_run_each_test_once_and_a_failure_can_be_repeated(run, tmp_path):
     text = "import pytest\n@pytest.mark.parametrize('word', ['a', 'b c', 'd'])\ndef test_it(word): assert word != 'b c'"
     (tmp_path / "test_words.py").write_text(text, encoding="utf-8")

@@ -9,8 +9,6 @@ import pytest
 
 import failsim
 
-pytestmark = pytest.mark.slow
-
 RESOURCES = {"Disk": {"type": "Physical Disk"}, "App": {"depends_on": ["Disk"]}}
 CLUSTER = {"cluster": {"release": 2022, "nodes": ["NODE1", "NODE2"], "groups": {"App": {"resources": RESOURCES}}}}
 HEAD = """
@@ -102,6 +100,7 @@ SCRIPTS = {
 
 
 @pytest.mark.parametrize(("script", "rows"), SCRIPTS.values(), ids=SCRIPTS)
+@pytest.mark.slow
 def test_each_commit_of_a_script_is_a_crash_point_and_the_last_is_numbered_first(options, script, rows):
     text = f"db.isolation_level = ''; db.cursor(Cursor).executescript({script!r}.replace('ADD', INSERT))"
     points = failsim.crashes(CLUSTER, during="1s", **options("delete", "full", text))
@@ -143,6 +142,7 @@ EARLY_CURSORS = {
 
 @pytest.mark.parametrize("text", EARLY_CURSORS.values(), ids=EARLY_CURSORS)
 @pytest.mark.parametrize(("level", "after_loss"), [("off", [0]), ("full", [])])
+@pytest.mark.slow
 def test_a_cursor_class_from_before_the_simulation_has_crash_points(options, early, text, level, after_loss):
     points = failsim.crashes(CLUSTER, during="1s", **options("delete", level, f"import early; {text}"))
     assert [count_rows(sim) for sim in points] == [0, 0, 1, 1, *after_loss]

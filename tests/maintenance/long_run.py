@@ -1,4 +1,4 @@
-"""Look for bugs with new seeds, within a time limit.
+"""Run the tests that `.ci/run` leaves out, and look for bugs with new seeds, within a time limit.
 
 The exit code is 1 if a seed or test fails or hangs, 2 for a wrong argument, and 3 if nothing was checked.
 """
@@ -10,6 +10,7 @@ from __future__ import annotations
 import argparse
 import os
 import random
+import shutil
 import signal
 import sys
 from collections.abc import Sequence
@@ -25,6 +26,8 @@ NEW_SEEDS = range(10**8, 10**9)
 
 DEFAULT_PARTS: list[Part] = [
     *(Seeds(name, search) for name, search in SEARCHES.items()),
+    # With this weight, it finishes within the default time limit. The other parts then share what is left.
+    Suite("extra", "All tests marked extra, with the usual counts", ("tests", "-m", "extra"), weight=80, sizes="usual"),
     Suite("properties", "Hypothesis properties, with the run's seed", ("tests", "-m", "hypothesis"), weight=6),
     Suite("tests", "The tests marked long, in a random order", ("tests", "-m", "long and not hypothesis"), weight=24),
     Suite(
@@ -34,8 +37,9 @@ DEFAULT_PARTS: list[Part] = [
         weight=8,
     ),
 ]
+WINE_SAMPLE = Program("windows-sample", "The zip, and a sample of the tests on Windows Python", (".ci/windows",))
 WINDOWS = Program("windows", "The zip and the tests on Windows Python (only if named)", (".ci/windows", "long"))
-PARTS = {part.name: part for part in (*DEFAULT_PARTS, WINDOWS)}
+PARTS = {part.name: part for part in (*DEFAULT_PARTS, WINE_SAMPLE, WINDOWS)}
 
 
 def parse_arguments(arguments: Sequence[str]) -> argparse.Namespace:
@@ -82,7 +86,8 @@ def main(arguments: Sequence[str]) -> int:
         return 0
     from failsim.explore.runs.executors import cpu_count
 
-    parts = [PARTS[name] for name in dict.fromkeys(given.parts)] or DEFAULT_PARTS
+    available = [*DEFAULT_PARTS, WINE_SAMPLE] if shutil.which("wine") else DEFAULT_PARTS
+    parts = [PARTS[name] for name in dict.fromkeys(given.parts)] or available
     seed = random.choice(NEW_SEEDS) if given.seed is None else given.seed
     jobs = given.jobs or cpu_count()
     print(f"Looking for bugs with --minutes {given.minutes:g} --seed {seed} --jobs {jobs}", flush=True)
