@@ -25,3 +25,4 @@ steps:
   - {at: 50s, do: Start-ClusterGroup "Print Group"}
 expect:
   writes: {edit: kept}
+  resources: {Spooler: {state: Online, owner: NODE1}}

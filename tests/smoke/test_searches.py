@@ -120,7 +120,7 @@ WRONG_PASSES = {
     "a loss map with a failed expectation": Command(
         "check scenario.yaml --map edit --jobs 1",
         1,
-        "stranded (wrong-node)",
+        "is stranded if it is set at any time",
         files={"scenario.yaml": scenario(EDIT_ON_PASSIVE_NODE)},
     ),
     "blame with an unsupported command": Command(
