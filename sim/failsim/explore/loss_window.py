@@ -292,7 +292,7 @@ class _Reference(NamedTuple):
         event: events.AnyEvent | None = stops[-1] if stops else None
         while event and not isinstance(event, events.Command):
             event = earlier[event.because[0]] if event.because else None
-        return event and (event.at, event.text)
+        return (event.at, event.text) if isinstance(event, events.Command) else None
 
 
 def _get_state(changes: dict[int, str], at: int) -> str:
