@@ -1,6 +1,5 @@
 """`import sim` is `import failsim`, but only where nobody else has that name: a project's own `sim` always wins."""
 
-import re
 from pathlib import Path
 
 import pytest
@@ -8,6 +7,7 @@ import pytest
 from tests.library import ROOT
 from tests.pytest_plugin.conftest import QUIET
 from tests.support.clean_python import python
+from tests.support.code_blocks import blocks
 
 OWN = "import sim\n\ndef test_it_is_ours():\n    assert sim.OURS == 'the project'\n"
 
@@ -108,10 +108,12 @@ failsim.crashes("x.yaml", applications={}, during="1s", shared=["data"], seed=7)
 def write_examples(folder):
     """Save the manual's Python examples, except the services, which need Windows' modules and not failsim's."""
     for page in (ROOT / "README.md", *sorted((ROOT / "sim" / "docs").glob("*/*.md"))):
-        for index, code in enumerate(re.findall(r"(?ms)^```python\n(.*?)^```", page.read_text(encoding="utf-8"))):
-            if "failsim" in code:
+        for index, block in enumerate(blocks(page)):
+            if block.language == "python" and "failsim" in block.text:
                 file = folder / f"example_{page.stem.replace('-', '_')}_{index}.py"
-                file.write_text(f"# mypy: allow-untyped-defs, allow-untyped-calls\n{code}", encoding="utf-8")
+                if block.name == "test_machine.py":  # another example imports it
+                    file = folder / block.name
+                file.write_text(f"# mypy: allow-untyped-defs, allow-untyped-calls\n{block.text}", encoding="utf-8")
                 yield file.name
 
 

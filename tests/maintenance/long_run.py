@@ -40,6 +40,8 @@ DEFAULT_PARTS: list[Part] = [
 WINE_SAMPLE = Program("windows-sample", "The zip, and a sample of the tests on Windows Python", (".ci/windows",))
 WINDOWS = Program("windows", "The zip and the tests on Windows Python (only if named)", (".ci/windows", "long"))
 PARTS = {part.name: part for part in (*DEFAULT_PARTS, WINE_SAMPLE, WINDOWS)}
+if shutil.which("wine"):
+    DEFAULT_PARTS.append(WINE_SAMPLE)
 
 
 def parse_arguments(arguments: Sequence[str]) -> argparse.Namespace:
@@ -86,8 +88,7 @@ def main(arguments: Sequence[str]) -> int:
         return 0
     from failsim.explore.runs.executors import cpu_count
 
-    available = [*DEFAULT_PARTS, WINE_SAMPLE] if shutil.which("wine") else DEFAULT_PARTS
-    parts = [PARTS[name] for name in dict.fromkeys(given.parts)] or available
+    parts = [PARTS[name] for name in dict.fromkeys(given.parts)] or DEFAULT_PARTS
     seed = random.choice(NEW_SEEDS) if given.seed is None else given.seed
     jobs = given.jobs or cpu_count()
     print(f"Looking for bugs with --minutes {given.minutes:g} --seed {seed} --jobs {jobs}", flush=True)

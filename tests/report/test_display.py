@@ -154,8 +154,11 @@ def test_hostile_names_are_escaped() -> None:
             "tr",
             "th",
             "td",
+            "style",  # of the picture
         }
-        assert {name for element in shown.iter() for name in element.attrib} <= {"style"}
+        assert len(shown.findall(".//style")) == len(shown.find_class("loss-picture"))
+        of_picture = {"class", "tabindex", "role", "aria-label", "scope", "colspan", "data-shows"}
+        assert {name for element in shown.iter() for name in element.attrib} <= {"style", *of_picture}
         assert not any((ord(char) < 32 and char != "\n") or char == "\u202e" for char in shown.text_content())
     assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()
 
