@@ -175,6 +175,7 @@ class ClusterResponse(Struct):
     step_awaits: Condition | None = None  # the command returns on acceptance, but its step waits for this
     unmoved: tuple[str, ...] = ()  # the roles for which a drain finds no target
     doubts: list[tuple[Status, str, str]] = []  # what is assumed or unknown about the keys of new checkpoints
+    assumed_keys: list[KeyPath] = []  # those of them that no node has yet
 
 
 def run_cluster_command(
@@ -227,8 +228,8 @@ def run_cluster_command(
     if response.step_awaits:
         return IssuedCommand(number, node, wait=FOREVER, condition=response.step_awaits)
 
-    for edit in response.edits if response.lists else ():  # the keys that are only assumed to exist
-        add_assumed_key(world, edit.key, number)
+    for key in response.assumed_keys:
+        add_assumed_key(world, key, number)
     replies = []
     for position, (key, online_here) in enumerate(response.lists):
         reply = -(number * 1000 + position)  # negative, so that it is never the id of a command
@@ -419,7 +420,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
     listed = {checkpoint.key for checkpoint in world.list_checkpoints(name)}
     keys = []
     doubts: list[tuple[Status, str, str]] = []
-    edits: tuple[Edit, ...] = ()
+    assumed: list[KeyPath] = []
     for text in request.text or tuple(str(key) for key in sorted(listed)):  # without a key, it means all
         if text.startswith("\\"):  # "no leading backslash or the call fails" (fact 15; the number is assumed)
             return ClusterResponse(Win32.INVALID_PARAMETER)
@@ -437,7 +438,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
                 return ClusterResponse(found.error, doubts=doubts)
             if not found.edits and world.machines[host].registry.root.at(physical(key)) is None:
                 continue  # the run is repeated with a stand-in for it
-            edits += found.edits
+            assumed += (edit.key for edit in found.edits)
         keys.append(key)
     online_here = world.cluster.resources[name].state in (State.ONLINE, State.ONLINE_PENDING)
     lists = tuple((key, online_here) for key in keys)
@@ -445,7 +446,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
         adds or world.plan.timing["global_update"] != 0 or world.cluster.touched(host) != world.cluster.members()
     )
     wait = FOREVER if takes_time else None
-    return ClusterResponse(wait=wait, lists=lists, host=host, resource=name, doubts=doubts, edits=edits)
+    return ClusterResponse(wait=wait, lists=lists, host=host, resource=name, doubts=doubts, assumed_keys=assumed)
 
 
 def _group(world: World, request: OnGroup, shell: Shell) -> ClusterResponse:

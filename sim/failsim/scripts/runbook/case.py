@@ -301,7 +301,8 @@ def to_action(verdict: Verdict, write: WriteVerdict) -> Action:
     unknown = read_unknown(event.data)
     name = None if write.value is None else _by_expression(write.value)
     change = _by_expression(write.key), name, event.data if unknown is None else unknown.expression
-    if event.data == make_stand_in(event.key, CONTENTS):  # in a case with stand-ins, this is how a key is created
+    # In a case with stand-ins, this is how a key is created.
+    if write.value == CONTENTS and event.data == make_stand_in(event.key, CONTENTS):
         change = change[0], None, None
     return Action(
         f"{Subject.WRITES}: {label}", write.location, change, verdict.monitor.statements.get(event.command), label
