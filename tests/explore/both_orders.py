@@ -19,6 +19,7 @@ import failsim
 from failsim.cluster.effects import Operation
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
+from failsim.driver.time_limit import TimeLimit
 from failsim.explore.check import check
 from failsim.explore.checker import symbolic_choices
 from failsim.explore.checker.fingerprint import Fingerprints
@@ -84,7 +85,7 @@ class Orders:
                 clock.ready.remove(flight)
                 copy.land(flight)
                 clock.drain()
-            run: Any = SimpleNamespace(world=copy, scenario=self.scenario, until=None, overtime=False)
+            run: Any = SimpleNamespace(world=copy, scenario=self.scenario, limit=TimeLimit.create(self.scenario, None))
             found = self.prints.of(run, path.region)
             return found.key, found.bounds
 

@@ -93,7 +93,7 @@ def test_merging_tries_a_timer_between_two_steps_of_one_instant() -> None:
 
     class Recording(MergingSearch):
         def _step(self, run: ActiveRun) -> bool:
-            done, had_power = len(run.world.done), run.world.has_power("A")
+            done, had_power = len(run.world.progress.done), run.world.has_power("A")
             has_stepped = run.step()
             if had_power and not run.world.has_power("A"):
                 commands_before_crash.add(done)

@@ -89,7 +89,7 @@ def _run_example(scenario: Scenario, roles: tuple[str, ...], seed: int) -> tuple
     run = start_run(scenario, seed=seed)
     world, plan = run.world, run.world.plan
     votes = world.cluster.votes  # those in force at the last failure
-    while run.step() and len(world.done) < len(scenario.steps):
+    while run.step() and len(world.progress.done) < len(scenario.steps):
         votes = world.cluster.votes
     service = ServiceState(world.ledger.begin)
     for event in run.finish():

@@ -17,7 +17,7 @@ from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.profile import longest
 from failsim.cluster.properties import heartbeat_threshold, isolation_period, resource_property
 from failsim.design.model import Design
-from failsim.driver.run import MAX_OVERTIME
+from failsim.driver.time_limit import MAX_OVERTIME
 from failsim.json_types import Frozen, JsonObject
 from failsim.scenario.times import format_time
 

@@ -88,6 +88,6 @@ def skip_harmless_heartbeats(world: World, until: int) -> None:
             world.clock.cancel(pending.running.number)
             world.end(pending.running)
             world.start(successor, pending.running.because)
-            waiting = world.clock.flights.of(world.by_operation[successor])
+            waiting = world.find_pending(successor)
             assert waiting is not None
             world.clock.reschedule(waiting, beats[-1] + beats.step - world.now, waiting.order)

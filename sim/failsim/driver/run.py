@@ -1,4 +1,8 @@
-"""One run of a scenario, from the newly formed cluster to the end of the history."""
+"""One run of a scenario, from the newly formed cluster to the end of its history, which is the list of its events.
+
+`ActiveRun` builds a `World`, starts the scenario's steps, and processes due effects until its `TimeLimit`.
+The docstring of `failsim.driver.core` defines the terms.
+"""
 
 from __future__ import annotations
 
@@ -16,23 +20,27 @@ from failsim.cluster.components.volumes import find_lost_volumes
 from failsim.cluster.membership import HearNode
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan, per_plan
-from failsim.cluster.profile import Window, longest
+from failsim.cluster.profile import Window
 from failsim.driver.core.assumptions import add_notes, list_for_end
 from failsim.driver.core.backend import Backend
+from failsim.driver.core.beats import Beats
 from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, SeededSource, default_choice
+from failsim.driver.core.databases import Databases
+from failsim.driver.core.recorder import Recorder
 from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.witness_holder import choose_holder, place_core_group, with_first_holder
 from failsim.driver.core.world import END_OF_TIME, World
+from failsim.driver.core.world_parts import Processes, StepProgress, WorldSettings
 from failsim.driver.execution.failure_rates import FailRepeatedly
 from failsim.driver.execution.operator import start_operator
-from failsim.driver.execution.scripts import RunScript
 from failsim.driver.execution.steps import AwaitStep, RunStep
 from failsim.driver.handlers import database_disk, forced_quorum, membership, polls
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.lossy_heartbeats import PAUSE, skip_harmless_heartbeats
-from failsim.driver.quiescence import find_unnoticed_fault, is_quiescent
+from failsim.driver.quiescence import find_unnoticed_fault
 from failsim.driver.self_check import audit_run
+from failsim.driver.time_limit import TimeLimit
 from failsim.history import events
 from failsim.history.account import (
     RATES_NOT_COVERED,
@@ -46,16 +54,9 @@ from failsim.history.account import (
 )
 from failsim.history.events import FORMAT, AnyEvent
 from failsim.history.ledger import Ledger
-from failsim.registry import KeyTree, physical
+from failsim.registry import EMPTY, KeyTree, physical
 from failsim.scenario.cases import EXISTS
 from failsim.scenario.model import App, At, Do, Fault, Scenario, Script, Step, explain_excess_faults
-from failsim.scenario.script_protocol import Pause
-
-SETTLE_TIME = 60_000_000
-"""Microseconds that a run without `until` continues after its last step. It also waits for quiescence."""
-
-MAX_OVERTIME = 3_600_000_000
-"""Microseconds that a run without `until` waits for activity that does not finish."""
 
 FIRST_SKIP = 600_000_000
 """Microseconds for which every heartbeat on a lossy network is simulated, so that a short run lists all its losses."""
@@ -82,15 +83,18 @@ def picks_longest(scenario: Scenario, source: ChoiceSource | None) -> bool:
 
 
 def _pick_longest(timers: Container[str], name: str, low: int, high: int) -> int:
+    """Pick the longest time for these timers, and the default for every other choice."""
     return high if name.partition("/")[0] in timers else low
 
 
 class ActiveRun:
-    """A run in progress: a world and its end time. Call `step` until it returns False, then `finish`.
+    """A run in progress: a world and its time limit. Call `step` until it returns False, then `finish`.
 
-    `source` decides all choices (default: the seed, which the history records). The model checker passes a `Choices`.
-    `ledger`: the recorder's ledger; one that also judges saves a second pass over the history.
-    `drawn_until`: the latest time a source can draw for a `may:` fault. Any time before the run ends can be pinned.
+    `source`: decides all choices. By default the seed does, which the history records. A search passes its `Choices`.
+    `drawn_until`: the latest time that a seed can draw for a `may:` fault. A stored choice can be any time in the run.
+    `naive`: simulate every heartbeat and poll, even those that find nothing (`failsim.driver.core.beats`).
+    `defers_polls`: start the polls of a resource only when it becomes unhealthy (`failsim.driver.handlers.polls`).
+    `ledger`: makes the recorder's ledger. One that also judges saves a second pass over the history.
     """
 
     def __init__(
@@ -108,17 +112,18 @@ class ActiveRun:
         ledger: Callable[[events.Begin], Ledger] = Ledger,
     ) -> None:
         self.scenario = scenario
-        self.until = until if until is not None else scenario.until
-        _check_failure_rates(scenario, self.until)
+        until = scenario.until if until is None else until
+        _check_failure_rates(scenario, until)
+        self.limit = TimeLimit.create(scenario, until)
 
         # Make the initial choices: the `may:` faults, and the owner of the quorum disk.
         choices = source if isinstance(source, Choices) else Choices(source or make_choice_source(scenario, seed))
-        optional_faults = _optional_faults(
-            scenario, choices, END_OF_TIME if self.until is None else self.until, drawn_until
-        )
+        optional_faults = _optional_faults(scenario, choices, END_OF_TIME if until is None else until, drawn_until)
         steps = (*scenario.steps, *optional_faults.values())
-        self.fault_choices = tuple(optional_faults)
+        self.fault_choices = tuple(optional_faults)  # the name of the choice for the time of each
         holder = choose_holder(scenario, choices)
+
+        # Build the world, and form its cluster.
         placed = place_core_group(scenario, holder)
         plan = placed.cluster
         if policy is not None and policy is not plan.policy:  # a copy of the plan loses what is cached on it
@@ -126,34 +131,37 @@ class ActiveRun:
         begin = replace(make_begin_event(placed, plan, seed), file=os.path.basename(scenario.file), quorum_owner=holder)
         backend = make_backend(plan, _with_bases(plan, begin.registry))
         recurring = (Step(act=rate.act, when=At(0)) for rate in scenario.failure_rates)
-        world = World(plan, begin, (*steps, *recurring), choices, backend, INTERPRETER, naive=naive, ledger=ledger)
-        self.world = world
-
-        world.cluster = with_first_holder(world.cluster, holder)
-        world.has_stated_end = self.until is not None and not scenario.recorded
-        world.idle_polls = {} if defers_polls else None
-        _configure(world, scenario)
+        world = self.world = World(
+            settings=_make_settings(scenario, until),
+            steps=(*steps, *recurring),
+            interpreter=INTERPRETER,
+            choices=choices,
+            recorder=Recorder(begin, ledger(begin), [begin], begin.id),
+            cluster=with_first_holder(state.initial_cluster(plan), holder),
+            plan=plan,
+            database=Databases.create(plan, begin.database),
+            event_log=dict.fromkeys(plan.nodes, ()),
+            backend=backend,
+            clock=backend.clock,
+            disk=backend.disk,
+            machines=backend.machines,
+            beats=Beats(backend.clock, naive),
+            # A recorded run may not look at later steps.
+            progress=StepProgress(
+                files=scenario.written_files, has_scripts=scenario.scripted and not scenario.recorded
+            ),
+            processes=Processes(idle_polls={} if defers_polls else None),
+        )
+        _configure_ledger(world, scenario)
         _form(world)
         if world.expects_changes:
             for unknown in scenario.unknown_checkpoints:
                 details = unknown.resource, unknown.why, unknown.remedy
                 world.ledger.note(Entry(Status.UNRESOLVED, Location(0), *details, code=UNKNOWN_CHECKPOINTS))
 
-        # The state from which `ends_at` finds the end of a run without `until`.
-        self._step_count = len(scenario.steps)  # without the `may:` faults and failure rates, which follow them
-        self._delays = sorted(((_longest_delay(step), i) for i, step in enumerate(scenario.steps)), reverse=True)
-        self._next = 0  # the first entry of `_delays` whose step is not done
-        self._ends: tuple[int, int] | None = None  # the number of done steps, and the end time computed for it
-        self._postponed: tuple[object, ...] = ()  # the progress of steps and scripts at each earlier timeout
-        self.overtime = False
-        # The end of a fault is awaited, however long it lasts, and at least half of the overtime is left to recover.
-        lasts = max((longest(act.lasts or 0) for act in scenario.acts if isinstance(act, Fault)), default=0)
-        self._max_overtime = MAX_OVERTIME + (lasts if lasts > MAX_OVERTIME // 2 else 0)
+        # Start the steps that have a time, and the first one. Each other step starts when the one before it finishes.
         if scenario.operator:
-            self._max_overtime += 3 * longest(scenario.operator.responds_in)  # quorum, failover and resumption
             start_operator(world, scenario.operator)
-
-        # Each of the other steps is started when the one before it finishes.
         for index, step in enumerate(steps):
             if isinstance(step.when, At) or index == 0:
                 world.start(RunStep(None, index), ())
@@ -162,54 +170,20 @@ class ActiveRun:
         world.clock.drain()
 
     def copy(self) -> ActiveRun:
-        other = copy(self)  # only the world is mutable
+        other = copy(self)
         other.world = self.world.copy()
+        other.limit = self.limit.copy()
         return other
 
     def step(self) -> bool:
-        """Process the next due effect. Return False if there is none before the end of the run."""
-        if self.world.step(self.ends_at()):
+        """Process the next due effect, or else move the time limit. Return False once the run is over."""
+        world = self.world
+        limit = self.limit
+        if world.step(limit.find(world)):
             return True
-        if self.until is not None:
-            return False
-        busy = self._busy_scripts()
-        if (busy or self.world.rounds) and self._postpone_end(busy):
+        if limit.postpone(world):
             return True
-        # A long script can be waiting for the cluster at both ends of the overtime, and have advanced in between.
-        if not busy and (waiting := self._busy_scripts(parked=True)) and not is_quiescent(self.world):
-            if not self.overtime:
-                self._postponed += (self._get_progress(waiting),)
-            elif self._postpone_end(waiting):
-                return True
-        # An endless poll gets overtime only if a long fault or an operator can still end it.
-        if self.overtime or is_quiescent(self.world) or (busy and self._max_overtime == MAX_OVERTIME):
-            return False
-        self.overtime = True
-        return self.world.step(self.ends_at())
-
-    def _busy_scripts(self, *, parked: bool = False) -> list[RunningScript]:
-        """Return the scripts that are sleeping or between two commands; with `parked`, those that wait for one."""
-        operations = (pending.running.operation for pending in self.world.clock.flights if pending.parked == parked)
-        return [self.world.scripts[operation.index] for operation in operations if isinstance(operation, RunScript)]
-
-    def _get_progress(self, scripts: list[RunningScript]) -> object:
-        repetitions = {index: begun for index, (begun, _) in self.world.rounds.items()}
-        return len(self.world.done), repetitions, [script.machine.key() for script in scripts]
-
-    def _postpone_end(self, busy: list[RunningScript]) -> bool:
-        """Give scripts and repeated steps more time. Return False if they were in this state at an earlier timeout."""
-        state = self._get_progress(busy)
-        if state in self._postponed or self._ends is None:
-            return False
-        self._postponed += (state,)
-
-        done_count, end = self._ends
-        pauses = [script.ask.length for script in busy if isinstance(script.ask, Pause)]
-        end += max([MAX_OVERTIME, *pauses])
-        if self.overtime:  # keep the time that `ends_at` had added
-            end += self._max_overtime
-        self._ends, self.overtime = (done_count, end), False
-        return True
+        return limit.start_overtime(world) and world.step(limit.find(world))
 
     def finish(self) -> tuple[AnyEvent, ...]:
         """Run to the end and return the whole history."""
@@ -224,18 +198,20 @@ class ActiveRun:
         yield from self.end()
 
     def _step_to_end(self) -> Iterator[None]:
-        """Yield after each effect. Nobody else acts on the world meanwhile, so heartbeats can be skipped."""
-        world, next_skip = self.world, FIRST_SKIP
+        """Yield after each effect. The caller must not change the world, because harmless heartbeats are skipped."""
+        world = self.world
+        next_skip = FIRST_SKIP
         world.go_on_alone()
         while self.step():
             yield
             if world.cluster.losses and world.now >= next_skip and world.quiet_time and world.choices.can_peek:
-                skip_harmless_heartbeats(world, self.ends_at())
+                skip_harmless_heartbeats(world, self.limit.find(world))
                 next_skip = world.now + PAUSE
 
     def end(self) -> list[AnyEvent]:
-        """Return the remaining events, including `End`. Call this after `step` has returned False."""
-        world, end = self.world, self.ends_at()
+        """Record the last events, and return all that were not taken yet. Call this after `step` has returned False."""
+        world = self.world
+        end = self.limit.find(world)
         unfinished = list_unfinished(world, self.scenario.steps)
         audit_run(world)
         add_notes(world, *list_for_end(world))
@@ -243,7 +219,8 @@ class ActiveRun:
             world.recorder.emit(events.ImageDamaged, end, None, (), lost)
 
         if self.scenario.applications and not world.choices.taken.items() <= self.scenario.choices.items():
-            why, remedy = self.scenario.recording_note, "test other timings with failsim.Simulation"
+            why = self.scenario.recording_note
+            remedy = "test other timings with failsim.Simulation"
             world.ledger.note(Entry(Status.UNRESOLVED, Location(0), "another timing", why, remedy, code=RECORDED))
         if self.scenario.failure_rates and not any(name.startswith("mtbf/") for name in world.choices.taken):
             world.ledger.note(RATES_NOT_COVERED)
@@ -257,58 +234,35 @@ class ActiveRun:
         return world.recorder.take()
 
     def _record_unresolved(self, entry: Entry, at: int) -> None:
-        """Add an entry about the whole run to the account, and to the history, which can be judged from a file."""
+        """Record why the whole run is inconclusive. The history gets it too, because it can be judged from a file."""
         self.world.ledger.note(entry)
         fields = {"step": 0, "line": 0, "text": entry.text, "why": entry.why}
         self.world.recorder.emit(events.PassedOver, at, None, (), fields)
 
-    def ends_at(self) -> int:
-        """Return the end time of the run, as far as it is known now."""
-        if self.until is not None:
-            return self.until + sum(script.added_run_time for script in self.world.scripts.values())
-
-        done_count, end = self._ends or (None, 0)
-        if done_count != len(self.world.done):
-            end = self._end_by_steps()
-            self._ends = len(self.world.done), end
-            # If a step has finished in overtime, the later steps and the settling time are still to come.
-            self.overtime = self.overtime and end <= self.world.now
-
-        if self.overtime and is_quiescent(self.world):
-            return self.world.now
-        return end + self._max_overtime if self.overtime else end
-
     @property
     def missed(self) -> tuple[str, ...]:
         """The choice names for the times of the `may:` faults that have not been injected yet."""
-        waiting = (pending.effect.index - self._step_count for pending in self.world.clock.flights.under(AwaitStep))
+        first = len(self.scenario.steps)
+        waiting = (pending.effect.index - first for pending in self.world.clock.flights.under(AwaitStep))
         return tuple(self.fault_choices[index] for index in sorted(waiting) if index >= 0)
 
-    def _end_by_steps(self) -> int:
-        """Return the end time: after the last step that finished, enough time for the longest one that has not."""
-        done = self.world.done
-        last = next((time for index, time in reversed(done.items()) if index < self._step_count), 0)
-        while self._next < self._step_count:
-            delay, index = self._delays[self._next]
-            if index not in done:
-                return last + delay + MAX_OVERTIME
-            self._next += 1
-        return last + SETTLE_TIME
+
+def _make_settings(scenario: Scenario, until: int | None) -> WorldSettings:
+    case = scenario.case
+    has_examples = case is None and scenario.expect.changes is not None and not scenario.inferred
+    return WorldSettings(
+        case=case,
+        is_recorded=scenario.recorded,
+        has_stated_end=until is not None and not scenario.recorded,
+        has_stand_ins=case is not None and any(name.startswith(EXISTS) for name in case.answers),
+        open_keys=EMPTY if case is None else scenario.open_keys,
+        examples=scenario.assumed_values if has_examples else EMPTY,
+        applications=scenario.applications,
+    )
 
 
-def _configure(world: World, scenario: Scenario) -> None:
-    """Give a new world and its ledger the scenario's settings that are not in the plan."""
-    world.is_recorded = scenario.recorded
-    world.has_scripts = scenario.scripted and not scenario.recorded  # a recorded run may not look ahead
-    world.applications = scenario.applications
-    world.files = scenario.written_files
-    if scenario.case is not None:
-        world.case = scenario.case
-        world.open_keys = scenario.open_keys
-        world.has_stand_ins = any(name.startswith(EXISTS) for name in scenario.case.answers)
-    elif world.expects_changes and not scenario.inferred:
-        world.examples = scenario.assumed_values
-
+def _configure_ledger(world: World, scenario: Scenario) -> None:
+    """Give the ledger of a new world what the judge needs from the scenario, and that no event records."""
     ledger = world.ledger
     scripts = {number: step.act for number, step in enumerate(scenario.steps, 1) if isinstance(step.act, Script)}
     first_steps = {script.text: number for number, script in reversed(scripts.items())}
@@ -377,7 +331,7 @@ def _outside_registries(scenario: Scenario) -> dict[str, KeyTree]:
 
 
 def _with_bases(plan: ClusterPlan, registries: dict[str, KeyTree]) -> dict[str, KeyTree]:
-    """Add each node's merge bases (its record of the last restore or save), taken from its initial registry."""
+    """Add the *bases* that the policies `merge` and `quarantine` compare with: each key as last saved or restored."""
     if plan.policy is Policy.OVERWRITE:
         return registries
     with_bases = {}
@@ -415,7 +369,8 @@ def make_begin_event(scenario: Scenario, plan: ClusterPlan, seed: int | None) ->
 @per_plan
 def _describe_plan(plan: ClusterPlan) -> dict[str, Any]:
     """Return the fields of the first event that depend only on the plan."""
-    cluster, quorum = state.initial_cluster(plan), plan.quorum
+    cluster = state.initial_cluster(plan)
+    quorum = plan.quorum
     timing: dict[str, float | tuple[float, float]] = {}
     for name, span in plan.timing.spans.items():
         timing[name] = (span.low / 1e6, span.high / 1e6) if isinstance(span, Window) else span / 1e6
@@ -464,11 +419,11 @@ def _describe_plan(plan: ClusterPlan) -> dict[str, Any]:
 def _optional_faults(
     scenario: Scenario, choices: Choices, until: int, drawn_until: Callable[[], int] | None
 ) -> dict[str, Step]:
-    """Choose the `may:` faults that occur up to `until`, keyed by the choice name of their time. Empty if unseeded."""
+    """Choose which `may:` faults occur, by default none. Return their steps, by the name of the choice of each time."""
     faults = {}
     for number, may in enumerate(scenario.may, 1):
-        strikes = [choices.pick(f"may/{number}", 2) for _ in range(may.at_most)]
-        for count in range(1, sum(strikes) + 1):
+        occurs = [choices.pick(f"may/{number}", 2) for _ in range(may.at_most)]
+        for count in range(1, sum(occurs) + 1):
             latest = until if drawn_until is None else drawn_until()
             time = choices.between(f"may/{number}/at", 0, until, latest)
             act = may.acts[choices.pick(f"may/{number}/node", len(may.acts))]
@@ -477,17 +432,10 @@ def _optional_faults(
     return faults
 
 
-def _longest_delay(step: Step) -> int:
-    """Return the longest delay of a step, including the pauses between the lines of its script, or its `within`."""
-    when = step.when.time if isinstance(step.when, At) else step.when.delay
-    pauses = longest(step.act.pace) * len(step.act.text.splitlines()) if isinstance(step.act, Script) else step.within
-    return longest(when) + pauses + (step.repeat - 1) * (step.every + pauses)
-
-
 def list_unfinished(world: World, steps: tuple[Step, ...]) -> tuple[str, ...]:
     """Describe the steps that have not completed. A simulation does not wait for a recovery, such as a boot."""
-    left = ((index, step) for index, step in enumerate(steps) if index not in world.done)
-    awaited = ((index, step) for index, step in left if not (world.is_recorded and _is_background(step)))
+    left = ((index, step) for index, step in enumerate(steps) if index not in world.progress.done)
+    awaited = ((index, step) for index, step in left if not (world.settings.is_recorded and _is_background(step)))
     return tuple(_describe_step(step, index, world.scripts.get(index)) for index, step in awaited)
 
 

@@ -21,6 +21,8 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from inspect import isgenerator, signature, unwrap
 
+from msgspec.structs import replace
+
 from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.garbage import run_deferred
 from failsim.harness.node_process import NodeProcess
@@ -194,7 +196,9 @@ class Applications:
         self._waits: Counter[str] = Counter()  # by resource, how often its code has run without ending
         self._seen = self._world.recorder.last
         if applications:
-            self._world.applications, self._world.on_stop = tuple(self._applications), self._begin_stop
+            self._world.settings = replace(
+                self._world.settings, applications=tuple(self._applications), on_stop=self._begin_stop
+            )
         for name in self._applications:
             if self._world.cluster.resources[name].process:
                 self._add(self._applications[name], name, self._world.cluster.owner(name))

@@ -207,7 +207,7 @@ class Session:
         # A step first waits for its time. That is now, so cancel the timer and complete the wait directly.
         before, operation = world.recorder.last, RunStep(None, index)
         world.start(operation, ())
-        waiting = world.clock.flights.of(world.by_operation[operation])
+        waiting = world.find_pending(operation)
         assert waiting is not None, "a step begins by waiting for its time"
         world.clock.cancel(waiting.running.number)
         world.land(waiting)
@@ -246,7 +246,7 @@ class Session:
 
         def list_processes() -> object:
             cluster = world.cluster
-            return [(cluster.owner(name), cluster.resources[name].process) for name in world.applications]
+            return [(cluster.owner(name), cluster.resources[name].process) for name in world.settings.applications]
 
         before = list_processes()
         while not has_ended() and world.now < deadline:

@@ -293,7 +293,7 @@ class Simulation:
             step["on"] = self._default_node
         world, before = self._world, self._world.recorder.last
         index = self._session.start({key: each for key, each in step.items() if each is not None}, label)
-        if not self._session.advance(self._deadline("1d", ""), lambda: not wait or index in world.done):
+        if not self._session.advance(self._deadline("1d", ""), lambda: not wait or index in world.progress.done):
             what = list_unfinished(world, world.steps[: index + 1])[-1]
             raise SimulationError(f"{what} did not end within a day; pass wait=False to only start it")
 
@@ -393,7 +393,12 @@ class Simulation:
         taken, policy = dict(world.choices.taken), self._session.scenario.cluster.policy
         changes = {"steps": world.steps, "until": world.now, "choices": taken, "expect": monitor.begin.expect}
         scenario = replace(
-            self._session.scenario, text="", file="", applications=world.applications, problems=problems, **changes
+            self._session.scenario,
+            text="",
+            file="",
+            applications=world.settings.applications,
+            problems=problems,
+            **changes,
         )
         finished = RunResult(history=history, monitor=monitor, taken=taken)
         adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, scenario)
@@ -418,8 +423,8 @@ class Simulation:
         document = {key: each for key, each in self._document.items() if key not in ("matrix", "choices", "expect")}
         if self._policy is not None:
             document["cluster"] = document["cluster"] | {"policy": str(self._policy)}
-        if self._world.applications:
-            document["applications"] = list(self._world.applications)
+        if self._world.settings.applications:
+            document["applications"] = list(self._world.settings.applications)
         if problems := self._session.list_problems():
             document["problems"] = list(problems)
         document |= {"recorded": True, "steps": self._session.steps, "until": format_time(self._world.now)}

@@ -1,6 +1,8 @@
 """Records the assumptions that a run uses, and decides whether each can change its result.
 
-Holds:    this only reads the state, never the time, and makes no choice. So it changes no history and no search.
+A *note* is a warning or an assumption that is shown with the result. With `matters`, it can affect this result.
+
+Invariant: this only reads the state, never the time, and makes no choice. So it changes no history and no search.
 """
 
 import re
@@ -140,7 +142,8 @@ def _list_for_network(plan: ClusterPlan, fault: Fault, network: str) -> Iterator
 def _list_for_storage(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]:
     if machines := list_unstored_machines(plan):
         yield assumptions.VM_STORAGE.note(*machines)
-    storage, has_disk = plan.storage.get(str(fault.storage)), plan.quorum.has_witness and not plan.quorum.model.is_share
+    storage = plan.storage.get(str(fault.storage))
+    has_disk = plan.quorum.has_witness and not plan.quorum.model.is_share
     if storage and has_disk and not (plan.witness_storage or storage.pool):
         yield assumptions.SEPARATE_QUORUM_DISK.note()
 
@@ -162,7 +165,7 @@ def list_for_stop(world: World, node: str, surviving: tuple[str, ...]) -> Iterat
 def list_for_end(world: World) -> Iterator[ScenarioNote]:
     """Yield the notes about the settings and faults that nothing has repaired by the end of the run."""
     yield from list_heartbeat_conflicts(world.plan)
-    for active in world.faults:
+    for active in world.faults.active:
         if active.fault.kind is FaultKind.STOP_SERVICE and active.fault.lasts is None and active.fault.node:
             node = world.cluster.nodes[active.fault.node]
             if node.system and node.state is NodeStatus.DOWN:
@@ -180,7 +183,8 @@ def list_for_view(cluster: ClusterState, members: tuple[str, ...]) -> Iterator[S
     """Yield what is assumed when these nodes are about to become the members."""
     if not members:
         return
-    plan, first = cluster.plan, members[0]
+    plan = cluster.plan
+    first = members[0]
     yield from list_for_witness(cluster, first)
     were_absent = all(cluster.nodes[node].view.epoch < cluster.view.epoch for node in members)
     if were_absent and plan.quorum.model.is_share and not cluster.has_forced(members):
@@ -209,7 +213,8 @@ def list_for_volumes(cluster: ClusterState, resources: list[str]) -> Iterator[Sc
 
 def list_for_move(world: World, group: str, node: str) -> Iterator[ScenarioNote]:
     """Yield what is assumed when a role is about to move to another node."""
-    plan, seen = world.plan, world.cluster.groups[group]
+    plan = world.plan
+    seen = world.cluster.groups[group]
     names = plan.groups[group].resources
     is_far = plan.sites.get(node) != plan.sites.get(seen.owner)
     unplaced = (name for name in names if name in plan.address_networks and not plan.subnet_of(name).nodes)

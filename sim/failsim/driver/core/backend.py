@@ -29,7 +29,7 @@ class UnreachableError(Exception):
 
 
 class Clock(Protocol):
-    """Time, and the effects that wait for it. Units: microseconds."""
+    """Time in microseconds, and the pending effects ("flights") that wait for it."""
 
     @property
     def now(self) -> int: ...
@@ -92,14 +92,11 @@ class NodeRegistry(Protocol):
 
 
 class Machine(Protocol):
-    """A node: its registry in memory and on disk, and its processes.
+    """A node: its registry in memory and on disk, and its processes."""
 
-    `dirty`: a flush is due. `opened`: keys that another process holds open. `watches`: those of the Cluster service.
-    """
-
-    dirty: bool
-    opened: dict[KeyPath, int]
-    watches: dict[Checkpoint, int]
+    dirty: bool  # a flush of the registry is scheduled
+    opened: dict[KeyPath, int]  # the handle of each key that another process keeps open
+    watches: dict[Checkpoint, int]  # the Cluster service's change notification for each checkpointed key
 
     @property
     def registry(self) -> NodeRegistry: ...
@@ -148,13 +145,13 @@ class Machine(Protocol):
 class Disk(Protocol):
     """The quorum disk and its store of checkpoint images. `host` is the requesting node."""
 
-    offline: bool
-    refuses: bool
-    slower: int
-    owner: str
-    tenure: Tenure
-    reports: list[DiskReport]
-    log: LogFile | None
+    offline: bool  # it can be neither read nor written
+    refuses: bool  # writes fail
+    slower: int  # the microseconds that a fault adds to each transfer
+    owner: str  # empty if the last owner is gone, and no node has taken over
+    tenure: Tenure  # the latest owner's period of ownership, which stays valid until another node takes over
+    reports: list[DiskReport]  # the problems that the driver has not logged yet
+    log: LogFile | None  # the quorum log as the owner has written it; None if this owner has not started one
 
     def form(self, owner: str, copy: DatabaseCopy | None, images: InitialImages) -> None:
         """Set up the empty disk of a new cluster."""

@@ -1,17 +1,21 @@
-"""Lazy simulation of beats: periodic heartbeats, polls and renewals, which matter only once something is wrong.
+"""Simulates *beats*: the ticks of periodic timers, such as heartbeats, health polls and renewals of a reservation.
 
-Default:  a beat that would find nothing wrong is skipped. The next relevant beat is scheduled when something breaks and
-          cancelled if that is repaired in time, so idle time costs nothing. Beats that only increment a counter
-          (`Condition.only_count`) are batched, and counted when the count is needed.
-Naive:    every beat is simulated. Both modes produce byte-identical histories.
-Rule:     a beat runs first in its instant, so a change at the same instant is detected by the next beat.
-Units:    microseconds of simulated time.
+A beat matters only once something is wrong, so one that would find nothing is skipped, and idle time costs nothing. The
+next beat is scheduled when something breaks, and canceled if that is repaired in time. Beats that only increment a
+counter (`Condition.only_count`) form a *batch*, and are counted when the count is needed.
+
+A *naive* run simulates every beat instead.
+
+Invariant: both kinds of run produce byte-identical histories. A beat runs first in its instant, so a change at the same
+           instant is detected by the next beat.
+Units:     microseconds of simulated time.
 """
 
 from __future__ import annotations
 
 from failsim.cluster.state import ClusterState
 from failsim.driver.core.backend import Clock
+from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.json_types import Frozen
 
@@ -20,37 +24,31 @@ BEAT_ORDER_BASE = -(2**40)
 
 
 class BeatSeries(Frozen):
-    """Beats at `since + n * interval`; `rank` orders those of one instant."""
+    """The beats of one timer, at `since + n * interval`."""
 
     since: int
     interval: int
-    rank: int
+    rank: int  # orders the beats of different series at one instant
 
     def next_after(self, now: int) -> int:
         return now + self.interval - (now - self.since) % self.interval
 
 
-class Beats:
-    """All beat series of a run, keyed by timer and subject. Schedules the effects that wait for a beat."""
+class Beats(Mutable):
+    """All beat series of a run. Schedules the effects that wait for a beat."""
 
-    __slots__ = ("_clock", "_ranked", "_series", "naive")
+    SHARED = frozenset({"clock"})  # `World.copy` replaces it
 
-    def __init__(self, clock: Clock, *, naive: bool) -> None:
-        self._clock = clock
-        self._series: dict[tuple[str, str], BeatSeries] = {}
-        self._ranked = 0
-        self.naive = naive
-
-    def copy(self, clock: Clock) -> Beats:
-        other = Beats(clock, naive=self.naive)
-        other._series, other._ranked = dict(self._series), self._ranked
-        return other
+    clock: Clock
+    naive: bool  # simulate every beat
+    _series: dict[tuple[str, str], BeatSeries] = {}  # by timer and subject, such as ("heartbeat", "NODE1")
+    _ranked: int = 0  # the number of series that have begun
 
     def begin(self, name: tuple[str, str], interval: int) -> None:
         """Start or restart the named series now."""
         self._ranked += 1
-        self._series[name] = BeatSeries(self._clock.now, interval, BEAT_ORDER_BASE + self._ranked)
-        for pending in self._clock.flights.under(name):
+        self._series[name] = BeatSeries(self.clock.now, interval, BEAT_ORDER_BASE + self._ranked)
+        for pending in self.clock.flights.under(name):
             if not pending.parked:
                 self._await_next(pending, pending.counting)
 
@@ -59,16 +57,16 @@ class Beats:
         self._series = {name: series for name, series in self._series.items() if name[0] not in timers}
 
     def next_of(self, name: tuple[str, str]) -> int:
-        return self._series[name].next_after(self._clock.now)
+        return self._series[name].next_after(self.clock.now)
 
     def interval_of(self, name: tuple[str, str]) -> int:
         return self._series[name].interval
 
     def launch(self, flight: PendingEffect, cluster: ClusterState) -> None:
-        """Make an effect wait for a beat at which its condition holds. `flight.matters` says if it holds now."""
+        """Make an effect wait for a beat at which its condition is true. `flight.matters` says if it is true now."""
         assert flight.condition is not None
         flight.parked = True
-        self._clock.launch(flight)
+        self.clock.launch(flight)
         if flight.matters or self.naive:
             self._await_next(flight, flight.condition.only_count(cluster))
 
@@ -82,9 +80,10 @@ class Beats:
         assert flight.series is not None
         if flight.parked:
             return 0
-        interval, number = self._series[flight.series].interval, 0
+        interval = self._series[flight.series].interval
+        number = 0
         most = flight.counting if most is None else most
-        while number < most and flight.first + number * interval <= self._clock.now:
+        while number < most and flight.first + number * interval <= self.clock.now:
             number += 1
         return number
 
@@ -103,13 +102,14 @@ class Beats:
                 self._await_next(flight, counting)
         elif flight.counting:
             flight.counting = 0
-            self._clock.reschedule(flight, None, 0)
+            self.clock.reschedule(flight, None, 0)
 
     def _await_next(self, pending: PendingEffect, counting: int) -> None:
         """Schedule the effect for the next beat, after skipping a batch of `counting` beats."""
         assert pending.series is not None
         series = self._series[pending.series]
         pending.again = series.interval if self.naive else None
-        pending.first, pending.counting = series.next_after(self._clock.now), 0 if self.naive else counting
+        pending.first = series.next_after(self.clock.now)
+        pending.counting = 0 if self.naive else counting
         due = pending.first + pending.counting * series.interval
-        self._clock.reschedule(pending, due - self._clock.now, series.rank)
+        self.clock.reschedule(pending, due - self.clock.now, series.rank)

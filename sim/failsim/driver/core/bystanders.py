@@ -1,6 +1,7 @@
-"""The hooks through which the model checker leaves groups unsimulated (`failsim.explore.checker.slicing`).
+"""The hooks through which a search leaves roles unsimulated (`failsim.explore.checker.slicing`).
 
-Only the checker's runs have bystanders. Code that lets a command or a script see the state of a group must call a hook.
+A *bystander* is a role that the scenario does not seem to concern, so a search saves time by not simulating it. Other
+runs have none. Code that lets a command or a script see the state of a role must call a hook.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The difference between two cluster states, so that an event takes no time for the roles that it does not concern.
 
-Checked:  a naive run (`failsim.driver.core.beats`) looks at every role after each event, and has the same history.
+Invariant: a naive run (`failsim.driver.core.beats`), which looks at every role after each event, has the same history.
 """
 
 from collections.abc import Iterable, Mapping
@@ -24,7 +24,10 @@ def list_changed_parts(before: ClusterState, after: ClusterState) -> list[str]:
 
 
 def find_concerned(before: ClusterState, after: ClusterState, parts: Iterable[str]) -> set[str] | None:
-    """Return the groups that changed and their rivals, with their resources; None if any role may be concerned."""
+    """Return the roles that changed and their rivals, with their resources; None if any role may be concerned.
+
+    *Rivals* are roles that anti-affinity keeps apart (`ClusterPlan.rivals`).
+    """
     plan = after.plan
     resources = {*parts, *(before.unreachable ^ after.unreachable)}
     if MEMBERSHIP in resources or plan.witness_network_name:
@@ -39,5 +42,5 @@ def find_concerned(before: ClusterState, after: ClusterState, parts: Iterable[st
 
 
 def _list_replaced(before: Mapping[str, object], after: Mapping[str, object]) -> Iterable[str]:
-    assert len(before) == len(after), "of one plan there are always the same, in the same order"
+    assert len(before) == len(after), "states with the same plan have the same names, in the same order"
     return () if before is after else compress(after, map(is_not, before.values(), after.values()))

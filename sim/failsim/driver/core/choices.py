@@ -1,12 +1,15 @@
 """Named choice points: the only source of nondeterminism in a run.
 
-A name consists of site, subject and occurrence (`checkpoint_save/Spooler/00000001/3`), so adding a choice does not
-shift any other. A value is a bounded integer, by default the lowest: the index of an alternative, or a duration in
-microseconds. A `ChoiceSource` picks it: the default, a hash of seed and name, or an entry in a map. The model checker
-and Hypothesis supply their own sources.
+A name consists of the kind of choice, what it concerns, and a count: `checkpoint_save/Spooler/00000001/3` is the
+duration of the third save of that checkpoint. So adding a choice does not rename any other. The name without its count
+is the *subject*.
 
-Holds:    `PinnedSource(taken)` replays a run, even after the model has changed, as long as the same choices exist.
-          `Choices.departure` reports the first that does not.
+A value is a bounded integer, by default the lowest: the index of an alternative, or a duration in microseconds. A
+`ChoiceSource` picks it: the default, a hash of seed and name, or a *pinned* value from a map. The search and Hypothesis
+supply their own sources.
+
+Invariant: `PinnedSource(taken)` replays a run, even after the model has changed, as long as the same choices exist.
+           `Choices.departure` reports the first that does not.
 """
 
 from __future__ import annotations
@@ -70,24 +73,23 @@ def picks_defaults(source: ChoiceSource | None) -> bool:
 
 
 class Choices:
-    """The choices of one run. `taken` lists the non-default ones in order, which is enough to replay the run.
-
-    `options`: the number of alternatives of each choice that decides who has quorum, or that is an assumption.
-    """
+    """The choices of one run."""
 
     __slots__ = ("_counts", "options", "refused", "source", "taken")
 
     def __init__(self, source: ChoiceSource = default_choice) -> None:
         self.source = source
-        self.taken: dict[str, int] = {}
-        self.refused: dict[str, str] = {}
-        self.options: dict[str, int] = {}
-        self._counts: dict[str, int] = {}
+        self.taken: dict[str, int] = {}  # the values that are not the default, in order; enough to replay the run
+        self.refused: dict[str, str] = {}  # the choices whose pinned value was out of range, each with the reason
+        self.options: dict[str, int] = {}  # the number of alternatives, for `QUORUM_SUBJECTS` and `ASSUMED_SUBJECTS`
+        self._counts: dict[str, int] = {}  # how often each subject has occurred
 
     def copy(self) -> Choices:
         """Return an independent copy that shares the source."""
         other = Choices(self.source)
-        other.taken, other.refused, other._counts = dict(self.taken), dict(self.refused), dict(self._counts)
+        other.taken = dict(self.taken)
+        other.refused = dict(self.refused)
+        other._counts = dict(self._counts)
         other.options = dict(self.options)
         return other
 
@@ -124,7 +126,7 @@ class Choices:
         """Called just before a step starts, for a subclass that aims its choices at steps."""
 
     def is_interruptible(self, world: Any) -> bool:
-        """Return whether a search can add an effect to this instant, which ties even the independent ones."""
+        """Return whether a search can add an effect to this instant, so that the order of all due effects matters."""
         return False
 
     def first(self, subject: str, tied: Sequence[Any], world: Any) -> int:
@@ -140,7 +142,7 @@ class Choices:
         return self.pick("witness-holder", nodes, None if is_drawn else 0)
 
     def between(self, subject: str, low: int, high: int, drawn: int | None = None) -> int:
-        """Return a number in [low, high], by default `low`. `drawn` lowers the bound passed to the source."""
+        """Return a number in [low, high], by default `low`. A seed draws at most `drawn`; a pinned one may be more."""
         assert low <= high, f"{subject}: {low} > {high}"
         return low if low == high else self._choose(subject, low, high, format_time, drawn)
 

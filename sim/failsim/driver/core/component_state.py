@@ -1,7 +1,8 @@
 """The state of the networks, storage, quorum disk and witness share, derived from the faults in effect.
 
-Holds:    nothing else sets this state, so the end of one fault cannot repair what another still breaks.
-          Only the outage of a whole site is in effect with its `nodes`. It lasts even if single nodes return.
+An active fault lists `nodes` only if it is the outage of a whole site. That lasts even if single nodes return.
+
+Invariant: nothing else sets this state, so the end of one fault cannot repair what another still breaks.
 """
 
 from collections.abc import Iterator
@@ -13,19 +14,20 @@ from msgspec.structs import replace
 from failsim.cluster.components.interfaces import has_lost_paths, list_lost_links
 from failsim.cluster.network import WITNESS, NetworkLink
 from failsim.declarations.faults import TARGETS
-from failsim.driver.core.world import ActiveFault, World
+from failsim.driver.core.world import World
+from failsim.driver.core.world_parts import ActiveFault
 from failsim.scenario.model import Fault, FaultKind
 
 
 class WitnessOutage(ActiveFault):
-    """A fault of the witness. It stays with its `holder` at the time: the share's server or the disk, if known."""
+    """A fault of the witness. It stays with the server or disk that it hit, even if the witness is replaced."""
 
-    holder: str = ""
+    holder: str = ""  # the share's server or the disk, if known
 
 
 def update_components(world: World, because: tuple[int, ...] = ()) -> None:
-    """Derive the state from `world.faults` and the configuration. Of several slowdowns or losses, the worst applies."""
-    faults = [active.fault for active in world.faults if list_networks(world, active.fault)]
+    """Derive the state from the faults and the configuration. Of several slowdowns or losses, the worst applies."""
+    faults = [active.fault for active in world.faults.active if list_networks(world, active.fault)]
     kinds = {fault.kind for fault in faults}
     unavailable = _find_unavailable(world, faults)
 
@@ -35,14 +37,14 @@ def update_components(world: World, because: tuple[int, ...] = ()) -> None:
             kinds.add(FaultKind.QUORUM_OFFLINE)
         world.disk.offline = FaultKind.QUORUM_OFFLINE in kinds
         world.disk.refuses = FaultKind.QUORUM_WRITE_ERROR in kinds
-        world.disk.slower = max((active.by for active in world.faults), default=0)
+        world.disk.slower = max((active.by for active in world.faults.active), default=0)
         if world.disk.offline and not world.cluster.disk_gone:
             for pending in world.clock.flights:
                 if pending.on_disk:
                     world.clock.abort(pending)
 
     def list_holders(kind: FaultKind) -> frozenset[str]:
-        outages = (active for active in world.faults if isinstance(active, WitnessOutage))
+        outages = (active for active in world.faults.active if isinstance(active, WitnessOutage))
         return frozenset(outage.holder for outage in outages if outage.fault.kind is kind)
 
     gone_disks = list_holders(FaultKind.QUORUM_OFFLINE) or {""}

@@ -1,5 +1,9 @@
 """Applies the rule for copies that fall behind (`failsim.cluster.components.copies`) after each event.
 
+A *copy* is a replica of an availability group, a site's copy of replicated storage, or a member of a storage pool. Its
+*source* is a node that writes to it. It is *silent* while it receives nothing, and *behind* once the source has
+committed a write without it.
+
 Without `replica_synchronization`, a copy catches up at once. That is only a default, so relying on it is a warning.
 
 Assumed:  storage waits for a silent copy as long as an availability group does (fact 223).
@@ -34,7 +38,10 @@ from failsim.history import events, notes
 from failsim.json_types import Frozen
 
 SESSION_TIMEOUT = 10 * SECOND
+"""How long a source waits for a silent copy."""
+
 RECENT = 300 * SECOND
+"""A copy that is needed this soon after it reconnected causes a warning."""
 
 
 class AwaitCopy(CopyOperation):
@@ -46,7 +53,7 @@ class AwaitCopy(CopyOperation):
         yield self
 
     def touches(self, world: World) -> frozenset[str]:
-        """While a member is missing, the expiry has no effect yet."""
+        """Return the footprint (see `ties`). While a member is missing, the timeout has no effect yet."""
         is_settled = any(may_commit_alone(world.cluster, node) for node in world.cluster.view.members)
         return world.everything_at(None) if is_settled else frozenset()
 
@@ -54,33 +61,35 @@ class AwaitCopy(CopyOperation):
 class AwaitMembership(Frozen):
     """Effect: the timeout has expired, but the source may still lose quorum."""
 
-    could_commit: bool
+    could_commit: bool  # the source could commit without the copy when the timeout expired
 
 
 def track_copies(world: World) -> None:
     """Start or stop the timeout or resynchronization of each copy."""
     for copy in list_copies(world.plan):
         resynchronize = Resynchronize(None, copy)
-        if not copy.is_behind(world.cluster) and resynchronize not in world.by_operation:
+        if not copy.is_behind(world.cluster) and resynchronize not in world.operations:
             _watch(world, copy)
         if not copy.is_behind(world.cluster):
             continue
         if copy.can_catch_up(world.cluster):
             world.start(resynchronize, ())
-        elif (pending := _find_pending(world, resynchronize)) and isinstance(pending.effect, Sleep):
+        elif (pending := world.find_pending(resynchronize)) and isinstance(pending.effect, Sleep):
             _stop(world, resynchronize)
     _warn_of_needed_storage(world)
 
 
 def _watch(world: World, copy: Copy) -> None:
     """Mark a current copy as behind if a source commits without it."""
-    cluster, waits = world.cluster, _list_waits(world, copy)
+    cluster = world.cluster
+    waits = _list_waits(world, copy)
     # For speed: without a fault of a path, one member stands for all.
     members = cluster.view.members if cluster.cuts or cluster.unavailable else cluster.view.members[:1]
     if not waits and all(copy.receives_from(cluster, node) for node in members):
         return
 
-    hosts, expired = copy.list_hosts(world.plan), _find_expired(world, waits)
+    hosts = copy.list_hosts(world.plan)
+    expired = _find_expired(world, waits)
     silent = [source for source in copy.list_sources(cluster) if not copy.receives_from(cluster, source)]
     has_left = bool(hosts) and set(hosts).isdisjoint(cluster.view.members)
     committing = [source for source in (*expired, *(silent if has_left else ())) if may_commit_alone(cluster, source)]
@@ -102,18 +111,13 @@ def _watch(world: World, copy: Copy) -> None:
 
 def _find_expired(world: World, waits: list[AwaitCopy]) -> dict[str, bool]:
     """Return the sources whose timeout has expired, and whether each could commit alone then."""
-    pending = {wait.source: _find_pending(world, wait) for wait in waits}
+    pending = {wait.source: world.find_pending(wait) for wait in waits}
     return {source: each.effect.could_commit for source, each in pending.items() if each and each.parked}
 
 
 def _list_waits(world: World, copy: Copy) -> list[AwaitCopy]:
-    operations = (running.operation for running in world.about(copy.name))
+    operations = (running.operation for running in world.operations.about(copy.name))
     return [each for each in operations if isinstance(each, AwaitCopy) and each.copy == copy]
-
-
-def _find_pending(world: World, operation: Operation) -> PendingEffect | None:
-    number = world.by_operation.get(operation)
-    return None if number is None else world.clock.flights.of(number)
 
 
 def _stop(world: World, *operations: Operation) -> None:
@@ -127,7 +131,7 @@ def mark(world: World, copy: Copy, *, is_synchronized: bool) -> None:
     if copy not in list_copies(world.plan) or copy.is_behind(cluster) != is_synchronized:
         return
     _stop(world, *_list_waits(world, copy))
-    world.reconnected.pop(copy, None)
+    world.faults.reconnected.pop(copy, None)
 
     if isinstance(copy, Replica):
         group = world.plan.resources[copy.name].group
@@ -142,13 +146,13 @@ def mark(world: World, copy: Copy, *, is_synchronized: bool) -> None:
     # A procedure is not at fault if an injected failure comes too soon.
     is_assumed = "replica_synchronization" not in world.plan.timing.stated and not world.ledger.is_disturbed
     if is_synchronized and is_assumed:
-        times = world.reconnected | {copy: world.now}
+        times = world.faults.reconnected | {copy: world.now}
         # In plan order, so that the search finds equal states.
-        world.reconnected = {each: times[each] for each in list_copies(world.plan) if each in times}
+        world.faults.reconnected = {each: times[each] for each in list_copies(world.plan) if each in times}
 
 
 def force_storage(world: World, node: str, resources: Collection[str]) -> None:
-    """A command starts the resources on the node, even if that takes a copy that lacks writes."""
+    """Let a command start the resources on the node, even from a copy that is behind."""
     before = world.cluster
     world.changed(storage.with_source_at(before, node, resources))
     for held in filter(world.plan.storage_of.__contains__, resources):
@@ -160,7 +164,7 @@ def force_storage(world: World, node: str, resources: Collection[str]) -> None:
 
 
 def _warn_of_local_copy(world: World, copy: SiteCopy) -> None:
-    """The model lets a node use another site's copy, which not every kind of replication can."""
+    """Warn if the site's own copy is behind. The model then uses another site's, which not all replication can."""
     warn_if_recent(world, copy)
     if copy.is_behind(world.cluster):
         text = (
@@ -171,9 +175,9 @@ def _warn_of_local_copy(world: World, copy: SiteCopy) -> None:
 
 
 def warn_if_recent(world: World, copy: Copy) -> None:
-    """A role needs this copy now."""
+    """Warn if this copy, which a role needs now, has only just reconnected."""
     if _is_recent(world, copy):
-        del world.reconnected[copy]  # from here on, the run assumes that it is current
+        del world.faults.reconnected[copy]  # from here on, the run assumes that it is current
         text = (
             f"{copy.place}'s copy of {copy.name} is needed within 5 minutes of reconnecting, and may still be "
             "resynchronizing. Wait longer, or set 'replica_synchronization' under 'timing:' to the time that it takes."
@@ -182,14 +186,14 @@ def warn_if_recent(world: World, copy: Copy) -> None:
 
 
 def _is_recent(world: World, copy: Copy) -> bool:
-    """Comparing times splits a search, so ask only about a copy that is needed."""
-    if copy in world.reconnected and world.now >= world.reconnected[copy] + RECENT:
-        del world.reconnected[copy]
-    return copy in world.reconnected
+    """Return whether the copy has just reconnected. Comparing times splits a search, so ask only if it is needed."""
+    if copy in world.faults.reconnected and world.now >= world.faults.reconnected[copy] + RECENT:
+        del world.faults.reconnected[copy]
+    return copy in world.faults.reconnected
 
 
 def _warn_of_needed_storage(world: World) -> None:
-    copies = [copy for copy in world.reconnected if not isinstance(copy, Replica)]
+    copies = [copy for copy in world.faults.reconnected if not isinstance(copy, Replica)]
     recent = [copy for copy in _select_needed(world, copies) if _is_recent(world, copy)]
     for copy in _select_needed(world, recent):
         warn_if_recent(world, copy)
@@ -211,7 +215,8 @@ def _select_needed(world: World, copies: list[Copy]) -> list[Copy]:
 
 
 def _expire(world: World, running: RunningOperation, pending: PendingEffect) -> object:
-    cluster, wait = world.cluster, pending.effect
+    cluster = world.cluster
+    wait = pending.effect
     could_commit = cluster.answers(wait.source) and can_do_without(cluster, wait.source, wait.copy)
     parked = world.park(running, AwaitMembership(could_commit))
     track_copies(world)

@@ -1,11 +1,13 @@
 """State of the cluster database: each node's copy, the agreed contents and the update in progress.
 
-`handlers.global_updates` and `handlers.joining` change this state.
+A *global update* applies one change to every member's copy (`failsim.cluster.global_update`). Its *ticket* is the
+number that identifies it in the driver. `handlers.global_updates` and `handlers.joining` change this state.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Self
 
 from msgspec.structs import replace
 
@@ -16,6 +18,7 @@ from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.reconfiguration import ConfigChange
 from failsim.commands.requests import SetParameters, Shell
+from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.outcomes import Edit
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
@@ -24,24 +27,25 @@ from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
 class UpdatePurpose(Frozen):
     """The reason for a global update: a command's writes, a reconfiguration, or a checkpoint list entry."""
 
-    command: int = 0
+    command: int = 0  # the event id of the command, if there is one
     edits: tuple[Edit, ...] = ()
     request: SetParameters | ConfigChange | None = None
-    listing: EnterList | LeaveList | None = None
+    listing: EnterList | LeaveList | None = None  # a checkpoint that is added to its resource's list, or removed
     because: tuple[int, ...] = ()
 
 
 class ActiveUpdate(Frozen):
-    """The update that holds the lock. `before` has the previous copy of each node that has applied it."""
+    """The update that has the lock."""
 
     ticket: int
-    sender: str
+    sender: str  # the node that started it
     update: LogRecord
-    before: tuple[tuple[str, DatabaseCopy], ...] = ()
-    logged: bool = False
+    before: tuple[tuple[str, DatabaseCopy], ...] = ()  # each node that has applied it, with its previous copy
+    logged: bool = False  # it is in the quorum log
 
     @property
     def has(self) -> frozenset[str]:
+        """The nodes that have applied it."""
         return frozenset(node for node, _ in self.before)
 
     def forgotten_by(self, node: str) -> ActiveUpdate:
@@ -50,57 +54,50 @@ class ActiveUpdate(Frozen):
 
 
 class AwaitUpdate(Frozen):
-    """Effect: wait for the update with ticket `command`, sent by event `typed`. Returns True if acknowledged."""
+    """Effect: wait for a command's update. Returns True if it was acknowledged."""
 
-    command: int
-    typed: int
+    command: int  # the update's ticket
+    typed: int  # the event id of the command
     shell: Shell
 
 
 class AwaitListing(Frozen):
-    """Effect: wait for the checkpoint list update with ticket `command`. Returns an error or None."""
+    """Effect: wait for an update of a resource's list of checkpoints. Returns an error or None."""
 
-    command: int
+    command: int  # the update's ticket
     effect: EnterList | LeaveList
 
 
-class Databases:
-    """All copies of the cluster database.
+class Databases(Mutable):
+    """All copies of the cluster database."""
 
-    `root`: the agreed contents, as HKEY_LOCAL_MACHINE with only the database: all acknowledged updates, no local edits.
-    `disk`: what a node that forms a cluster would read from the quorum disk, or None.
-    `known`: every resource the cluster has ever had. `purposes`, `caused`: each update's purpose and event, by ticket.
-    `owed`: the trigger of a checkpoint that is deferred until no update is in progress.
-    `outdated_images`: for each checkpoint whose latest change a node has missed, the image that the node still has.
-    `missed_states`: each node with a "paused" or "wanted" flag, and its node or resource, that is opposite in its copy.
-    `forced_sequence`: the sequence number that the last forced start gave its copy, or 0.
-    `witness`: the copy on a disk witness if it is the only one left of its version, else `setup`.
-    """
+    SHARED = frozenset({"known"})  # it is replaced and never changed, so a search can cache its fingerprint
 
-    def __init__(self, plan: ClusterPlan, tree: KeyTree) -> None:
-        self.setup = DatabaseCopy(0, EMPTY.with_key(database.ROOT, tree))
-        self.setup_plan = plan
-        self.root = self.setup.root
-        self.copies = dict.fromkeys(plan.nodes, self.setup)
-        self.disk: KeyTree | None = None
-        self.locker = plan.nodes_by_id[0]
-        self.known: dict[str, ResourcePlan] = dict(plan.resources)  # copies share it, so it is only ever replaced
-        self.underway: ActiveUpdate | None = None
-        self.purposes: dict[int, UpdatePurpose] = {}
-        self.caused: dict[int, int] = {}
-        self.tickets = 0
-        self.owed: str | None = None
-        self.outdated_images: dict[tuple[str, Checkpoint], KeyTree | None] = {}
-        self.missed_states: frozenset[tuple[str, str, str]] = frozenset()
-        self.forced_sequence = 0
-        self.witness = self.setup
+    setup: DatabaseCopy  # the database at the start
+    setup_plan: ClusterPlan  # the configuration at the start
+    root: KeyTree  # the agreed contents below HKEY_LOCAL_MACHINE: all acknowledged updates, and no local edits
+    copies: dict[str, DatabaseCopy]  # by node
+    witness: DatabaseCopy  # the copy on a disk witness if it is the only one left of its version, else `setup`
+    locker: str  # the node that grants the lock for an update
+    known: dict[str, ResourcePlan]  # every resource that the cluster has ever had
+    disk: KeyTree | None = None  # what a node that forms a cluster would read from the quorum disk
+    underway: ActiveUpdate | None = None  # the update that has the lock
+    purposes: dict[int, UpdatePurpose] = {}  # by ticket
+    caused: dict[int, int] = {}  # by ticket: the id of the update's event
+    tickets: int = 0  # the latest ticket
+    owed: str | None = None  # the trigger of a database checkpoint that waits until no update is in progress
+    forced_sequence: int = 0  # the sequence number that the last forced start gave its copy
+    outdated_images: dict[tuple[str, Checkpoint], KeyTree | None] = {}
+    """By node and checkpoint: the image that the node still has, if it has missed the latest change."""
+    missed_states: frozenset[tuple[str, str, str]] = frozenset()
+    """The flags that are opposite in a node's copy: that node, "paused" or "wanted", and what has the flag."""
 
-    def copy(self) -> Databases:
-        other = Databases.__new__(Databases)
-        vars(other).update(vars(self))
-        other.copies, other.outdated_images = dict(self.copies), dict(self.outdated_images)
-        other.purposes, other.caused = dict(self.purposes), dict(self.caused)
-        return other
+    @classmethod
+    def create(cls, plan: ClusterPlan, tree: KeyTree) -> Self:
+        """Return the databases of a new cluster, in which every node's copy contains `tree`."""
+        setup = DatabaseCopy(0, EMPTY.with_key(database.ROOT, tree))
+        copies = dict.fromkeys(plan.nodes, setup)
+        return cls(setup, plan, setup.root, copies, setup, plan.nodes_by_id[0], dict(plan.resources))
 
     def sent(self, purpose: UpdatePurpose) -> int:
         """Register an update and return its ticket."""
@@ -119,7 +116,8 @@ class NodeDatabase:
     __slots__ = ("_databases", "_node")
 
     def __init__(self, databases: Databases, node: str) -> None:
-        self._databases, self._node = databases, node
+        self._databases = databases
+        self._node = node
 
     @property
     def root(self) -> KeyTree:

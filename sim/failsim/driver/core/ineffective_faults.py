@@ -1,6 +1,6 @@
 """Warns about a step whose fault changed nothing, because the scenario then tests less than it seems to.
 
-Holds:    the warning is a note, and never changes a result.
+Invariant: the warning is a note, and never changes a result.
 """
 
 from collections.abc import Iterator
@@ -21,10 +21,11 @@ from failsim.scenario.model import Fault
 @contextmanager
 def warn_if_unchanged(world: World, fault: Fault, index: int) -> Iterator[None]:
     """Compare the world before and after the block, which injects the fault of the step with this index."""
-    if not (world.steps[index].place.line or world.is_recorded):  # a random fault may find nothing to break
+    if not (world.steps[index].place.line or world.settings.is_recorded):  # a random fault may find nothing to break
         yield
         return
-    before, last = _snapshot(world), world.recorder.last
+    before = _snapshot(world)
+    last = world.recorder.last
     yield
 
     quorum = world.plan.quorum
@@ -47,7 +48,9 @@ def _is_for_other_subnet(world: World, fault: Fault) -> bool:
 
 def warn_of_no_effect(world: World, name: str, index: int) -> None:
     """Warn once for a step, unless the scenario's notes already say that this fault is ignored."""
-    step, setting, ledger = f"step {index + 1}", f"fault: {name}", world.ledger
+    step = f"step {index + 1}"
+    setting = f"fault: {name}"
+    ledger = world.ledger
     if all(note.key not in (step, setting) for note in ledger.facts.scenario_notes):
         text = f"'{setting}' changed nothing when it started. Its target was already in that state, or not in use."
         warning = make_step_warning(INEFFECTIVE_FAULT, index + 1, text, advice="Check the target and the time.")
@@ -56,6 +59,6 @@ def warn_of_no_effect(world: World, name: str, index: int) -> None:
 
 def _snapshot(world: World) -> object:
     """Return everything that a fault can change without recording another event."""
-    hung = [places for _, places, _ in world.hangs if places]
+    hung = [hang.processes for hang in world.faults.hangs if hang.processes]
     opened = [set(machine.opened) for machine in world.machines.values()]
-    return world.cluster, set(world.running), world.disk.refuses, world.disk.slower, hung, opened
+    return world.cluster, set(world.operations.by_number), world.disk.refuses, world.disk.slower, hung, opened

@@ -1,6 +1,7 @@
-"""The changes of owner in all runs of a search, including the runs that it drops.
+"""The changes of owner in all runs of a search, including the runs that it abandons.
 
-They are kept outside the runs, so they split no state. Nothing is recorded outside a `record_moves` block.
+They are kept outside the world, so that runs with different moves can still have equal fingerprints.
+Nothing is recorded outside a `record_moves` block.
 """
 
 from collections.abc import Iterator

@@ -19,38 +19,33 @@ NOT_FOUND = "ERROR: The system was unable to find the specified registry key or 
 
 
 class Edit(Frozen):
-    """One write to value `name`, or to the key itself if `name` is None. `value` is the data to set.
-
-    `gone`: the root of the deleted tree, if this write is part of a single call that deletes one.
-    """
+    """One write to a registry value or key."""
 
     change: Change
     key: KeyPath
-    name: str | None = None
-    value: Value | None = None
-    gone: KeyPath | None = None
+    name: str | None = None  # the value's name; None for the key itself
+    value: Value | None = None  # the data to set
+    gone: KeyPath | None = None  # the root of the deleted tree, if this write is part of one call that deletes a tree
 
 
 class RegistryOutcome(Frozen):
-    """The writes of a registry command or, if it failed, its intended writes and the error.
-
-    `restored`: the key and tree of the single RegRestoreKey call that makes the writes. No watch sees it.
-    `file`: the contents of the file that the command writes.
-    `doubt`: status, reason and remedy for the account, if the command touches keys the scenario does not describe.
-    """
+    """The writes of a registry command or, if it failed, its intended writes and the error."""
 
     edits: tuple[Edit, ...] = ()
     error: Win32 | None = None
-    status: int = 0
+    status: int = 0  # the exit code
     output: str = ""
     restored: tuple[KeyPath, KeyTree] | None = None
-    file: SavedKeyFile | None = None
+    """The key and tree, if a single RegRestoreKey call makes the writes. That triggers no change notification."""
+    file: SavedKeyFile | None = None  # the contents of the file that the command writes
     doubt: tuple[Status, str, str] | None = None
+    """The status, reason and fix to report, if the command touches keys that the scenario does not describe."""
     copied: tuple[KeyPath, KeyTree] | None = None  # a tree that is written whole; `edits` has only its differences
     source: KeySource | None = None  # where that tree was read, if it is checkpointed
 
 
 def group_by_call(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:
+    """Yield the edits of each Win32 call: all those of one deleted tree together, and any other alone."""
     for gone, together in groupby(edits, key=lambda edit: edit.gone):
         found = tuple(together)
         yield from ((each,) for each in found) if gone is None else (found,)

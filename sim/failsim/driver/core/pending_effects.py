@@ -32,15 +32,13 @@ class RunningOperation(Struct, eq=False):
     """A started operation, with its generator and the answers sent to it so far.
 
     The generator is a pure function of the answers, so a copy rebuilds it lazily by replaying them.
-    `because`: the last event that the operation caused, which is the cause of its next event.
-    `subject`: that of the operation. `live`: the generator; None until a copy has rebuilt it.
     """
 
-    number: int
+    number: int  # counts the operations of a run, from 1
     operation: Operation
-    because: tuple[int, ...]
-    subject: str
-    live: Op[None] | None = None
+    because: tuple[int, ...]  # its latest event, which is the cause of its next one
+    subject: str  # `operation.subject`, stored for speed
+    live: Op[None] | None = None  # the generator; None in a copy that has not rebuilt it yet
     answers: list[object] = []
 
     @property
@@ -72,33 +70,26 @@ def require_host(running: RunningOperation) -> str:
 
 
 class PendingEffect(Struct, eq=False):
-    """An effect that an operation waits for. `due` is set once its timer starts; `order` breaks ties.
-
-    `parked`: waits to be woken (when `condition` holds, if there is one), or for its due time if it has one.
-    `on_disk`: first queues for the quorum disk. `answer`: the result for the operation, if known.
-    `timer`: the clock's current timer for it; a replaced timer is ignored when it fires.
-    `series`: the name of the beat series that it waits for. `keys`: its index keys in `PendingEffects`.
-    `matters`: whether it completes when due. False only for a beat that finds nothing wrong, which recurs after
-    `again` microseconds (None: not until it matters).
-    `first`: the time of the next beat. `counting`: the number of beats from then on before the one it is due at.
-    """
+    """An effect that an operation waits for."""
 
     running: RunningOperation
     effect: Any
-    order: int = 0
-    due: int | None = None
-    length: int = 0
-    on_disk: bool = False
-    parked: bool = False
-    condition: Condition | None = None
-    answer: Any = None
-    timer: Any = None
-    series: tuple[str, str] | None = None
-    matters: bool = True
-    again: int | None = None
-    keys: tuple[object, ...] = ()
-    first: int = 0
-    counting: int = 0
+    order: int = 0  # among the effects that are due at one instant, the lowest goes first by default
+    due: int | None = None  # the time at which it completes; None until its timer starts
+    length: int = 0  # how long it takes once its timer starts
+    on_disk: bool = False  # it first queues for the quorum disk
+    parked: bool = False  # it waits to be woken, or for its due time if it has one
+    condition: Condition | None = None  # it is woken when this becomes true
+    answer: Any = None  # the result for the operation, if known
+    timer: Any = None  # the clock's current timer for it; a replaced timer is ignored when it fires
+    keys: tuple[object, ...] = ()  # its index keys in `PendingEffects`
+
+    # Only for an effect that waits for a beat (see `beats`):
+    series: tuple[str, str] | None = None  # the timer and subject of the beats
+    matters: bool = True  # it completes when it is due; False for a beat that would find nothing wrong
+    again: int | None = None  # the time after which such a beat recurs; None: not until it matters
+    first: int = 0  # the time of the next beat
+    counting: int = 0  # the number of beats, from `first` on, that are only counted before it is due
 
     def copy(self, running: RunningOperation) -> PendingEffect:
         """Return a copy for the copied operation, without a timer."""
@@ -112,7 +103,7 @@ ANY_CHANGE = object()
 """Index key of the effects whose condition can depend on any part of the cluster state."""
 
 ROLE = object()
-"""Index key of the effects whose condition `concerns` one role. Each is also under the pair of this and that name."""
+"""Index key of the effects whose condition `concerns` one role. Each is also indexed by `(ROLE, its name)`."""
 
 PROGRESS = object()
 """Index key of the effects whose condition can depend on a node's progress (`Condition.reads_progress`)."""
@@ -127,8 +118,8 @@ class PendingEffects:
     __slots__ = ("_all", "_under")
 
     def __init__(self) -> None:
-        self._all: dict[int, PendingEffect] = {}
-        self._under: defaultdict[object, dict[int, None]] = defaultdict(dict)
+        self._all: dict[int, PendingEffect] = {}  # by operation number
+        self._under: defaultdict[object, dict[int, None]] = defaultdict(dict)  # by key: an ordered set of numbers
 
     def copy(self, running: dict[int, RunningOperation]) -> PendingEffects:
         other = PendingEffects()

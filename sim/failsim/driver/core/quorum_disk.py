@@ -1,10 +1,12 @@
 """Quorum disk logic shared by both backends: ownership, checkpoint images, and the database's log and checkpoint.
 
-Holds:    a node saves only after a successful take-over. If the claim fails, the disk is read as its last owner left
-          it, and the claim is retried before the next save.
-Contests: a rival claim (on a disk that ignores reservations) clears the owner. Saves then fail with
-          ERROR_QUORUM_OWNER_ALIVE, and `reports` names the rival.
-Never:    a dropped problem report: `reports` keeps each one until the driver has logged it.
+A node *takes over* the disk by writing a *claim* to it, which begins its *tenure* (`failsim.checkpoint.store`). If the
+claim fails, the disk is read as its last owner left it, and the claim is retried before the next save.
+
+On a disk that ignores reservations, a rival node can claim it too. That clears the owner. Saves then fail with
+ERROR_QUORUM_OWNER_ALIVE, and `reports` names the rival.
+
+Invariant: a node saves only after it has taken over. `reports` keeps each problem until the driver has logged it.
 """
 
 from abc import ABC, abstractmethod
@@ -35,8 +37,7 @@ class DiskReport(Frozen):
 class QuorumStore(ABC):
     """Store operations under the tenure of the disk's owner. Subclasses execute them in `ask` and `look_up`.
 
-    `owner`: empty if the last owner is gone and no node has taken over. The existing tenure stays valid until then.
-    `log`: the quorum log as the owner has written it, or None if this owner has not started one.
+    `failsim.driver.core.backend.Disk` describes the attributes.
     """
 
     __slots__ = ("_plan", "log", "offline", "owner", "refuses", "reports", "slower", "tenure")
@@ -71,7 +72,9 @@ class QuorumStore(ABC):
 
     def take_over(self, node: str) -> Win32 | None:
         """Make `node` the owner. If the claim fails, read the disk as it was left and return the error."""
-        self.owner, self.tenure, self.log = node, Tenure(0, "", {}), None
+        self.owner = node
+        self.tenure = Tenure(0, "", {})
+        self.log = None
         error = self._own()
         if error is not None:
             self.tenure = self._hold(self.ask(node, store.as_left))
@@ -90,6 +93,7 @@ class QuorumStore(ABC):
         return self._refusal(found, self.owner)
 
     def _hold(self, found: Found) -> Tenure:
+        """Report the damage that a takeover has found, and return its tenure."""
         known = {each.what for each in self.reports}
         self.reports += [DiskReport(self.owner, damage) for damage in found.damage if damage not in known]
         return found.tenure

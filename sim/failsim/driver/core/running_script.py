@@ -1,13 +1,15 @@
-"""The state of a running script: its interpreter, its current request and the pending answer."""
+"""The state of a running script: its interpreter, its current request and the pending answer.
+
+An interpreter runs until it needs something from the cluster. It then returns a *request*, such as a command or a
+pause, and the driver resumes it with the answer (`failsim.scenario.script_protocol`).
+"""
 
 from __future__ import annotations
 
 from enum import Enum
 from typing import Any, NamedTuple
 
-from msgspec import Struct
-from msgspec.structs import replace
-
+from failsim.driver.core.mutable import Mutable
 from failsim.history.account import Location
 from failsim.history.events import Cell
 from failsim.history.inquiry import Inquiry
@@ -27,64 +29,54 @@ class Subject(Enum):
 
 
 class Action(NamedTuple):
-    """One effect of a command. `role` None: no particular role. `node` None: any node.
-
-    `operation`: the verb and its arguments. Equal operations have the same result in either order.
-    `creates_key`: the edit may create a registry key.
-    """
+    """One thing that a command changes."""
 
     subject: Subject
-    role: str | None
-    node: str | None
-    operation: object = None
-    creates_key: bool = False
+    role: str | None  # None: no particular role
+    node: str | None  # None: any node
+    operation: object = None  # the verb and its arguments; equal operations have the same result in either order
+    creates_key: bool = False  # the edit may create a registry key
 
 
 class RoleAccess(NamedTuple):
-    """An action in one copy of a parallel block, with the role's owner and stopped resources before it."""
+    """An action in a block that runs several times in parallel, such as on several computers."""
 
-    call: int
-    copy: int
+    call: int  # identifies the parallel call
+    copy: int  # which of its parallel runs
     action: Action
     label: str
-    owner: str
-    stopped: tuple[str, ...]
+    owner: str  # the role's owner node before the action
+    stopped: tuple[str, ...]  # the role's stopped resources before the action
 
 
-class RunningScript(Struct, eq=False):
-    """A step's script on `node`, between two requests. `ask` is None before it starts.
+class RunningScript(Mutable):
+    """A step's script, between two requests."""
 
-    `gone`: it has died with the computer that ran it (see `World.issuers`).
-    `missed`: the keys that it looked for, and that only the example registry may lack, each with its node.
-    `inquiry`: its questions so far.
-    `command`: the event id of its latest simulated command, which is the one whose error it can handle; None after a
-    query.
-    `open_start`: the first resource whose start has no answer, and the line that the script had reached by then.
-    `open_change`: the first line on which it could notice a failed change, if such failures are not searched.
-    `changed`: the lowercase names of the values that it has set until then. None stands for any other change.
-    """
-
-    machine: LoadedScript
-    node: str
-    inquiry: Inquiry
-    ask: ShellRequest | None = None
-    answer: Answer | None = None
-    gone: bool = False
+    machine: LoadedScript  # its interpreter
+    node: str  # where it runs
+    inquiry: Inquiry  # its questions about unknown values so far
+    ask: ShellRequest | None = None  # its current request; None before it starts
+    answer: Answer | None = None  # the result of that request so far
+    gone: bool = False  # it has died with the computer that ran it (see `StepProgress.issuers`)
     has_run: bool = False  # its node was not frozen at one of its requests
     awaits_move: bool = False  # its request is held back until an assumed move has ended
     down_node: str = ""  # a node that it is assumed to see as Down
     down_polls: int = 0  # how many more times it does
     unpaced_lines: tuple[int, ...] = ()  # a pasted line with several commands, whose pause is still to come
     sessions: frozenset[str | None] = frozenset([None])  # the values of `Execute.session` that are still alive
-    command: int | None = None
+    command: int | None = None  # the event id of its latest command, whose error it can handle; None after a query
     missed: tuple[tuple[str, KeyPath], ...] = ()
+    """The node and path of each key that it did not find, but that a real cluster may have, unlike the example."""
     open_start: tuple[str, int] | None = None
+    """The first resource of which it is unknown whether it starts, and the line that the script had reached by then."""
     open_change: int = 0
+    """The first line on which it could notice that a change has failed, if such failures are not searched."""
     changed: frozenset[str | None] = frozenset()
+    """The lowercase names of the values that it has set before that line. None stands for any other change."""
     accesses: tuple[RoleAccess, ...] = ()  # those of the latest parallel block
     seen: tuple[tuple[Cell, Value | None], ...] = ()  # what the child of an application has read, and not written since
 
-    # The state of its varied timings. `driver.handlers.varied_times` has the rules.
+    # A search delays its commands and slows down resources. `driver.handlers.varied_times` defines these terms.
     delayed: tuple[tuple[str, str], ...] = ()
     """The node and role of each delayed change in the current series, and an entry for a delayed query."""
     is_late: bool = False
@@ -107,7 +99,7 @@ class RunningScript(Struct, eq=False):
     """The microseconds by which its delays postpone the stated end of the run (`until`)."""
 
     shadow: RunningScript | None = None
-    """The same script if it had read no outdated data (`driver.execution.shadow_scripts`)."""
+    """Its *shadow*: the same script, as it would run without outdated data (`driver.execution.shadow_scripts`)."""
     skipped_writes: tuple[tuple[str, Setting, Location | None], ...] = ()
     """The writes that only its shadow has made, each with its node, and its line if it is meant for the service."""
     skipped_command: Location | None = None
@@ -118,10 +110,6 @@ class RunningScript(Struct, eq=False):
     """Likewise, the files that this shadow was going to leave."""
     untraced_cells: frozenset[Cell] = frozenset()
     """The values that its shadow has also read without the run's own edit. Any new data for them may be outdated."""
-
-    def copy(self) -> RunningScript:
-        shadow = self.shadow and self.shadow.copy()
-        return replace(self, machine=self.machine.copy(), inquiry=self.inquiry.copy(), shadow=shadow)
 
     @property
     def label(self) -> str | None:

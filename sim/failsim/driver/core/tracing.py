@@ -15,21 +15,19 @@ from failsim.scenario.script_protocol import Answer, ShellRequest, TracedCall
 
 
 class TraceRecord(Struct):
-    """One action. `step` counts from 0, `node` is where the script runs, and `at` is the time in microseconds."""
+    """One action of a script."""
 
     action: ShellRequest | TracedCall
-    step: int
+    step: int  # counted from 0
     line: int
-    node: str
-    at: int
+    node: str  # where the script runs
+    at: int  # the time in microseconds
     answer: Answer | None = None
 
 
 class _Recorder(Struct):
-    """`asked`: each step's last request."""
-
     records: list[TraceRecord] = []
-    asked: dict[int, TraceRecord] = {}
+    asked: dict[int, TraceRecord] = {}  # each step's latest request
 
 
 _RECORDER: ContextVar[_Recorder | None] = ContextVar("recorder", default=None)
@@ -63,7 +61,8 @@ def record_trace() -> Iterator[list[TraceRecord]]:
 
 def resume(script: RunningScript, answer: Answer | None, step: int, now: int) -> ShellRequest:
     """Resume a script, and record what it does and asks for."""
-    machine, recorder = script.machine, _RECORDER.get()
+    machine = script.machine
+    recorder = _RECORDER.get()
     if recorder is None:
         return machine.advance(answer, script.inquiry)
 

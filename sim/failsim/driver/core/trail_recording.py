@@ -1,4 +1,7 @@
-"""Adds each request of a script to the run's trail: what the request reads, and what it changes.
+"""Adds each request of a script to the run's *trail*: the list of what the script reads and changes.
+
+A *case* is one answer to each question about a value that the script cannot know. A *cell* is something that it can
+read, such as a registry value on one node.
 
 The search over cases compares trails, and skips a case that can show nothing new (`scripts.runbook.reduction`).
 Recording too much only costs time. Recording too little can hide a loss, so a request is an `Act` if in doubt.
@@ -56,7 +59,7 @@ def record_request(world: World, node: str, asked: protocol.ShellRequest) -> Non
 
     match asked:
         case protocol.Note():
-            return  # it only adds an entry to the account
+            return  # it only adds a message to the result
         case protocol.ScriptEnd():
             note(Act((asked.status, asked.failed)))
             return
@@ -114,9 +117,12 @@ def _is_job(asked: _CommandRequest) -> bool:
 def _record_registry_query(
     world: World, trail: Trail, node: str, request: requests.QueryKey, asked: _CommandRequest
 ) -> None:
-    key, name, is_internal = request.target.key, request.name, False
+    key = request.target.key
+    name = request.name
+    is_internal = False
     if isinstance(asked, protocol.Query):  # the interpreter may use only one value of the key
-        name, is_internal = asked.only_value or asked.selected or name, bool(asked.only_value)
+        name = asked.only_value or asked.selected or name
+        is_internal = bool(asked.only_value)
     is_search = request.recurse or request.search is not None
 
     identities = [entry_identity(key)]

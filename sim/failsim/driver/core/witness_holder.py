@@ -1,10 +1,10 @@
 """Which node holds the witness when a run starts, and which takes it over.
 
-The witness is a resource of the core cluster group, which can be on any node. The holder's side wins an even split, and
-the others must arbitrate if the holder fails. So unless the scenario places it, the holder is a choice.
+The witness is a resource of the core cluster group, which can be on any node: the witness's *holder*. The holder's side
+wins an even split, and the others must arbitrate if it fails. So unless the scenario names it, the holder is a choice.
 
-Holds:    the default is the first node. There is no choice if no step can make the nodes count their votes.
-Assumed:  in a procedure without expectations for availability, the holder matters only if the network fails.
+Invariant: the default is the first node. There is no choice if no step can make the nodes count their votes.
+Assumed:   in a procedure without expectations for availability, the holder matters only if the network fails.
 """
 
 from collections.abc import Iterable, Sequence
@@ -86,9 +86,10 @@ def choose_next_holder(world: World, nodes: Sequence[str]) -> str:
 
     There is no choice if no remaining step can involve the witness, and the network treats all these nodes alike.
     """
-    cluster, expect = world.cluster, world.ledger.begin.expect
+    cluster = world.cluster
+    expect = world.ledger.begin.expect
     nodes = cluster.list_possible_holders(nodes)
-    remaining = [step.act for index, step in enumerate(world.steps) if index not in world.done]
+    remaining = [step.act for step in world.list_remaining_steps()]
     is_uneven = cluster.losses or len({(cluster.touched(node), cluster.reaches_witness(node)) for node in nodes}) > 1
     has_witness = world.plan.quorum.has_witness or may_have_witness(world.plan, remaining)
     if has_witness and (is_uneven or any(_may_involve_witness(act, expect) for act in remaining)):
@@ -107,7 +108,7 @@ def is_holder_drawn(scenario: Scenario) -> bool:
 
 
 def place_core_group(scenario: Scenario, holder: str) -> Scenario:
-    """Return the scenario after the core group, if it is listed without an owner, has moved to the holder if it can."""
+    """Return the scenario with the core group on the holder, if the group has no stated owner and can run there."""
     plan = scenario.cluster
     for name, group in plan.groups.items():
         # The witness is in this group, so a preferred owner must not put the two on different nodes.

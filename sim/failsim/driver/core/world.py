@@ -1,30 +1,26 @@
-"""The state of a run (cluster, node registries, quorum disk) and the event loop that drives its operations.
+"""The state of a run, and the loop that drives its operations. The package's docstring defines the terms.
 
-Operations are generators that yield effects. The `Interpreter` handles an effect at once, or schedules it on the clock.
-`World.start` and `proceed` run an operation until it waits. `step` takes the next due effect from the clock, and `land`
-resumes its operation. `changed` replaces the cluster state, and wakes the operations whose condition now holds.
+`World.start` and `proceed` run an operation until it has to wait. `step` takes the next due effect from the clock, and
+`land` resumes its operation. `changed` replaces the cluster state, and wakes the operations that wait for the change.
 
-Faults:  each is a change of this state; see `failsim.driver.handlers.faults`.
-Holds:   a run is a function of scenario and choices; a copy of a world behaves like the original.
-Units:   microseconds of simulated time.
+Invariant: a run is a function of its scenario and its choices, and a copy of a world behaves like the original.
+Units:     microseconds of simulated time.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from copy import copy
 from dataclasses import dataclass
 from itertools import chain
-from typing import Any
+from typing import Any, Self
 
+from msgspec import field
 from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Checkpoint
 from failsim.checkpoint.engine import SOURCE
-from failsim.checkpoint.store import Tenure
 from failsim.cluster import conditions, effects, state
 from failsim.cluster.components.blockers import find_unplugged, may_block
-from failsim.cluster.components.copies import Copy
 from failsim.cluster.components.volumes import has_isolated_user
 from failsim.cluster.conditions import Condition
 from failsim.cluster.database import listed_checkpoints
@@ -40,6 +36,7 @@ from failsim.driver.core.bystanders import Bystanders
 from failsim.driver.core.changes import find_concerned, list_changed_parts
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.databases import AwaitListing, AwaitUpdate, Databases
+from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import (
     ANY_CHANGE,
     IN_FLIGHT,
@@ -47,22 +44,20 @@ from failsim.driver.core.pending_effects import (
     ROLE,
     PendingEffect,
     RunningOperation,
-    StepStart,
     due_order,
 )
 from failsim.driver.core.recorder import Recorder
 from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.world_parts import Checkpoints, Faults, Operations, Processes, StepProgress, WorldSettings
 from failsim.history import events
 from failsim.history.account import UNKNOWN_VALUE, Entry, Status
 from failsim.history.ledger import Ledger
 from failsim.history.questions import Question
 from failsim.history.trail import note_question
 from failsim.json_types import Frozen
-from failsim.registry import EMPTY, KeyPath, KeyTree, Win32
+from failsim.registry import KeyTree, Win32
 from failsim.registry.unlisted import hide_unlisted
-from failsim.scenario.model import Case, Fault, Step
-from failsim.syntax.reason import with_arguments
-from failsim.windows.filesystem import FileContent, FileLocation
+from failsim.scenario.model import Step
 from failsim.windows.known_keys import RUNNING_CASE, KnownRegistry
 
 
@@ -79,32 +74,15 @@ class AwaitReply(Frozen):
     command: int
 
 
-class PendingSave(Frozen):
-    """A save in progress, with the id and fields of the event that started it."""
-
-    event: int
-    node: str
-    checkpoint: Checkpoint
-    version: int
-    trigger: events.Trigger
-
-
-class ActiveFault(Frozen):
-    """A fault in effect. `step`: the step that will end it. `is_over`: its repair waits for another fault to end."""
-
-    fault: Fault
-    by: int = 0
-    step: int | None = None
-    is_over: bool = False
-
-
 class OperationEnded(Frozen):
-    """Notification for the listener of the operation's type."""
+    """Notification that an operation has ended. It goes to the listener for the type of the operation."""
 
     operation: Operation
 
 
 class OperationKilled(Frozen):
+    """Notification that the operation with this number was killed before it could end."""
+
     number: int
 
 
@@ -142,9 +120,9 @@ Listeners = dict[type, Callable[["World", Any], None]]
 class Interpreter:
     """The handler tables of a world, assembled in `failsim.driver.interpreter`."""
 
-    performers: EffectHandlers
-    landings: CompletionHandlers
-    notices: Listeners
+    performers: EffectHandlers  # called when an operation yields an effect
+    landings: CompletionHandlers  # called when a pending effect is due
+    notices: Listeners  # called for a notification
 
 
 END_OF_TIME = 1 << 50
@@ -154,133 +132,53 @@ LOG_ENTRIES = 1000
 """Capacity of a node's event log (assumed: a log of the usual size, overwritten as needed)."""
 
 
-class World:
-    """The complete state of a run at one instant. `begin` is the first event of the history.
+class World(Mutable, kw_only=True):
+    """The complete state of a run at one instant. New state belongs in the part for its subject (`world_parts`)."""
 
-    `plan`: that of `cluster`.
-    `files`: files written by commands and scripts. `done`: completion times, and `scripts`: started scripts, by step.
-    `issuers`: by step, the computer that runs its current command or script; None if that has turned off since.
-    `by_hand`: processes started outside the cluster's control, and services of a replica that are stopped.
-    `hangs`: each hang that has not ended, with the (node, resource) of its processes that were not replaced since.
-    `started_with`: by resource, the health settings that it started with, if a command has changed them since.
-    `reconnected`: when each copy caught up, if that took no time only by default.
-    `saves`: saves in progress, by operation number.
-    `repeats`: (node, checkpoint) pairs to save again although the key is unchanged.
-    `unmonitored`: the (node, resource, key) whose monitoring does not resume; only without `resumes_monitoring`.
-    `claims`: checkpoint numbers that are reserved but not yet listed. `held`: effects that became due on frozen nodes.
-    `late`: for a frozen or displaced owner of the disk, its tenure and the saves that it had already sent.
-    `polled`: False if no poll could detect anything. `blockers_checked`: the state at the last search for blockers.
-    `idle_polls`: by resource, the polls whose start is deferred, with their causes; None if none may be deferred.
-    `applications`: the resources whose process is a Python application, or a recording of one. `on_stop`: told when
-    one begins to stop, and answers whether to wait for it; None for a recording.
-    `examples`: the part of a procedure's registry that is only a product's defaults.
-    `case`: the answers to a procedure's questions; None if they are not searched. `open_keys`: see `Scenario`.
-    `is_recorded`: see `Scenario.recorded`.
-    """
+    SHARED = frozenset({"backend", "clock", "disk", "machines"})  # `copy` replaces these four together
 
-    def __init__(
-        self,
-        plan: ClusterPlan,
-        begin: events.Begin,
-        steps: tuple[Step, ...],
-        choices: Choices,
-        backend: Backend,
-        interpreter: Interpreter,
-        *,
-        naive: bool = False,
-        ledger: Callable[[events.Begin], Ledger] = Ledger,
-    ) -> None:
-        self.steps = steps
-        self.cluster, self.plan = state.initial_cluster(plan), plan
-        self.choices = choices
-        self._use_backend(backend)
-        self.beats = Beats(backend.clock, naive=naive)
-        self._interpreter = interpreter
-        self.recorder = Recorder(begin, ledger)
-        self.database = Databases(plan, begin.database)
-        self.running: dict[int, RunningOperation] = {}
-        self.by_operation: dict[Operation, int] = {}
-        self._by_subject: dict[str, tuple[int, ...]] = {}
-        self.claims: dict[tuple[str, int], KeyPath] = {}
-        self.saves: dict[int, PendingSave] = {}
-        self.files: dict[FileLocation, FileContent] = {}
-        self.done: dict[int, int] = {}
-        self.rounds: dict[int, tuple[int, int]] = {}  # by step: the repetitions begun, and when the next is due
-        self.failed_steps: frozenset[int] = frozenset()
-        self.faults: tuple[ActiveFault, ...] = ()
-        # Each hang: its fault, its (node, resource) pairs, and whether it hangs every start there.
-        self.hangs: tuple[tuple[Fault, tuple[tuple[str, str], ...], bool], ...] = ()
-        self.started_with: dict[str, dict[str, int]] = {}
-        self.reconnected: dict[Copy, int] = {}
-        self.scripts: dict[int, RunningScript] = {}
-        self.issuers: dict[int, str | None] = {}
-        self.replies: dict[int, Win32 | None] = {}
-        self.by_hand: frozenset[tuple[str, str]] = frozenset()
-        self.repeats: frozenset[tuple[str, Checkpoint]] = frozenset()
-        self.unmonitored: frozenset[tuple[str, str, KeyPath]] = frozenset()
-        self.held: list[tuple[RunningOperation, PendingEffect | None, object]] = []
-        self.event_log: dict[str, tuple[events.EventLog, ...]] = dict.fromkeys(plan.nodes, ())
-        self.late: dict[str, tuple[Tenure, list[tuple[Checkpoint, KeyTree]]]] = {}
-        self.polled = True
-        self.blockers_checked: ClusterState | None = None
-        self.idle_polls: dict[str, dict[Operation, tuple[int, ...]]] | None = None
-        self.bystanders: Bystanders | None = None
-        self.applications: tuple[str, ...] = ()
-        self.on_stop: Callable[[Any], bool] | None = None
-        self.examples = EMPTY
-        self.case: Case | None = None
-        self.open_keys = EMPTY
-        self.has_stand_ins = False
-        self.has_stated_end = False
-        self.is_recorded = False
-        self.has_scripts = False
-        self._started = 0
-        self._copyable = True
-        self._everything: tuple[ClusterPlan, dict[str | None, frozenset[str]]] = plan, {}
+    settings: WorldSettings  # what the scenario says about the run as a whole
+    steps: tuple[Step, ...]  # the scenario's steps, followed by its `may:` faults and its failure rates
+    interpreter: Interpreter  # the handlers of all effects
+    choices: Choices  # decides everything that could happen in more than one way
+    recorder: Recorder  # the events so far
 
-    def copy(self) -> World:
+    cluster: ClusterState  # the members, roles and resources; immutable, and replaced by `changed`
+    plan: ClusterPlan  # the cluster's configuration; always `cluster.plan`
+    database: Databases  # each node's copy of the cluster database
+    event_log: dict[str, tuple[events.EventLog, ...]]  # each node's Windows event log
+
+    backend: Backend  # simulated or live; it owns the next three
+    clock: Clock  # the time, and the effects that wait for it
+    disk: Disk  # the quorum disk, with the checkpoint images
+    machines: dict[str, Machine]  # each computer's registry and processes
+    beats: Beats  # the periodic timers: heartbeats, polls and renewals
+
+    operations: Operations = field(default_factory=Operations)  # everything that is running
+    progress: StepProgress = field(default_factory=StepProgress)  # how far the steps have come
+    scripts: dict[int, RunningScript] = {}  # the script of each step that has started one, by the step's index
+    checkpoints: Checkpoints = field(default_factory=Checkpoints)  # the saves in progress
+    faults: Faults = field(default_factory=Faults)  # the faults in effect
+    processes: Processes = field(default_factory=Processes)  # services started by hand, and health polls
+    bystanders: Bystanders | None = None  # the roles that a search leaves unsimulated
+
+    def copy(self) -> Self:
         """Return an independent world with the same state and future behavior."""
-        assert self._copyable, "the results of its operations were not recorded"
-        other = World.__new__(World)
-        other.cluster, other.plan, other.bystanders = self.cluster, self.plan, self.bystanders
-        other.choices, other.recorder = self.choices.copy(), self.recorder.copy()
-        other.database = self.database.copy()
-        other.running = {number: running.copy() for number, running in self.running.items()}
-        other._use_backend(self.backend.copy(other.running))
-        other.by_operation, other._by_subject = self.by_operation.copy(), self._by_subject.copy()
-        other.beats, other._interpreter = self.beats.copy(other.clock), self._interpreter
-        other.claims, other.unmonitored = dict(self.claims), self.unmonitored
-        other.saves, other.files, other.done = dict(self.saves), self.files, dict(self.done)
-        other.rounds, other.idle_polls = dict(self.rounds), copy(self.idle_polls)
-        other.scripts = {index: script.copy() for index, script in self.scripts.items()}
-        other.replies, other.by_hand, other.steps = dict(self.replies), self.by_hand, self.steps
-        other.repeats, other.polled, other.examples = self.repeats, self.polled, self.examples
-        other.case, other.open_keys, other.has_stand_ins = self.case, self.open_keys, self.has_stand_ins
-        other.has_scripts, other.has_stated_end = self.has_scripts, self.has_stated_end
-        other.is_recorded, other.faults, other.hangs = self.is_recorded, self.faults, self.hangs
-        other.reconnected, other.blockers_checked = dict(self.reconnected), None
-        other.started_with, other.issuers = dict(self.started_with), dict(self.issuers)
-        other.applications, other.on_stop, other.failed_steps = self.applications, None, self.failed_steps
-        other.late = {node: (tenure, list(late)) for node, (tenure, late) in self.late.items()}
-        other.held, other.event_log = [], dict(self.event_log)
-        for running, pending, answer in self.held:
-            if running.number in other.running:
-                again = other.running[running.number]
-                other.held.append((again, None if pending is None else pending.copy(again), answer))
-        other._started, other._everything, other._copyable = self._started, self._everything, True
+        other = super().copy()
+        # The clock's pending effects must refer to the copied operations.
+        backend = other.backend = self.backend.copy(other.operations.by_number)
+        other.clock = other.beats.clock = backend.clock
+        other.disk = backend.disk
+        other.machines = backend.machines
         return other
 
     def go_on_alone(self) -> None:
-        """Stop recording the answers sent to operations. The world can no longer be copied."""
-        self._copyable = False
-        for running in self.running.values():
+        """Stop recording the answers sent to operations, to save memory. The world can no longer be copied."""
+        self.operations.keeps_answers = False
+        for running in self.operations.by_number.values():
             running.forget()
 
-    def _use_backend(self, backend: Backend) -> None:
-        self.backend = backend
-        self.clock: Clock = backend.clock
-        self.disk: Disk = backend.disk
-        self.machines: dict[str, Machine] = backend.machines
+    # --- queries ------------------------------------------------------------------------------------------
 
     @property
     def ledger(self) -> Ledger:
@@ -292,11 +190,23 @@ class World:
 
     @property
     def quiet_time(self) -> int:
-        """For how long no pending effect is due; 0 if a caller can interfere, or every repetition must be simulated."""
-        if self._copyable or self.is_recorded or self.idle_polls is None or self.clock.ready:
+        """The time until the next effect is due, within which repetitions that change nothing can be skipped.
+
+        It is 0 if a search or a `Simulation` can interfere, or if this run simulates every repetition.
+        """
+        can_interfere = self.operations.keeps_answers or self.settings.is_recorded
+        if can_interfere or self.processes.idle_polls is None or self.clock.ready:
             return 0
         timed = (pending for pending in self.clock.flights if pending.timer is not None or pending.on_disk)
         return min(((pending.due or self.now) - self.now for pending in timed), default=END_OF_TIME)
+
+    def list_remaining_steps(self) -> list[Step]:
+        """Return the steps that have not finished."""
+        return [step for index, step in enumerate(self.steps) if index not in self.progress.done]
+
+    def find_pending(self, operation: Operation) -> PendingEffect | None:
+        """Return the effect that an operation waits for; None if it is not running, or its effect is already due."""
+        return self.clock.flights.of(self.operations.numbers.get(operation, 0))
 
     def list_checkpoints(self, resource: str) -> tuple[Checkpoint, ...]:
         """Return the resource's checkpoints from the cluster database, by file number."""
@@ -309,26 +219,12 @@ class World:
 
     @property
     def is_procedure(self) -> bool:
-        """Whether the steps are a script or a procedure, which leave their timing against the cluster's open."""
-        return self.has_scripts or self.expects_changes
-
-    def ask(self, question: Question) -> str | None:
-        """Record a question, and return this case's answer; None if the scenario does not search the answers."""
-        self.ledger.ask(question)
-        note_question(question)
-        if self.case is None:
-            return None
-        if self.case.stands_for_all and not question.is_trial:
-            why = "it is unknown, and this command checks only one of its answers"
-            remedy = "use 'failsim run', 'failsim check' or 'failsim runbook', which check every case"
-            entry = Entry(Status.UNRESOLVED, question.location, question.text, why, remedy, code=UNKNOWN_VALUE)
-            self.ledger.note(entry)
-        answer = self.case.answers.get(question.name)
-        return answer if answer in question.answers else question.answers[0]
+        """Whether the steps are a script or a procedure. Their timing relative to the cluster is then unknown."""
+        return self.progress.has_scripts or self.expects_changes
 
     def visible(self, root: KeyTree) -> KeyTree:
-        """Return a registry as a script may see it (`failsim.registry.unlisted`)."""
-        return hide_unlisted(root) if self.has_stand_ins else root
+        """Return a registry as a script may see it: without stand-ins (`failsim.registry.unlisted`)."""
+        return hide_unlisted(root) if self.settings.has_stand_ins else root
 
     def has_power(self, computer: str) -> bool:
         """Whether a computer is running. One outside the cluster always is."""
@@ -340,23 +236,21 @@ class World:
             return not find_unplugged(self.cluster, node)
         return self.cluster.connected(computer, node)
 
-    def note_image_change(self, checkpoint: Checkpoint, receivers: tuple[str, ...]) -> None:
-        """Before an image is replaced or deleted on `receivers`, record the one that each other node keeps."""
-        if not self.cluster.counts_votes:
-            return
-        for node in self.plan.nodes:
-            if node in receivers:
-                self.database.outdated_images.pop((node, checkpoint), None)
-            elif (node, checkpoint) not in self.database.outdated_images:
-                self.database.outdated_images[node, checkpoint] = self.disk.newest(checkpoint)
-
     def known_registry(self, node: str) -> KnownRegistry:
         """Return what is known about a node's registry now."""
-        plan, initial = self.plan, self.recorder.begin.registry[node]
-        services, current = tuple(map(plan.service_name, plan.resources)), self.machines[node].registry.root
-        return KnownRegistry(
-            self.visible(initial), services, plan.collected.get(node), self.open_keys, initial, current
-        )
+        initial = self.recorder.begin.registry[node]
+        current = self.machines[node].registry.root
+        services = tuple(map(self.plan.service_name, self.plan.resources))
+        collected = self.plan.collected.get(node)
+        return KnownRegistry(self.visible(initial), services, collected, self.settings.open_keys, initial, current)
+
+    def everything_at(self, node: str | None) -> frozenset[str]:
+        """Return the footprint (see `ties`) of the cluster, all resources and one node's registry."""
+        return ties.list_footprints(self.plan)[node]
+
+    def everything(self) -> frozenset[str]:
+        """Return the footprint of the cluster, all resources and all registries."""
+        return frozenset().union(*ties.list_footprints(self.plan).values())
 
     # --- running operations -------------------------------------------------------------------------------
 
@@ -365,7 +259,7 @@ class World:
 
         Nothing is started if an equal operation is running, or if the operation's node turns out to be down.
         """
-        if operation in self.by_operation or (self.bystanders is not None and self.bystanders.skips(self, operation)):
+        if operation in self.operations.numbers or (self.bystanders and self.bystanders.skips(self, operation)):
             return
         try:
             generator = self.backend.carry(operation)
@@ -374,18 +268,13 @@ class World:
                 self._notice(gone)
             self._fail_its_command(operation)
             return
-
-        number = self._started = self._started + 1
-        subject = operation.subject
-        running = self.running[number] = RunningOperation(number, operation, because, subject, generator)
-        self.by_operation[operation] = number
-        self._by_subject[subject] = self._by_subject.get(subject, ()) + (number,)  # noqa: RUF005 (faster)
-        self.proceed(running, None)
+        self.proceed(self.operations.add(operation, because, generator), None)
 
     def start_idle_polls(self, resources: Iterable[str]) -> None:
         """Start the deferred polls of these resources (see `failsim.driver.handlers.polls`)."""
+        idle = self.processes.idle_polls
         for name in resources:
-            for operation, because in self.idle_polls.pop(name, {}).items() if self.idle_polls else ():
+            for operation, because in idle.pop(name, {}).items() if idle else ():
                 self.start(operation, because)
 
     def step(self, until: int) -> bool:
@@ -394,11 +283,11 @@ class World:
         if not clock.advance(until):
             return False
 
-        pending = self._next() if len(clock.ready) > 1 else clock.ready[0]
+        pending = ties.pick_next(self) if len(clock.ready) > 1 else clock.ready[0]
         clock.ready.remove(pending)
         host = pending.running.operation.host
         if host is not None and self.cluster.nodes[host].frozen:
-            self.held.append((pending.running, pending, None))
+            self.operations.held.append((pending.running, pending, None))
         else:
             self.land(pending)
         clock.drain()
@@ -406,59 +295,18 @@ class World:
             self._notice(InstantEnded())
         return True
 
-    def note_failure(self, index: int, error: str = "") -> None:
-        """Note that a step has failed, if it is one that must fail. `error`: what its script has reported."""
-        if self.steps[index].fails:
-            self.failed_steps |= {index}
-            if error and (index + 1, error) not in self.ledger.facts.expected_errors:
-                # A script can quote an error in one of its own, as in `throw "Failed: $_"`.
-                unknown = self.scripts[index].inquiry.unknown_names if index in self.scripts else ()
-                cause = min((message for message in unknown if message in error), default="")
-                self.ledger.learn_more(expected_errors=[(index + 1, with_arguments(error, cause=cause))])
-
     def land(self, flight: PendingEffect) -> None:
         """Complete a due effect and resume its operation."""
-        running, before = flight.running, self.cluster
-        handler = self._interpreter.landings.get(type(flight.effect))
+        running = flight.running
+        before = self.cluster
+        handler = self.interpreter.landings.get(type(flight.effect))
         answer = flight.answer if handler is None else self._call_handler(running, handler, flight)
-        if answer is not IN_FLIGHT and running.number in self.running:
+        if answer is not IN_FLIGHT and running.number in self.operations.by_number:
             self.proceed(running, answer)
         if self.cluster is not before and (self.plan.availability_groups or self.plan.has_local_storage):
             self._notice(CopiesAffected())
         if self.cluster is not before and (may_block(self.cluster) or has_isolated_user(before)):
             self._notice(BlockersPossible())
-
-    def _next(self) -> PendingEffect:
-        """Pick the next due effect: in scheduling order, unless a choice overrides that."""
-        ready = sorted(self.clock.ready, key=due_order)
-        if self.is_recorded:
-            ready = [pending for pending in ready if not isinstance(pending.effect, StepStart)] or ready[:1]
-        tied, subject = ties.find_ties(self, [pending.running.operation for pending in ready])
-        if self.choices.is_interruptible(self):
-            tied = list(range(len(ready)))
-        if len(tied) == 1:
-            return ready[0]
-        options = [ready[index] for index in tied]
-        return options[self.choices.first(subject, options, self)]
-
-    def touches(self, operation: Operation) -> frozenset[str]:
-        """Return what an operation may read or change when it resumes. Disjoint footprints are independent."""
-        return operation.touches(self) if hasattr(operation, "touches") else self.everything_at(operation.host)
-
-    def everything_at(self, node: str | None) -> frozenset[str]:
-        """Return the footprint of the cluster, all resources and one node's registry."""
-        plan, known = self._everything
-        if plan is not self.plan:  # the cache is for one plan
-            known = {}
-            self._everything = self.plan, known
-        if node not in known:
-            names = {"cluster", *(f"resource {name}" for name in self.plan.resources)}
-            known[node] = frozenset(names if node is None else {*names, f"registry {node}"})
-        return known[node]
-
-    def everything(self) -> frozenset[str]:
-        """Return the footprint of the cluster, all resources and all registries."""
-        return frozenset().union(*(self.everything_at(node) for node in self.plan.nodes))
 
     def proceed(self, running: RunningOperation, answer: object) -> None:
         """Send an operation its answer, and handle its effects until one has to wait. A frozen node defers that."""
@@ -466,15 +314,17 @@ class World:
         if host is not None:
             computer = self.cluster.nodes[host]
             if computer.frozen:
-                self.held.append((running, None, answer))
+                self.operations.held.append((running, None, answer))
                 return
             assert computer.system or isinstance(running.operation, Boot), f"{running.operation} runs without power"
 
-        send, performers, disk = (running.live or running.generator).send, self._interpreter.performers, self.disk
-        token = RUNNING_CASE.set(self) if self.has_scripts else None
+        send = (running.live or running.generator).send
+        performers = self.interpreter.performers
+        operations = self.operations
+        token = RUNNING_CASE.set(self) if self.progress.has_scripts else None
         try:
-            while answer is not IN_FLIGHT and running.number in self.running:
-                if self._copyable:
+            while answer is not IN_FLIGHT and running.number in operations.by_number:
+                if operations.keeps_answers:
                     running.answers.append(answer)
                 try:
                     effect = send(answer)
@@ -489,7 +339,7 @@ class World:
                 except UnreachableError as gone:
                     answer = self._retry(gone, running, performers[type(effect)], effect)
                     continue
-                if disk.reports:
+                if self.disk.reports:
                     self._notice(DiskReported(running.because))
         finally:
             if token is not None:
@@ -508,36 +358,26 @@ class World:
     def _retry(self, gone: UnreachableError, running: RunningOperation, handler: Handler, effect: object) -> object:
         """Process the crash that a handler has found, and call it again unless the operation died."""
         self._notice(gone)
-        return self._call_handler(running, handler, effect) if running.number in self.running else IN_FLIGHT
+        has_survived = running.number in self.operations.by_number
+        return self._call_handler(running, handler, effect) if has_survived else IN_FLIGHT
 
     def end(self, running: RunningOperation) -> None:
         """Remove a finished operation and notify the listeners."""
-        self._forget(running)
-        listener = self._interpreter.notices.get(type(running.operation))
+        self.operations.remove(running)
+        listener = self.interpreter.notices.get(type(running.operation))
         if listener is not None:
             listener(self, OperationEnded(running.operation))
 
-    def about(self, subject: str) -> tuple[RunningOperation, ...]:
-        """Return the operations on this subject, in start order."""
-        return tuple(map(self.running.__getitem__, self._by_subject.get(subject, ())))
-
-    def _forget(self, running: RunningOperation) -> None:
-        del self.running[running.number]
-        del self.by_operation[running.operation]
-        numbers = self._by_subject.pop(running.subject)
-        if len(numbers) > 1:
-            position = numbers.index(running.number)
-            self._by_subject[running.subject] = numbers[:position] + numbers[position + 1 :]
-
     def kill(self, doomed: Callable[[Operation], bool], subject: str | None = None) -> None:
         """Kill the operations that match `doomed`, optionally only on one subject. This models a crash."""
-        idle = self.idle_polls or {}
+        idle = self.processes.idle_polls or {}
         for name in idle if subject is None else idle.keys() & {subject}:
             idle[name] = {operation: because for operation, because in idle[name].items() if not doomed(operation)}
-        for running in tuple(self.running.values()) if subject is None else self.about(subject):
+        candidates = tuple(self.operations.by_number.values()) if subject is None else self.operations.about(subject)
+        for running in candidates:
             if doomed(running.operation):
                 self.clock.cancel(running.number)
-                self._forget(running)
+                self.operations.remove(running)
                 running.close()
                 self._fail_its_command(running.operation)
                 self._notice(OperationKilled(running.number))
@@ -548,7 +388,7 @@ class World:
         return known.state is not NodeStatus.DOWN if gone.service else known.system
 
     def _notice(self, notice: object) -> None:
-        self._interpreter.notices[type(notice)](self, notice)
+        self.interpreter.notices[type(notice)](self, notice)
 
     def _fail_its_command(self, operation: Operation) -> None:
         """If a command started the operation, fail the command because the node is unavailable."""
@@ -558,7 +398,7 @@ class World:
 
     def reply(self, command: int, error: Win32 | None) -> None:
         """Store the result of an operation started by a command, and wake the operations that wait for it."""
-        self.replies[command] = error
+        self.progress.replies[command] = error
         waiting = (self.clock.flights.under(kind) for kind in (AwaitReply, AwaitUpdate, AwaitListing))
         for pending in chain.from_iterable(waiting):
             if pending.effect.command == command:
@@ -592,8 +432,35 @@ class World:
         self.event_log[node] = (*self.event_log[node], entry)[-LOG_ENTRIES:]
         return recorded
 
+    def ask(self, question: Question) -> str | None:
+        """Record a question about an unknown value, and return this run's answer; None if answers are not searched."""
+        self.ledger.ask(question)
+        note_question(question)
+        case = self.settings.case
+        if case is None:
+            return None
+        if case.stands_for_all and not question.is_trial:
+            why = "it is unknown, and this command checks only one of its answers"
+            remedy = "use 'failsim run', 'failsim check' or 'failsim runbook', which check every case"
+            entry = Entry(Status.UNRESOLVED, question.location, question.text, why, remedy, code=UNKNOWN_VALUE)
+            self.ledger.note(entry)
+        answer = case.answers.get(question.name)
+        return answer if answer in question.answers else question.answers[0]
+
+    def note_image_change(self, checkpoint: Checkpoint, receivers: tuple[str, ...]) -> None:
+        """Before an image is replaced or deleted on `receivers`, record the one that each other node keeps."""
+        if not self.cluster.counts_votes:
+            return
+        for node in self.plan.nodes:
+            if node in receivers:
+                self.database.outdated_images.pop((node, checkpoint), None)
+            elif (node, checkpoint) not in self.database.outdated_images:
+                self.database.outdated_images[node, checkpoint] = self.disk.newest(checkpoint)
+
+    # --- changing the cluster -----------------------------------------------------------------------------
+
     def changed(self, cluster: ClusterState, because: tuple[int, ...] = ()) -> None:
-        """Set the cluster state and wake its waiters. `because` is the cause for a beat that detects the change."""
+        """Set the cluster state, and wake the operations that wait for it. A beat that detects it cites `because`."""
         if cluster.view is not self.cluster.view and cluster.view.votes.lots != self.cluster.view.votes.lots:
             cluster = self.with_lots_drawn(cluster)
         self._set_cluster(cluster, list_changed_parts(self.cluster, cluster), because)
@@ -606,13 +473,14 @@ class World:
         self._set_cluster(replace(cluster, resources=resources), (name,), because)
 
     def change_progress(self, nodes: Iterable[str], because: tuple[int, ...] = (), **fields: object) -> None:
-        """Like `changed` for the fields of nodes that most waiters ignore (see `Condition.reads_progress`)."""
+        """Like `changed` for the fields of nodes that few conditions read (see `Condition.reads_progress`)."""
         cluster = state.with_nodes(self.cluster, nodes, **fields)
         waiters = self.clock.flights.under(PROGRESS)
         self._wake(cluster, sorted(waiters, key=due_order) if len(waiters) > 1 else waiters, because)
 
     def _set_cluster(self, cluster: ClusterState, parts: Sequence[str], because: tuple[int, ...]) -> None:
-        if self.idle_polls:
+        """Set the cluster state, and check only the conditions that read these changed parts of it."""
+        if self.processes.idle_polls:
             for name in parts:
                 if name in cluster.resources and cluster.resources[name].is_unhealthy:
                     self.start_idle_polls((name,))
@@ -626,7 +494,9 @@ class World:
 
     def _wake(self, cluster: ClusterState, waiters: Iterable[PendingEffect], because: tuple[int, ...]) -> None:
         """Set the cluster state, and check the waiters' conditions. One that waits for a beat is only rescheduled."""
-        before, self.cluster, self.plan = self.cluster, cluster, cluster.plan
+        before = self.cluster
+        self.cluster = cluster
+        self.plan = cluster.plan
         flights = self.clock.flights
         for pending in waiters:
             assert pending.condition is not None
@@ -651,7 +521,7 @@ class World:
             self.clock.cancel(pending.running.number)
             self.proceed(pending.running, effects.ElapsedBeats(cluster, beats, due=False))
 
-    # --- times --------------------------------------------------------------------------------------------
+    # --- waiting ------------------------------------------------------------------------------------------
 
     def draw(self, subject: str, span: Span) -> int:
         """Return a fixed duration, or choose one within a window."""
@@ -669,12 +539,12 @@ class World:
         self.beats.begin((timer, subject), self.counted(node, interval))
 
     def fly(self, running: RunningOperation, effect: object, length: int, condition: Condition | None = None) -> object:
-        """Schedule an effect to complete after `length`, or as soon as the condition holds."""
+        """Make an effect pending until `length` has passed, or until the condition is true if that comes first."""
         self.clock.launch(PendingEffect(running, effect, length=length, condition=condition))
         return IN_FLIGHT
 
     def park(self, running: RunningOperation, effect: object, condition: Condition | None = None) -> object:
-        """Suspend an effect until it is woken."""
+        """Make an effect pending without a time limit, until it is woken or the condition is true."""
         self.clock.launch(PendingEffect(running, effect, parked=True, condition=condition))
         return IN_FLIGHT
 
@@ -694,8 +564,8 @@ def _reply(world: World, _: RunningOperation, effect: Reply) -> None:
 
 
 def _await_reply(world: World, running: RunningOperation, effect: AwaitReply) -> object:
-    if effect.command in world.replies:
-        return world.replies[effect.command]
+    if effect.command in world.progress.replies:
+        return world.progress.replies[effect.command]
     return world.park(running, effect)
 
 

@@ -213,7 +213,7 @@ def run_cluster_command(
     call = _plan_call(node, command)
     if command.shutdown:
         call = _shut_down(world, index, call, command.shutdown, number)
-    elif world.issuers.get(index, node) not in world.cluster.nodes:
+    elif world.progress.issuers.get(index, node) not in world.cluster.nodes:
         call = call.from_anywhere  # from outside the cluster, any node can send the reply
     if response.node is not None:
         changed_node, status_after = response.node
@@ -275,8 +275,8 @@ def _plan_call(node: str, command: Command) -> Call:
 def _shut_down(world: World, index: int, call: Call, shutdown: Shutdown, command: int) -> Call:
     """Hand a shutdown to its target, and return the call for the reply. Turning off does not fail this command."""
     target = call.route[-1]
-    if world.issuers.get(index) == target:
-        del world.issuers[index]  # a script that shuts down its own node decides itself what still runs
+    if world.progress.issuers.get(index) == target:
+        del world.progress.issuers[index]  # a script that shuts down its own node decides itself what still runs
     shut_down(world, target, (command,), shutdown)
     return Call((target,))
 
@@ -779,9 +779,9 @@ def _start_by_hand(world: World, node: str, name: str) -> ClusterResponse:
     if name in world.plan.replica_services:
         if check_service_disabled(name, world.machines[node].registry.root):
             return ClusterResponse(Win32.SERVICE_DISABLED)
-        world.by_hand -= {(node, name)}  # a replica's service runs by default, so it is listed while stopped
+        world.processes.by_hand -= {(node, name)}  # a replica's service runs by default, so it is listed while stopped
         return ClusterResponse(output=format_net_message(name, True))
-    world.by_hand |= {(node, name)}
+    world.processes.by_hand |= {(node, name)}
     started = world.emit(events.ProcessStarted, node, resource=name)
     if processes.refuse_disabled(world, node, name, (started,)) is not None:
         return ClusterResponse(Win32.SERVICE_DISABLED)
@@ -791,7 +791,7 @@ def _start_by_hand(world: World, node: str, name: str) -> ClusterResponse:
     is_missing = ProcessGone(name).holds(world.cluster) and world.cluster.owner(name) == node
     hangs_again = processes.needs_reboot(world, name) and processes.is_hung(world, node, name)
     if is_missing and is_unmonitored(world.plan, name) and not hangs_again:  # it has stayed Online, and serves again
-        world.by_hand -= {(node, name)}
+        world.processes.by_hand -= {(node, name)}
         processes.forget_hang(world, node, name)
         world.change_resource(name, process=True)
         world.emit(events.ResourceState, node, (started,), resource=name, state=State.ONLINE)
@@ -806,7 +806,7 @@ def _stop_by_hand(world: World, node: str, name: str) -> ClusterResponse:
             world.ledger.learn(has_open_timing=True)
         return ClusterResponse(Win32.SERVICE_NOT_ACTIVE)
     if name in world.plan.replica_services:
-        world.by_hand |= {(node, name)}
+        world.processes.by_hand |= {(node, name)}
         return ClusterResponse(output=format_net_message(name, False))
     if _is_hosted(world, node, name) and world.cluster.resources[name].hung:
         return ClusterResponse(Win32.SERVICE_REQUEST_TIMEOUT)

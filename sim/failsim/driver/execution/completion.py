@@ -106,7 +106,7 @@ def _make_edit(world: World, running: RunningOperation, effect: MakeEdit) -> obj
 
 
 def _await_update(world: World, running: RunningOperation, effect: AwaitUpdate) -> object:
-    if effect.command not in world.replies:
+    if effect.command not in world.progress.replies:
         return world.park(running, effect)
     return _updated(world, running, effect)
 
@@ -116,7 +116,7 @@ def _update_over(world: World, running: RunningOperation, pending: PendingEffect
 
 
 def _updated(world: World, running: RunningOperation, effect: AwaitUpdate) -> bool:
-    error = world.replies.pop(effect.command)
+    error = world.progress.replies.pop(effect.command)
     if error is None:
         return True
     global_updates.abandon_update(world, effect.command)

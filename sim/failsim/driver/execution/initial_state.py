@@ -36,7 +36,9 @@ def assumes_healthy_cluster(world: World, index: int) -> bool:
     The `may:` faults, which follow the steps and have no line, do not count.
     """
     begun = (
-        world.steps[other] for other in (*world.done, *world.rounds) if other < index or world.steps[other].place.line
+        world.steps[other]
+        for other in (*world.progress.done, *world.progress.repetitions)
+        if other < index or world.steps[other].place.line
     )
     return world.expects_changes and not any(isinstance(step.act, Fault) for step in begun)
 

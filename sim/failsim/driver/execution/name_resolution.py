@@ -25,7 +25,7 @@ def get_file_system(world: World) -> FileSystem:
     online = {letter: cluster.owner(name) for letter, name in disks if cluster.state_of(name) is State.ONLINE}
     clustered = _guarded(world, online, lambda: disks)
     down = tuple(name for name, node in cluster.nodes.items() if not node.system)
-    return FileSystem(world.plan.nodes, world.files, network_name_owners(world), clustered, down)
+    return FileSystem(world.plan.nodes, world.progress.files, network_name_owners(world), clustered, down)
 
 
 def _guarded(world: World, mapping: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]) -> dict[str, T]:

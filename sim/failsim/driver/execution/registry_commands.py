@@ -167,7 +167,7 @@ def _apply_first_call(
     """Make the command's immediate changes, and return the remaining work."""
     number, node = issued.command, issued.node
     if outcome.file is not None:
-        world.files = get_file_system(world).having(getattr(command.request, "file"), node, outcome.file).files  # noqa: B009
+        world.progress.files = get_file_system(world).having(getattr(command.request, "file"), node, outcome.file).files  # noqa: B009
     if outcome.restored is not None:  # one call makes all the writes, and no watch sees it
         key, tree = outcome.restored
         node_registries.select_registry(world, node, key).restore_key(key, tree)
@@ -301,9 +301,9 @@ def _check_process(world: World, node: str, act: Do | App, target: Target | None
         return None
     if isinstance(act, App):
         resource = world.cluster.resources.get(act.resource)
-        runs = (resource is not None and resource.process) or (node, act.resource) in world.by_hand
+        runs = (resource is not None and resource.process) or (node, act.resource) in world.processes.by_hand
         # Stop-Service takes no time, so a Python application runs its shutdown code just after it.
-        if not runs and act.resource not in world.applications:
+        if not runs and act.resource not in world.settings.applications:
             return Win32.SERVICE_NOT_ACTIVE
         if resource is not None and resource.hung:
             return Win32.SERVICE_REQUEST_TIMEOUT

@@ -41,6 +41,7 @@ from failsim.history.run_facts import CommandNodes
 from failsim.json_types import Frozen
 from failsim.registry import Win32
 from failsim.scenario.model import App, Do, Script
+from failsim.syntax.reason import with_arguments
 
 
 class IssuedCommand(Frozen):
@@ -95,9 +96,9 @@ def check_call(world: World, index: int | None, call: Call) -> Win32 | None:
 
 def from_issuer(world: World, index: int | None, call: Call) -> Call | None:
     """Return the call with the step's issuing computer at its start; None if that or its session has ended."""
-    if index not in world.issuers:
+    if index not in world.progress.issuers:
         return call
-    issuer, script = world.issuers[index], world.scripts.get(index)
+    issuer, script = world.progress.issuers[index], world.scripts.get(index)
     if issuer is None or (script and getattr(script.ask, "session", None) not in script.sessions):
         return None
     return replace(call, route=(issuer, *call.route))
@@ -126,7 +127,7 @@ def record_command(
     label = world.steps[index].label or (None if script is None else script.label)
 
     repeat = world.steps[index].repeat
-    repetition, _ = world.rounds.get(index, (repeat, 0))  # the last repetition has no entry
+    repetition, _ = world.progress.repetitions.get(index, (repeat, 0))  # the last repetition has no entry
     # Commands from `may:` have no label.
     of_procedure = label is not None and world.ledger.begin.expect.changes is not None
     act = world.steps[index].act
@@ -181,7 +182,7 @@ def _find_nodes(world: World, index: int, request: Request, node: str) -> Comman
         case OnNode(verb=NodeVerb.RESUME):
             resumed = request.node or node
 
-    own = frozenset({node, world.issuers.get(index)})
+    own = frozenset({node, world.progress.issuers.get(index)})
     return CommandNodes(
         own, frozenset(name for name in cluster.nodes if name in named), frozenset(implied), paused, resumed
     )
@@ -189,7 +190,7 @@ def _find_nodes(world: World, index: int, request: Request, node: str) -> Comman
 
 def conclude_command(world: World, running: RunningOperation, asked: IssuedCommand, in_time: bool) -> None:
     """Record the final output and exit code of a command that waited."""
-    replies = [world.replies.pop(reply) for reply in asked.replies]
+    replies = [world.progress.replies.pop(reply) for reply in asked.replies]
     error = next((reply for reply in replies if reply is not None), None)
     if not in_time:
         error = Win32.IO_PENDING
@@ -233,13 +234,24 @@ def _pass_result(world: World, index: int, status: int, error: Win32 | None, out
     if index in world.scripts:
         world.scripts[index].record_result(status, error, output)
     elif error not in (None, Win32.IO_PENDING):
-        world.note_failure(index)
+        note_failure(world, index)
+
+
+def note_failure(world: World, index: int, error: str = "") -> None:
+    """Note that a step has failed, if it is one that must fail. `error`: what its script has reported."""
+    if world.steps[index].fails:
+        world.progress.failed |= {index}
+        if error and (index + 1, error) not in world.ledger.facts.expected_errors:
+            # A script can quote an error in one of its own, as in `throw "Failed: $_"`.
+            unknown = world.scripts[index].inquiry.unknown_names if index in world.scripts else ()
+            cause = min((message for message in unknown if message in error), default="")
+            world.ledger.learn_more(expected_errors=[(index + 1, with_arguments(error, cause=cause))])
 
 
 def note_unhandled_error(world: World, index: int, text: str, message: str) -> None:
     """Note an error that is not a rejected change, such as that of a query or a remote connection."""
     step = world.steps[index]
-    world.note_failure(index, message)
+    note_failure(world, index, message)
     if not (step.fails or (isinstance(step.act, Script) and step.act.resource)):
         world.ledger.learn_more(shown_errors={(index + 1, shorten(text), shorten(message))})
 

@@ -29,7 +29,7 @@ from failsim.driver.execution.open_questions import doubt_handler, suggest_searc
 from failsim.driver.execution.parallel_blocks import find_race
 from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.replica_changes import record_replica_changes
-from failsim.driver.execution.results import IssuedCommand, note_unhandled_error
+from failsim.driver.execution.results import IssuedCommand, note_failure, note_unhandled_error
 from failsim.driver.execution.temporary_changes import track_failed_query
 from failsim.driver.execution.unknown_programs import advise_on_program
 from failsim.driver.handlers.authors import note_query, note_reads
@@ -134,7 +134,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
         code_page=act.code_page,
         inputs=act.inputs,
     )
-    inquiry = Inquiry(None if world.case is None else world.case.answers)
+    inquiry = Inquiry(None if world.settings.case is None else world.settings.case.answers)
 
     # A procedure that runs one script on each node has a step for each, and later ones continue the same inquiry.
     previous_act, previous_script = world.steps[effect.index - 1].act, world.scripts.get(effect.index - 1)
@@ -153,7 +153,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     )
     # A person who follows a ticket or a list runs each command on its own node.
     if not act.is_manual or act.node not in world.cluster.nodes:
-        world.issuers[effect.index] = act.node if world.has_power(act.node) else None
+        world.progress.issuers[effect.index] = act.node if world.has_power(act.node) else None
     paths = (path.split("\\") for path in act.has_read)
     note_reads(world, world.scripts[effect.index], (events.cell(KeyPath(tuple(key)), name) for *key, name in paths))
     for entry in loader.list_assumptions(act.inputs):
@@ -169,7 +169,10 @@ def _check_direct_reads(world: World, key: KeyPath) -> None:
 def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> object:
     """Run the script up to its next request that takes time or records an event, and return that request."""
     script = world.scripts[effect.index]
-    if world.issuers.get(effect.index) not in world.cluster.nodes or not world.cluster.nodes[script.node].frozen:
+    if (
+        world.progress.issuers.get(effect.index) not in world.cluster.nodes
+        or not world.cluster.nodes[script.node].frozen
+    ):
         script.has_run = True
     elif script.has_run:  # otherwise it was started on a frozen node, which rejects its commands
         return world.park(running, effect, Thawed(script.node))
@@ -178,7 +181,7 @@ def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> ob
         if accepted := script.machine.continue_shutdowns():
             asked = accepted
         else:
-            world.note_failure(effect.index)
+            note_failure(world, effect.index)
             _interrupted(world, effect.index)
     else:
         script.machine.disks = get_file_system(world)
@@ -190,7 +193,7 @@ def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> ob
         shadow_scripts.follow_answer(world, script, asked, answer)
         asked = _next_request(world, effect.index, answer)
     if not script.gone:
-        world.files = script.machine.disks.files
+        world.progress.files = script.machine.disks.files
     if isinstance(asked, protocol.Skipped) and isinstance(act := world.steps[effect.index].act, Script):
         asked = advise_on_program(world, asked, act.code)
     script.ask, script.answer, script.awaits_move = asked, Answer(), False
@@ -234,7 +237,7 @@ def _next_request(
             ledger.learn(has_other_answer=True)
         if question.is_trial and is_other_answer:
             rejections.track_assumed_failure(ledger)
-    if world.case is None or world.case.stands_for_all:
+    if world.settings.case is None or world.settings.case.stands_for_all:
         track_open_changes(script, asked)
     for entry in inquiry.assumed:
         _note(world, index, entry)
@@ -259,7 +262,7 @@ def _next_request(
             ledger.learn(exit_code=asked.status)
         is_unhandled = any(not rejection.handled for rejection in ledger.facts.rejections)
         if asked.failed or asked.status not in protocol.SUCCESS_CODES or is_unhandled:
-            world.note_failure(index, str(asked.why or f"exit code {asked.status}"))
+            note_failure(world, index, str(asked.why or f"exit code {asked.status}"))
         if asked.failed and not world.steps[index].fails:
             why = asked.why or (f"it exits with code {asked.status}" if asked.status else "")
             ledger.learn(stopped=True, stopped_by=why)
@@ -340,7 +343,7 @@ def _query(world: World, index: int, asked: protocol.Query) -> Answer:
     if isinstance(request, QueryKey) and answer.error == protocol.NOT_FOUND_ERROR:
         # Remember the node and key, because `_note` doubts what the script skips after it has missed that key.
         place = request.target.node or node, request.target.key
-        if place not in script.missed and is_missing_from_example(place[1], world.examples):
+        if place not in script.missed and is_missing_from_example(place[1], world.settings.examples):
             script.missed = (*script.missed, place)
     return answer
 
@@ -383,7 +386,7 @@ def _note(world: World, index: int, entry: Entry) -> None:
 
 def _cannot_start(world: World, index: int) -> bool:
     """Whether a disturbance cut the power of the script's computer before it began. The operator sees that."""
-    has_lost_power = index in world.issuers and world.issuers[index] is None
+    has_lost_power = index in world.progress.issuers and world.progress.issuers[index] is None
     return world.ledger.is_disturbed and has_lost_power and not world.scripts[index].gone
 
 

@@ -44,8 +44,8 @@ def check_expectations(index: int) -> Op[None]:
 
 def check_failure(world: World, index: int) -> None:
     """Record whether a step that must fail has failed. After a line that was not analyzed, success is inconclusive."""
-    has_failed = index in world.failed_steps
-    world.failed_steps -= {index}
+    has_failed = index in world.progress.failed
+    world.progress.failed -= {index}
     if has_failed or world.ledger.facts.unanalyzed is None:
         unmet = () if has_failed else (Mismatch("", "", "expected it to fail", "that it succeeded"),)
         world.emit(Checked, None, step=index + 1, within=0.0, unmet=unmet)

@@ -1,7 +1,7 @@
 """Execution of a scenario's steps: operator commands, application writes and faults.
 
 A step stands for an operator, and so has no host node. Each of its commands runs on an issuing computer
-(`World.issuers`): it waits while that is frozen, and fails if that turns off. The operator then continues.
+(`StepProgress.issuers`): it waits while that is frozen, and fails if that turns off. The operator then continues.
 """
 
 from collections.abc import Iterable
@@ -151,7 +151,7 @@ class RunStep(Operation):
 
         A write made now is then judged by the state those resources were in, and by which write came last.
         """
-        if world.is_recorded:
+        if world.settings.is_recorded:
             return frozenset()
         footprint = frozenset(
             f"resource {name}" for step in world.steps for name in _may_be_given_checkpoints(world, step)
@@ -189,7 +189,7 @@ def find_period(world: World) -> Period:
     It compares no times, so a search can use it too.
     """
     count = world.ledger.run_setup.step_count or 0
-    left = [index for index in range(count) if index not in world.done]
+    left = [index for index in range(count) if index not in world.progress.done]
     pending = *world.clock.flights.under(AwaitStep), *world.clock.ready
     scheduled = [each.running.operation for each in pending if isinstance(each.effect, AwaitStep)]
     for index in left:
@@ -203,8 +203,8 @@ def find_period(world: World) -> Period:
 
 
 def _await_step(world: World, running: RunningOperation, effect: AwaitStep) -> object:
-    if effect.index in world.rounds:
-        _, starts_at = world.rounds[effect.index]  # the next repetition
+    if effect.index in world.progress.repetitions:
+        _, starts_at = world.progress.repetitions[effect.index]  # the next repetition
         return world.fly(running, effect, max(0, starts_at - world.now))
     when = world.steps[effect.index].when
     subject = f"step/{effect.index + 1}"
@@ -221,10 +221,10 @@ def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Ste
         step = replace(step, act=Do(()))
     if index >= (world.ledger.run_setup.step_count or 0):
         world.ledger.learn(has_disturbance_begun=True)
-    world.has_scripts |= isinstance(step.act, Script)
-    repetition, _start = world.rounds.pop(index, (0, 0))
+    world.progress.has_scripts |= isinstance(step.act, Script)
+    repetition, _start = world.progress.repetitions.pop(index, (0, 0))
     if repetition + 1 < step.repeat:
-        world.rounds[index] = repetition + 1, world.now + step.every
+        world.progress.repetitions[index] = repetition + 1, world.now + step.every
     if not isinstance(step.act, App) and step.act.owner_of is not None:
         role = world.cluster.groups.get(step.act.owner_of)
         step = replace(step, act=replace(step.act, node=world.plan.nodes[0] if role is None else role.owner))
@@ -254,10 +254,10 @@ def _issue_command(world: World, running: RunningOperation, effect: IssueCommand
         return IssuedCommand(skipped, node)
 
     location = Location(step.place.line)
-    world.issuers[effect.index] = node
+    world.progress.issuers[effect.index] = node
     if isinstance(act, Do) and act.caller:
         role = world.cluster.groups.get(act.caller_role or "")
-        world.issuers[effect.index] = role.owner if role else act.caller
+        world.progress.issuers[effect.index] = role.owner if role else act.caller
     if command.shutdown and not world.cluster.nodes[node].is_running:
         warn_of_no_effect(world, "reboot", effect.index)
     elif command.shutdown and "node_boot" not in world.plan.timing.stated:
@@ -286,10 +286,16 @@ def _other_cluster(world: World, effect: IssueCommand) -> str:
 def _is_awaited(world: World, effect: IssueCommand) -> bool:
     """Return whether another command waits for this one, or its result is judged. If not, its wait changes nothing."""
     step, after = world.steps[effect.index], effect.index + 1
-    if effect.index in world.rounds or (isinstance(step.act, Do) and effect.command + 1 < len(step.act.commands)):
+    if effect.index in world.progress.repetitions or (
+        isinstance(step.act, Do) and effect.command + 1 < len(step.act.commands)
+    ):
         return True
     is_judged = step.fails or (world.expects_changes and step.label is not None)  # commands from `may:` have no label
-    return world.is_recorded or is_judged or (after < len(world.steps) and not isinstance(world.steps[after].when, At))
+    return (
+        world.settings.is_recorded
+        or is_judged
+        or (after < len(world.steps) and not isinstance(world.steps[after].when, At))
+    )
 
 
 def _inject_fault(world: World, running: RunningOperation, effect: InjectFault) -> tuple[Condition, ...]:
@@ -299,7 +305,7 @@ def _inject_fault(world: World, running: RunningOperation, effect: InjectFault) 
     slower = int(world.draw(f"{fault.kind}/step {effect.index + 1}", fault.by or 0))
     ending_step = None if fault.lasts is None else effect.index
     ledger = world.ledger
-    is_step = isinstance(running.operation, RunStep) and not world.is_recorded
+    is_step = isinstance(running.operation, RunStep) and not world.settings.is_recorded
     is_optional = is_step and effect.index >= (ledger.run_setup.step_count or 0)
     if not is_optional:
         ledger.learn(have_steps_interfered=True)
@@ -329,7 +335,7 @@ def _note_struck(world: World, node: str, kind: FaultKind, *, is_optional: bool)
     if seen.frozen:
         return
 
-    is_starting = seen.restarts or any(start(node, node) in world.by_operation for start in (Boot, StartService))
+    is_starting = seen.restarts or any(start(node, node) in world.operations for start in (Boot, StartService))
     if seen.state is not NodeStatus.DOWN or (is_starting and kind is not FaultKind.STOP_SERVICE):
         ledger.annotate(TakenDown(node, is_optional=True))
     elif seen.system and kind is not FaultKind.STOP_SERVICE:
@@ -349,19 +355,21 @@ def _end_fault(world: World, _: RunningOperation, effect: EndFault) -> None:
     for part in faults.split_fault(world, fault):
         release_fault(world, part, effect.index)
     # The rest is the outage of a whole site, or of a witness that has been replaced since.
-    world.faults = tuple(active for active in world.faults if active.step != effect.index or active.fault.node)
+    world.faults.active = tuple(
+        active for active in world.faults.active if active.step != effect.index or active.fault.node
+    )
     update_components(world)
 
 
 def _finish_step(world: World, _: RunningOperation, effect: FinishStep) -> None:
-    world.issuers.pop(effect.index, None)
+    world.progress.issuers.pop(effect.index, None)
     if world.steps[effect.index].fails:
         check_failure(world, effect.index)
-    if effect.index in world.rounds:
-        repetition, _starts_at = world.rounds[effect.index]
+    if effect.index in world.progress.repetitions:
+        repetition, _starts_at = world.progress.repetitions[effect.index]
         world.start(RunStep(None, effect.index, repetition), ())
         return
-    world.done[effect.index] = world.now
+    world.progress.done[effect.index] = world.now
     track_step_end(world, effect.index)
     after = effect.index + 1
     if after < len(world.steps) and not isinstance(world.steps[after].when, At):

@@ -139,7 +139,9 @@ def _is_in_effect(world: World, target: Target) -> bool:
         return False
     if target.key is not None:  # only a removed checkpoint has a key
         # It counts as removed while an addition or removal is in progress. A checkpoint on a parent key replaces it.
-        is_being_changed = any(getattr(running.operation, "key", None) == target.key for running in world.about(name))
+        is_being_changed = any(
+            getattr(running.operation, "key", None) == target.key for running in world.operations.about(name)
+        )
         return is_being_changed or not any(key.covers(target.key) for key in _list_checkpointed_keys(world, name))
 
     # A resource that went offline only with its dependency comes online after a move or a failover.

@@ -66,7 +66,7 @@ def compute_case_outcome(
     # Ask about the unlisted entries that the command reads. Without another run, a backup gets a placeholder instead,
     # so that only its import is unresolved.
     is_backup = isinstance(request, requests.ExportKey | requests.SaveKey)
-    is_plain_backup = world.case is None and is_backup
+    is_plain_backup = world.settings.case is None and is_backup
     may_ask = world.is_procedure and not is_plain_backup and not command.is_call
     candidates = _list_inputs(request, shell, known, visible, file) if may_ask else ()
     inputs = [(at, name) for at, name in candidates if _may_exist(world, node, at, name)]
@@ -120,7 +120,7 @@ def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.
     is_in_hive = can_have_unlisted_entries(KeyPath(key.names[:1]))  # not if it is written as HKLM\SOFTWARE\...
     is_absent = is_described or known.has_key(key) is False or is_likely_typo(known.listed, key)
     if is_in_hive and not is_absent and _may_exist(world, node, requests.Target(key), CONTENTS):
-        if world.case is None or world.case.stands_for_all:
+        if world.settings.case is None or world.settings.case.stands_for_all:
             return replace(outcome, edits=(Edit(Change.CREATE, key),), doubt=_assume_existing(known, key))
         return _ask_about_entries(world, shell, known, [(requests.Target(key), CONTENTS)])
 
@@ -224,6 +224,6 @@ def _may_exist(world: World, node: str, at: requests.Target, name: str) -> bool:
     known = world.known_registry(at.node or node)
     if database.ROOT.covers(at.key) or not at.key.names:
         return False
-    if world.case is None and is_modelled(world, known, at.key):  # the listed data counts as complete
+    if world.settings.case is None and is_modelled(world, known, at.key):  # the listed data counts as complete
         return False
     return known.may_start_with(at.key, name)

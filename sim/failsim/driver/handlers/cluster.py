@@ -113,7 +113,7 @@ def _cancel_obsolete_stop(world: World, stop: TakeOffline) -> None:
         resource = world.cluster.resources.get(operation.resource)
         return resource is None or (resource.wanted and resource.state is not State.OFFLINE_PENDING)
 
-    if stop in world.by_operation and is_obsolete(stop):
+    if stop in world.operations and is_obsolete(stop):
         for wait in (*world.clock.flights.under(stop.resource), *world.clock.ready):
             awaits_stop = isinstance(wait.condition, Stopped) and stop.resource in wait.condition.resources
             if awaits_stop and not is_obsolete(wait.running.operation):

@@ -156,7 +156,7 @@ def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
     """Delete a resource with its operations, its checkpoints and their files (fact 8)."""
     owner = world.cluster.owner(name)
     world.kill(lambda operation: _about(operation) == name)
-    world.claims = {place: key for place, key in world.claims.items() if place[0] != name}
+    world.checkpoints.claims = {place: key for place, key in world.checkpoints.claims.items() if place[0] != name}
     for checkpoint in database.listed_checkpoints(world.cluster.plan, world.database.root, name):
         world.note_image_change(checkpoint, world.cluster.in_touch(world.cluster.active()))
         left = world.disk.delete(checkpoint, owner) is not None  # the entry in the list goes with the resource's key

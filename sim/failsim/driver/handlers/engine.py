@@ -24,17 +24,19 @@ def _claim(world: World, _: RunningOperation, effect: engine.Claim) -> Checkpoin
     in_progress = (pending.effect.effect.checkpoint for pending in world.clock.flights.under(AwaitListing))
     listed = (*world.list_checkpoints(effect.resource), *in_progress)
     taken = {each.number: each.key for each in listed if each.resource == effect.resource}
-    taken |= {number: key for (resource, number), key in world.claims.items() if resource == effect.resource}
+    taken |= {
+        number: key for (resource, number), key in world.checkpoints.claims.items() if resource == effect.resource
+    }
     if effect.key in taken.values():
         return Win32.ALREADY_EXISTS
     free = next(number for number in range(1, len(taken) + 2) if number not in taken)
-    world.claims[effect.resource, free] = effect.key
-    world.unmonitored -= {(node, effect.resource, effect.key) for node in world.plan.nodes}
+    world.checkpoints.claims[effect.resource, free] = effect.key
+    world.checkpoints.unmonitored -= {(node, effect.resource, effect.key) for node in world.plan.nodes}
     return Checkpoint(effect.resource, free, effect.key)
 
 
 def _give_up(world: World, _: RunningOperation, effect: engine.GiveUp) -> None:
-    world.claims.pop((effect.checkpoint.resource, effect.checkpoint.number), None)
+    world.checkpoints.claims.pop((effect.checkpoint.resource, effect.checkpoint.number), None)
 
 
 def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey | engine.ReadBase) -> KeyTree | None:
@@ -85,7 +87,7 @@ def _keep_base(world: World, running: RunningOperation, effect: engine.KeepBase)
 def _watch(world: World, running: RunningOperation, effect: engine.Watch) -> None:
     checkpoint, node = effect.checkpoint, require_host(running)
     machine, key = world.machines[node], physical(checkpoint.key)
-    if (node, checkpoint.resource, checkpoint.key) in world.unmonitored:
+    if (node, checkpoint.resource, checkpoint.key) in world.checkpoints.unmonitored:
         node_registries.end_watch(world, node, checkpoint, running.because)  # the judge assumes a watch otherwise
     elif checkpoint not in machine.watches and machine.registry.root.at(key) is not None:
         machine.watches[checkpoint] = machine.registry.watch(key)
@@ -94,7 +96,7 @@ def _watch(world: World, running: RunningOperation, effect: engine.Watch) -> Non
 def _rearm(world: World, running: RunningOperation, effect: engine.Rearm) -> None:
     node = require_host(running)
     watch = world.machines[node].watches.get(effect.checkpoint)
-    world.repeats -= {(node, effect.checkpoint)}
+    world.checkpoints.repeats -= {(node, effect.checkpoint)}
     if watch is not None:
         try:
             world.machines[node].registry.rearm(watch)

@@ -63,7 +63,7 @@ def _list_unreached(cluster: ClusterState, node: str) -> list[str]:
 def is_stalled(world: World, stalls: JoinStalls) -> bool:
     """Also true of a node that is down and not booting, which the cluster's state does not show."""
     seen = world.cluster.nodes[stalls.node]
-    is_booting = seen.restarts or Boot(stalls.node, stalls.node) in world.by_operation
+    is_booting = seen.restarts or Boot(stalls.node, stalls.node) in world.operations
     return stalls.holds(world.cluster) or (seen.state is NodeStatus.DOWN and not is_booting)
 
 

@@ -90,7 +90,7 @@ def record_fault(world: World, fault: Fault, by: int) -> int:
 def inject_fault(world: World, fault: Fault, by: int = 0) -> NodeStarted | None:
     """Inject the fault and return the condition that its step waits for, if any. `by`: the slowdown in microseconds.
 
-    `world.faults` must already reflect it.
+    `world.faults.active` must already reflect it.
     """
     if fault.kills_instance(world.plan) and not fault.node:
         fault = replace(fault, node=world.cluster.owner(str(fault.resource)))
@@ -141,7 +141,7 @@ def inject_fault(world: World, fault: Fault, by: int = 0) -> NodeStarted | None:
 
 
 def end_fault(world: World, fault: Fault) -> None:
-    """Undo a fault that has left `world.faults`: by its recovery, unless it has none of its own."""
+    """Undo a fault that has left `world.faults.active`: by its recovery, unless it has none of its own."""
     repair = OPPOSITE.get(fault.kind)
     if repair and (repair is not FaultKind.QUORUM_ONLINE or fault.kind is FaultKind.QUORUM_OFFLINE):
         inject_fault(world, Fault(repair, fault.node, key=fault.key, network=fault.network, site=fault.site))

@@ -36,7 +36,7 @@ LOCKER_FAILED = (Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT)
 
 
 def send(world: World, sender: str, purpose: UpdatePurpose, because: tuple[int, ...]) -> int:
-    """Start a global update. Return the ticket under which `World.replies` gets its result."""
+    """Start a global update. Return the ticket under which `StepProgress.replies` gets its result."""
     entries = tuple(map(_entry, purpose.edits)) if purpose.listing is None else (_listing(world, purpose.listing),)
     ticket = world.database.sent(purpose)
     world.start(GlobalUpdate(sender, ticket, entries), because)
@@ -175,7 +175,7 @@ def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveU
                 start_catching_up(world, before)
                 is_changed = health.read_settings(world.plan, resource) != settings
                 if is_changed:
-                    world.started_with.setdefault(resource, settings)
+                    world.processes.started_with.setdefault(resource, settings)
                 if is_changed or (common and any(name.endswith("PollInterval") for name, _ in values)):
                     polls.restart_polls(world, resource, (purpose.command,))
         case None:
@@ -311,7 +311,7 @@ def handle_node_loss(world: World, because: tuple[int, ...]) -> None:
         for node in databases.underway.has - {*view}:
             roll_back_node(world, node)
     underway = databases.underway
-    if underway is not None and not any(_carries(each, underway.ticket) for each in world.by_operation):
+    if underway is not None and not any(_carries(each, underway.ticket) for each in world.operations):
         members = world.cluster.active()
         holders = [node for node in members if node in underway.has]
         holder = databases.locker if databases.locker in holders else next(iter(holders), None)
@@ -334,13 +334,13 @@ def _change_list(world: World, running: RunningOperation, effect: engine.EnterLi
     """Update a checkpoint list for the engine. If the locker fails, retry at once with the next one."""
     checkpoint = effect.checkpoint
     if isinstance(effect, engine.EnterList):
-        world.claims.pop((checkpoint.resource, checkpoint.number), None)
+        world.checkpoints.claims.pop((checkpoint.resource, checkpoint.number), None)
     while True:
         purpose = UpdatePurpose(listing=effect, because=running.because)
         ticket = send(world, require_host(running), purpose, running.because)
-        if ticket not in world.replies:
+        if ticket not in world.progress.replies:
             return world.park(running, AwaitListing(ticket, effect))
-        error = world.replies.pop(ticket)
+        error = world.progress.replies.pop(ticket)
         if error is None:
             running.because = (world.database.caused.pop(ticket),)
         if error not in LOCKER_FAILED or not world.cluster.answers(require_host(running)):
@@ -349,7 +349,7 @@ def _change_list(world: World, running: RunningOperation, effect: engine.EnterLi
 
 def _list_changed(world: World, running: RunningOperation, pending: PendingEffect) -> object:
     effect: AwaitListing = pending.effect
-    error = world.replies.pop(effect.command)
+    error = world.progress.replies.pop(effect.command)
     if error is None:
         running.because = (world.database.caused.pop(effect.command),)
     elif error in LOCKER_FAILED and world.cluster.answers(require_host(running)):

@@ -25,9 +25,9 @@ from failsim.driver.core.world import (
     Listeners,
     OperationEnded,
     OperationKilled,
-    PendingSave,
     World,
 )
+from failsim.driver.core.world_parts import PendingSave
 from failsim.driver.handlers.timers import timer_span
 from failsim.history import events
 from failsim.history.events import Trigger
@@ -82,18 +82,20 @@ class SaveUnblocked(Condition):
 
 def _abandon_saves(world: World, killed: OperationKilled) -> None:
     """Drop the save of a killed operation, or record it if it reached a live disk completely."""
-    save = world.saves.pop(killed.number, None)
+    save = world.checkpoints.saves.pop(killed.number, None)
     if save is None:
         return
     checkpoint, saving = save.checkpoint, world.ledger.saving
     known = checkpoint in world.list_checkpoints(checkpoint.resource)
-    claimed = world.claims.get((checkpoint.resource, checkpoint.number)) == checkpoint.key
+    claimed = world.checkpoints.claims.get((checkpoint.resource, checkpoint.number)) == checkpoint.key
     if (known or claimed) and world.disk.landed(checkpoint, saving[save.event].tree, save.version):
         world.emit(events.Saved, save.node, (save.event,), **_save_fields(save, save.version))
     else:
         saving.pop(save.event)
     if save.trigger is Trigger.ADDED and not world.plan.obligations.first_checkpoint_from_owner:
-        world.claims.pop((checkpoint.resource, checkpoint.number), None)  # `stop_service` frees only an owner's claims
+        world.checkpoints.claims.pop(
+            (checkpoint.resource, checkpoint.number), None
+        )  # `stop_service` frees only an owner's claims
 
 
 def _save_fields(save: PendingSave, version: int) -> dict[str, object]:
@@ -112,7 +114,7 @@ def _wake_save_waiters(world: World, _: OperationEnded) -> None:
 def _is_saving(world: World, resource: str, node: str | None) -> bool:
     return any(
         isinstance(running.operation, SaveOnChange) and running.operation.host == node
-        for running in world.about(resource)
+        for running in world.operations.about(resource)
     )
 
 
@@ -147,10 +149,9 @@ def _stale_owner_error(world: World, running: RunningOperation, effect: engine.S
     """
     node = require_host(running)
     owner = world.cluster.nodes[node].view.owner
-    if owner is None or owner not in world.late or not world.cluster.goes_on_apart(node):
+    if owner is None or owner not in world.checkpoints.former_owners or not world.cluster.goes_on_apart(node):
         return None
-    # The first item of an entry in `late` is the former owner's tenure.
-    error = world.disk.save_late(effect.checkpoint, effect.tree, node, world.late[owner][0])
+    error = world.disk.save_late(effect.checkpoint, effect.tree, node, world.checkpoints.former_owners[owner].tenure)
     world.disk.reports.append(DiskReport(owner, Contested(world.disk.owner, world.disk.tenure.epoch)))
     return error
 
@@ -160,7 +161,7 @@ def _save_image(world: World, running: RunningOperation, effect: engine.SaveImag
     version = world.disk.next_version(checkpoint)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version, "trigger": trigger}
     event = world.report(running, events.SaveStarted, node, **fields)
-    world.saves[running.number] = PendingSave(event, node, checkpoint, version, trigger)
+    world.checkpoints.saves[running.number] = PendingSave(event, node, checkpoint, version, trigger)
     return _transfer(world, running, effect, "checkpoint_save", checkpoint)
 
 
@@ -171,12 +172,12 @@ def _image_saved(world: World, running: RunningOperation, pending: PendingEffect
     if pending.condition is None and not unblocked.holds(world.cluster):  # it waits only once
         return world.park(running, effect, unblocked)
 
-    common = _save_fields(world.saves[running.number], world.disk.next_version(checkpoint))
+    common = _save_fields(world.checkpoints.saves[running.number], world.disk.next_version(checkpoint))
     error = _stale_owner_error(world, running, effect) or _cut_off(world, running, is_save=True)
     if error is None:
         world.note_image_change(checkpoint, world.cluster.touched(require_host(running)))
         error = world.disk.save(checkpoint, effect.tree, require_host(running))
-    del world.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
+    del world.checkpoints.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
     if error is None:
         if world.cluster.counts_votes:
             world.changed(state.with_new_revision(world.cluster, world.cluster.touched(require_host(running))))

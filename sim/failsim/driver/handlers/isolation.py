@@ -26,7 +26,7 @@ def find_surviving_groups(world: World, node: str) -> tuple[str, ...]:
 
 def _is_at_rest(world: World, group: str) -> bool:
     names = world.plan.groups[group].resources
-    if any(resource in names for resource, _ in world.claims):
+    if any(resource in names for resource, _ in world.checkpoints.claims):
         return False
     if any(map(world.list_checkpoints, names)):  # their watches end with the Cluster service
         return False
@@ -67,7 +67,11 @@ def list_unmonitored_groups(world: World) -> tuple[str, ...]:
 
 
 def _list_unmonitored(world: World) -> list[RunUnmonitored]:
-    return [running.operation for running in world.running.values() if isinstance(running.operation, RunUnmonitored)]
+    return [
+        running.operation
+        for running in world.operations.by_number.values()
+        if isinstance(running.operation, RunUnmonitored)
+    ]
 
 
 def _list_online(world: World, group: str) -> list[str]:

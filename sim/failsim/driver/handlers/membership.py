@@ -23,7 +23,8 @@ from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_view, list_for_witness, note_situation
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.witness_holder import ANY_FAULT, may_holder_matter, with_core_group_on
-from failsim.driver.core.world import ActiveFault, EffectHandlers, World
+from failsim.driver.core.world import EffectHandlers, World
+from failsim.driver.core.world_parts import ActiveFault, FormerOwner
 from failsim.driver.handlers import failed_starts, global_updates, isolation
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.driver.handlers.node_registries import Flush
@@ -116,8 +117,8 @@ def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
     old_owner = world.disk.owner
     # An old owner that is still up may save again. Keep its tenure, under which the store refuses those saves.
     changes_owner = old_owner != node and bool(old_owner) and not world.cluster.counts_votes
-    if changes_owner and world.cluster.is_up(old_owner) and old_owner not in world.late:
-        world.late[old_owner] = (world.disk.tenure, [])
+    if changes_owner and world.cluster.is_up(old_owner) and old_owner not in world.checkpoints.former_owners:
+        world.checkpoints.former_owners[old_owner] = FormerOwner(world.disk.tenure)
     world.emit(events.QuorumOwner, node, because, owner=node)
     world.changed(_with_witness(replace(world.cluster, quorum_owner=node, reserved_by=node), node))
     _renew(world, node, because)
@@ -136,7 +137,7 @@ def move_witness(world: World, node: str, because: tuple[int, ...]) -> None:
     can_hold = cluster.answers(node) and node in cluster.list_possible_holders(cluster.view.members)
     if holder is None or holder == node or not (is_stable and can_hold and cluster.is_active(holder)):
         return
-    acts = (ANY_FAULT,) if world.is_recorded else (step.act for step in world.steps)
+    acts = (ANY_FAULT,) if world.settings.is_recorded else (step.act for step in world.steps)
     if may_holder_matter(world.plan, acts, world.ledger.begin.expect):
         world.kill(lambda each: isinstance(each, RenewReservation | WatchWitness) and each.node == holder)
         world.changed(with_core_group_on(cluster, node))
@@ -331,15 +332,15 @@ def _keeps_stopped(active: ActiveFault, node: str) -> bool:
 
 def _set_node(world: World, running: RunningOperation, effect: effects.SetNode) -> None:
     if effect.state is NodeStatus.JOINING:
-        others = tuple(active for active in world.faults if not _keeps_stopped(active, effect.node))
+        others = tuple(active for active in world.faults.active if not _keeps_stopped(active, effect.node))
         at_boot = isinstance(running.operation, Boot)
-        is_kept_stopped = at_boot and others != world.faults
+        is_kept_stopped = at_boot and others != world.faults.active
         if is_kept_stopped or failed_starts.refuse_start(world, effect.node, running.because, at_boot=at_boot):
             world.kill(lambda operation: operation is running.operation)
             failed_starts.wake_start_steps(world, effect.node)
             cancel_restart(world, effect.node)
             return
-        world.faults = others  # a command that starts the service has repaired those faults
+        world.faults.active = others  # a command that starts the service has repaired those faults
         world.machines[effect.node].start_service()
         cancel_restart(world, effect.node)
     joined = world.cluster.nodes[effect.node].state is NodeStatus.JOINING and effect.state is not NodeStatus.DOWN

@@ -30,7 +30,7 @@ def _copy_memory(world: World, running: RunningOperation, effect: effects.CopyMe
 
 def _switch_host(world: World, running: RunningOperation, effect: effects.SwitchHost) -> bool:
     names = world.plan.groups[effect.group].resources
-    if any(map(world.list_checkpoints, names)) or any(resource in names for resource, _ in world.claims):
+    if any(map(world.list_checkpoints, names)) or any(resource in names for resource, _ in world.checkpoints.claims):
         return False  # only a start restores checkpoints, and watches their keys on the new owner
 
     online = [name for name in names if world.cluster.state_of(name) is State.ONLINE]

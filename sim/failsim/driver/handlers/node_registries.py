@@ -89,7 +89,7 @@ def find_unread_watches(world: World, node: str, key: KeyPath) -> tuple[Checkpoi
 def notify_rewritten(world: World, node: str, watched: tuple[Checkpoint, ...], because: tuple[int, ...]) -> None:
     """Trigger a save for a write that changed nothing. It is a real change if the assumed image is wrong."""
     for checkpoint in watched:
-        world.repeats |= {(node, checkpoint)}
+        world.checkpoints.repeats |= {(node, checkpoint)}
         _noticed(world, node, checkpoint, because)
 
 
@@ -109,14 +109,14 @@ def is_signalled(world: World, node: str, checkpoint: Checkpoint) -> bool:
     """Return whether the checkpoint's key has changed since its watch was armed."""
     machine = world.machines[node]
     watch = machine.watches.get(checkpoint)
-    return watch is not None and ((node, checkpoint) in world.repeats or machine.registry.signalled(watch))
+    return watch is not None and ((node, checkpoint) in world.checkpoints.repeats or machine.registry.signalled(watch))
 
 
 def end_watch(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
     """End the watch of a deleted key."""
     unwatch(world, node, checkpoint)
     if not world.plan.obligations.resumes_monitoring:
-        world.unmonitored |= {(node, checkpoint.resource, checkpoint.key)}
+        world.checkpoints.unmonitored |= {(node, checkpoint.resource, checkpoint.key)}
     world.emit(events.WatchEnded, node, because, resource=checkpoint.resource, key=checkpoint.key)
 
 
@@ -133,11 +133,10 @@ def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
 def _noticed(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
     notice = world.emit(events.Notified, node, because, resource=checkpoint.resource, key=checkpoint.key)
     operation = SaveOnChange(node, checkpoint)
-    number = world.by_operation.get(operation)
-    if number is None:
+    if operation not in world.operations:
         world.start(operation, (notice,))
         return
-    pending = world.clock.flights.of(number)
+    pending = world.find_pending(operation)
     if pending is not None and isinstance(pending.effect, engine.AwaitRetry):
         pending.running.because = (notice,)
         world.clock.wake(pending, Woken.CHANGED)

@@ -71,6 +71,7 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.witness_holder import choose_next_holder
 from failsim.driver.core.world import DiskReported, EffectHandlers, Listeners, World
+from failsim.driver.core.world_parts import FormerOwner
 from failsim.driver.handlers import failed_starts, global_updates, isolation, membership, processes, replicas, stalls
 from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.replicas import disconnect_replica, set_engine
@@ -106,18 +107,22 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
     note_situation(world, Situation.NODE_STOP)
     if world.cluster.members() == (node,):  # groups run unmonitored only while the cluster has a member
         isolation.end_unmonitored(world, (down,))
-    if seen.frozen and node in world.late:
+    if seen.frozen and (former := world.checkpoints.former_owners.get(node)):
         # A frozen owner has already sent these saves. `thaw` delivers them under its old tenure.
-        world.late[node][1].extend(_saves_in_flight(world, node))
+        world.checkpoints.former_owners[node] = FormerOwner(
+            former.tenure, (*former.saves, *_saves_in_flight(world, node))
+        )
 
     # 2. End the service's work. The lazy flush belongs to the operating system, so it continues. The claims go after
     # the operations, because a killed save that has reached the disk is recorded under its claim (`_abandon_saves`).
     world.kill(lambda operation: operation.host == node and not isinstance(operation, Flush))
     world.machines[node].stop_service()
     # A restart of the service resumes all monitoring. An entry starts with its node, and a claim with its resource.
-    world.unmonitored = frozenset(entry for entry in world.unmonitored if entry[0] != node)
+    world.checkpoints.unmonitored = frozenset(entry for entry in world.checkpoints.unmonitored if entry[0] != node)
     global_updates.roll_back_node(world, node)
-    world.claims = {claim: key for claim, key in world.claims.items() if world.cluster.owner(claim[0]) != node}
+    world.checkpoints.claims = {
+        claim: key for claim, key in world.checkpoints.claims.items() if world.cluster.owner(claim[0]) != node
+    }
 
     # 3. Update the cluster state. `World.changed` wakes the waiters, so the state is built first and set at once:
     # none of them sees a node that is down but still runs its resources or owns the quorum disk.
@@ -173,7 +178,7 @@ def stop_and_restart(world: World, node: str, because: tuple[int, ...], *, known
         and (awaited.node == node or isinstance(world.steps[index].act, Fault))
     }
     # Read this first, because the stop kills that operation. After a restart, its command could miss the stop.
-    is_asked_to_stop = any(isinstance(running.operation, LeaveCluster) for running in world.about(node))
+    is_asked_to_stop = any(isinstance(running.operation, LeaveCluster) for running in world.operations.about(node))
     stop_service(world, node, because, known=known)
     if world.cluster.counts_votes and not is_asked_to_stop:
         plan_restart(world, node, because, attempted)
@@ -182,8 +187,8 @@ def stop_and_restart(world: World, node: str, because: tuple[int, ...], *, known
 def plan_restart(world: World, node: str, because: tuple[int, ...], attempted: Container[int | None]) -> None:
     """Schedule the restart, or leave it to a later step (see `stop_and_restart`). `attempted`: the steps to ignore."""
     # The `may:` faults and failure rates after these steps are not certain, and their times can be symbolic.
-    foreseen = () if world.is_recorded else _sort_by_time(world.steps[: world.ledger.run_setup.step_count])
-    steps = [world.steps[index] for index in foreseen if index not in world.done and index not in attempted]
+    foreseen = () if world.settings.is_recorded else _sort_by_time(world.steps[: world.ledger.run_setup.step_count])
+    steps = [world.steps[index] for index in foreseen if index not in world.progress.done and index not in attempted]
     remaining = (step.act for step in steps if not _is_futile_stop(world, step, node))
     if next((verb for act in remaining for verb in _list_starts_and_stops(act, node)), None) is NodeVerb.START:
         world.changed(with_node(world.cluster, node, mode=Mode.DEFERRED))
@@ -205,12 +210,12 @@ def _is_futile_stop(world: World, step: Step, node: str) -> bool:
 
 def _list_earliest_repairs(world: World) -> Iterator[int]:
     """Yield when each active fault can end by itself, and when each remaining step can end one."""
-    for active in world.faults:
+    for active in world.faults.active:
         if active.step is not None:
             yield _find_earliest_start(world, active.step) + shortest(active.fault.lasts or 0)
     repairs = {spec.repair for spec in FAULT_SPECS.values()}
     for index, step in enumerate(world.steps):
-        if index not in world.done and isinstance(step.act, Fault) and step.act.kind in repairs:
+        if index not in world.progress.done and isinstance(step.act, Fault) and step.act.kind in repairs:
             yield _find_earliest_start(world, index)
 
 
@@ -270,12 +275,12 @@ def freeze(world: World, node: str, because: tuple[int, ...]) -> None:
 
     Assumed: virtual machines that run unmonitored on it do not resume until the cluster starts them again.
     """
-    has_power = world.has_power(node) or any(operation.host == node for operation in world.by_operation)
+    has_power = world.has_power(node) or any(operation.host == node for operation in world.operations)
     if not has_power or world.cluster.nodes[node].frozen:
         return
     isolation.end_unmonitored(world, because, node=node)
     if world.cluster.quorum_owner == node:
-        world.late[node] = (world.disk.tenure, [])
+        world.checkpoints.former_owners[node] = FormerOwner(world.disk.tenure)
     world.start_idle_polls(world.plan.resources)
     stalls.note_freeze(world, node, because)
     world.changed(with_node(world.cluster, node, frozen=True), because)
@@ -287,23 +292,22 @@ def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
         return
     is_still_up = world.cluster.is_up(node)
     world.changed(with_node(world.cluster, node, frozen=False))
-    # Only a frozen or displaced owner of the quorum disk has a tenure here.
-    tenure, late_saves = world.late.pop(node, (None, []))
+    former = world.checkpoints.former_owners.pop(node, None)
     membership.catch_up(world)
     if not is_still_up:
         # If no node has taken over, the service was killed, and its saves ended with it.
-        if tenure is not None and tenure != world.disk.tenure:
-            for checkpoint, tree in late_saves:
-                _land_late(world, node, tenure, checkpoint, tree, because)
-        _log_removal(world, node, because, owned_quorum=tenure is not None)
+        if former and former.tenure != world.disk.tenure:
+            for checkpoint, tree in former.saves:
+                _land_late(world, node, former.tenure, checkpoint, tree, because)
+        _log_removal(world, node, because, owned_quorum=former is not None)
 
     # Resume the node's operations that became due while it was frozen, and keep those of other nodes.
-    held = world.held
-    world.held = []
+    held = world.operations.held
+    world.operations.held = []
     for running, pending, answer in held:
         if running.operation.host != node:
-            world.held.append((running, pending, answer))
-        elif running.number in world.running:
+            world.operations.held.append((running, pending, answer))
+        elif running.number in world.operations.by_number:
             if pending is None:
                 world.proceed(running, answer)
             elif isinstance(pending.condition, MayStart) and not pending.condition.holds(world.cluster):
@@ -330,7 +334,9 @@ def _log_removal(world: World, node: str, because: tuple[int, ...], *, owned_quo
 def _saves_in_flight(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree]]:
     """Yield the images that the node had already sent when it froze."""
     held = (
-        pending for _, pending, _ in world.held if pending is not None and isinstance(pending.effect, engine.SaveImage)
+        pending
+        for _, pending, _ in world.operations.held
+        if pending is not None and isinstance(pending.effect, engine.SaveImage)
     )
     for pending in (*world.clock.flights.under(engine.SaveImage), *held):
         if pending.running.operation.host == node:
@@ -408,18 +414,20 @@ def _power_off(world: World, node: str, because: tuple[int, ...]) -> None:
         raise AssertionError(f"the disk of {node} contains data that was never flushed")
     if on_disk != ledger.nodes[node].tree:
         world.emit(events.HiveReverted, node, because, to="flush")
-    world.by_hand = frozenset(each for each in world.by_hand if each[0] != node)
-    for name in world.plan.resources if world.hangs else ():
+    world.processes.by_hand = frozenset(each for each in world.processes.by_hand if each[0] != node)
+    for name in world.plan.resources if world.faults.hangs else ():
         if name in world.plan.availability_groups or processes.needs_reboot(world, name):
             processes.forget_hang(world, node, name, is_reboot=True)
     for name in world.plan.availability_groups:
         set_engine(world, node, name, runs=True)  # it starts with the computer
     for index, script in world.scripts.items():
         # A ticket or a pasted list has no issuing computer, because the operator continues on the other nodes.
-        script.gone |= world.issuers.get(index) == node
+        script.gone |= world.progress.issuers.get(index) == node
         script.sessions -= {node}
-    world.issuers = {index: None if issuer == node else issuer for index, issuer in world.issuers.items()}
-    world.late.pop(node, None)
+    world.progress.issuers = {
+        index: None if issuer == node else issuer for index, issuer in world.progress.issuers.items()
+    }
+    world.checkpoints.former_owners.pop(node, None)
     world.changed(with_node(world.cluster, node, system=False, frozen=False, shut_down=False))
 
 
@@ -439,7 +447,7 @@ def _power_up(world: World, running: RunningOperation, effect: PowerUp) -> None:
     # The services of a replica start with the computer, unless they are manual or disabled (fact 256).
     for service in world.plan.replica_services:
         if read_start_type(world.machines[effect.node].registry.root, service_key(service)):
-            world.by_hand |= {(effect.node, service)}
+            world.processes.by_hand |= {(effect.node, service)}
     for name in world.plan.availability_groups:
         if replicas.is_instance_stopped(world, effect.node, name):
             set_engine(world, effect.node, name, runs=False)
@@ -448,7 +456,7 @@ def _power_up(world: World, running: RunningOperation, effect: PowerUp) -> None:
 def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -> None:
     """Move a gracefully departed node's groups to the members, if they can reach the quorum disk."""
     members = [member for member in world.cluster.active() if can_receive_from(world.cluster, member, node)]
-    if all(LeaveCluster(member, member, with_cluster=True) in world.by_operation for member in members):
+    if all(LeaveCluster(member, member, with_cluster=True) in world.operations for member in members):
         return  # nobody is left, or the whole cluster is stopping
     if not membership.has_quorum_after_leave(world.cluster, tuple(members)):
         lose_quorum(world, tuple(members), because)

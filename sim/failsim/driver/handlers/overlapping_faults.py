@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from failsim.cluster.state import NodeStatus
 from failsim.declarations.faults import DISK, FAULT_SPECS, NODE, kinds_of
 from failsim.driver.core.component_state import WitnessOutage
-from failsim.driver.core.world import ActiveFault, World
+from failsim.driver.core.world import World
+from failsim.driver.core.world_parts import ActiveFault
 from failsim.driver.handlers import faults, stalls
 from failsim.scenario.loading.faults import LASTING
 from failsim.scenario.model import Fault, FaultKind
@@ -24,8 +25,10 @@ GRADUAL = [kind for kind, spec in FAULT_SPECS.items() if set(spec.required) - se
 def note_fault(world: World, fault: Fault, by: int, step: int | None) -> None:
     """Record a fault or recovery that is about to be injected. `step`: the step that will end it, if any."""
     if fault.kind is FaultKind.HEAL:
-        world.faults = tuple(part for earlier in world.faults for part in _split_by_network(world, earlier))
-    active = [earlier for earlier in world.faults if not _is_repaired(world, earlier.fault, fault)]
+        world.faults.active = tuple(
+            part for earlier in world.faults.active for part in _split_by_network(world, earlier)
+        )
+    active = [earlier for earlier in world.faults.active if not _is_repaired(world, earlier.fault, fault)]
     if fault.kind is FaultKind.DISK_LOSS:
         fault = replace(fault, kind=FaultKind.CRASH)
     new = ActiveFault(fault, by, step)
@@ -37,7 +40,7 @@ def note_fault(world: World, fault: Fault, by: int, step: int | None) -> None:
     if is_lasting and new not in active:
         active.append(new)
     # Only the order within a component matters. Sorting lets a search see that nodes can fail in any order.
-    world.faults = tuple(sorted(active, key=lambda each: str(each.fault.kind in OF_NODE and each.fault.node)))
+    world.faults.active = tuple(sorted(active, key=lambda each: str(each.fault.kind in OF_NODE and each.fault.node)))
 
 
 def _split_by_network(world: World, active: ActiveFault) -> list[ActiveFault]:
@@ -66,16 +69,18 @@ def _is_repaired(world: World, old: Fault, new: Fault) -> bool:
 
 def release_fault(world: World, fault: Fault, step: int) -> None:
     """End the fault of a step, and repair its component unless another fault keeps it down."""
-    is_repaired = ActiveFault(fault, step=step) not in world.faults
-    world.faults = tuple(
-        other for other in world.faults if (other.step, replace(other.fault, network=fault.network)) != (step, fault)
+    is_repaired = ActiveFault(fault, step=step) not in world.faults.active
+    world.faults.active = tuple(
+        other
+        for other in world.faults.active
+        if (other.step, replace(other.fault, network=fault.network)) != (step, fault)
     )
     if is_repaired and fault.kind is FaultKind.FAIL:  # a command or a reboot has started the instance since
         return
     if fault.kind is FaultKind.HANG:  # it belongs to one process, which a restart may have replaced
         stalls.end_hang(world, fault)
         return
-    related = [other for other in world.faults if other.fault.component == fault.component]
+    related = [other for other in world.faults.active if other.fault.component == fault.component]
     current = [other for other in related if not other.is_over]
 
     # A step has already repaired the node, and a command has stopped it since.
@@ -86,14 +91,14 @@ def release_fault(world: World, fault: Fault, step: int) -> None:
         return
     # Another fault of the node will end later, so this repair waits for it.
     if fault.kind in OF_NODE and any(other.step is not None for other in current):
-        world.faults += (ActiveFault(fault, is_over=True),)
+        world.faults.active += (ActiveFault(fault, is_over=True),)
         return
 
     # Make this repair, and those that have been waiting.
     waiting = {other.fault.kind: other.fault for other in related if other.is_over}
     for other in current:
         waiting.pop(other.fault.kind, None)  # it has recurred, without a duration
-    world.faults = tuple(other for other in world.faults if not (other.is_over and other in related))
+    world.faults.active = tuple(other for other in world.faults.active if not (other.is_over and other in related))
     for ended in (waiting | {fault.kind: fault}).values():
         faults.end_fault(world, ended)
 

@@ -1,7 +1,7 @@
 """The Resource Monitor's polls of a resource that is online: LooksAlive and IsAlive, as series of beats.
 
 A poll of a healthy resource only waits, so its operation need not start until the resource becomes unhealthy or a node
-freezes (`World.idle_polls`). Its beats begin at once, so it then finds the failure at the same time.
+freezes (`Processes.idle_polls`). Its beats begin at once, so it then finds the failure at the same time.
 
 Facts:   fact 63 (the intervals of a resource and of its type).
 Units:   microseconds; the cluster's own properties are in milliseconds.
@@ -22,7 +22,7 @@ POLLS = (PollResource, PollClosely)
 
 def start_polls(world: World, resource: str, because: tuple[int, ...]) -> None:
     """Start the LooksAlive and IsAlive polls of a resource that is online (fact 63)."""
-    if not world.polled or health.is_unmonitored(world.plan, resource):
+    if not world.processes.are_polled or health.is_unmonitored(world.plan, resource):
         return
     host = world.cluster.owner(resource)
     if _begin_polls(world, "looks_alive", resource, "LooksAlivePollInterval"):
@@ -45,12 +45,12 @@ def restart_polls(world: World, resource: str, because: tuple[int, ...]) -> None
 
 def _start_or_defer(world: World, poll: PollResource | PollClosely, because: tuple[int, ...]) -> None:
     """Start a poll if it could find a failure now, or if this run defers none. Otherwise record it as idle."""
-    idle, cluster, name = world.idle_polls, world.cluster, poll.resource
+    idle, cluster, name = world.processes.idle_polls, world.cluster, poll.resource
     if idle is None or cluster.resources[name].is_unhealthy or cluster.nodes[cluster.owner(name)].frozen:
         world.start_idle_polls((name,))  # those that were deferred start first
         world.start(poll, because)
-    elif poll not in world.by_operation:
-        idle[name] = {poll: because, **idle.get(name, {})}  # a new dictionary, because copies of the world share it
+    elif poll not in world.operations:
+        idle[name] = {poll: because, **idle.get(name, {})}
 
 
 def _begin_polls(world: World, timer: str, resource: str, property_name: str) -> bool:
@@ -69,7 +69,7 @@ def _begin_polls(world: World, timer: str, resource: str, property_name: str) ->
 
 def stop_all_polls(world: World) -> None:
     """Stop all polls and start no new ones."""
-    world.polled = False
+    world.processes.are_polled = False
     world.kill(lambda operation: isinstance(operation, POLLS))
     world.beats.drop("looks_alive", "is_alive")
 

@@ -6,6 +6,7 @@ from failsim.cluster.effects import StartProcess, StopProcess
 from failsim.declarations.type_specs import Runs
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
+from failsim.driver.core.world_parts import Hang
 from failsim.driver.handlers.start_failures import ask_whether_start_fails
 from failsim.history import events
 from failsim.json_types import Frozen
@@ -43,15 +44,15 @@ class PendingStop(Frozen):
 def is_running(world: World, node: str, resource: str) -> bool:
     """Return whether the resource's process runs on the node, started by the cluster or manually."""
     if resource in world.plan.replica_services:
-        return (node, resource) not in world.by_hand
+        return (node, resource) not in world.processes.by_hand
     seen = world.cluster.resources.get(resource)
     hosted = seen is not None and seen.process and not seen.hung and world.cluster.owner(resource) == node
-    return hosted or (node, resource) in world.by_hand
+    return hosted or (node, resource) in world.processes.by_hand
 
 
 def is_hung(world: World, node: str, resource: str) -> bool:
     """Return whether the resource's process hangs on the node; for an availability group, its replica's instance."""
-    return any((node, resource) in places for _, places, _ in world.hangs)
+    return any((node, resource) in hang.processes for hang in world.faults.hangs)
 
 
 def needs_reboot(world: World, resource: str) -> bool:
@@ -62,11 +63,13 @@ def needs_reboot(world: World, resource: str) -> bool:
 
 def forget_hang(world: World, node: str, resource: str, *, is_reboot: bool = False) -> None:
     """Record that a new process replaces the one that may have hung. A fault that hangs every start remains."""
-    if not world.hangs or (needs_reboot(world, resource) and not is_reboot):
+    if not world.faults.hangs or (needs_reboot(world, resource) and not is_reboot):
         return
-    world.hangs = tuple(
-        (fault, tuple(place for place in places if hangs_starts or place != (node, resource)), hangs_starts)
-        for fault, places, hangs_starts in world.hangs
+    world.faults.hangs = tuple(
+        hang
+        if hang.hangs_starts
+        else Hang(hang.fault, tuple(each for each in hang.processes if each != (node, resource)))
+        for hang in world.faults.hangs
     )
 
 
@@ -141,7 +144,7 @@ def end_process(
         traceback=traceback,
         blocker=blocker,
     )
-    world.by_hand -= {(node, resource)}
+    world.processes.by_hand -= {(node, resource)}
     seen = world.cluster.resources.get(resource)
     if seen is not None and seen.process and world.cluster.owner(resource) == node:
         world.change_resource(resource, (ended,), process=False, hung=False)

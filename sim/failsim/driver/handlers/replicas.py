@@ -24,7 +24,10 @@ from failsim.scenario.model import Fault
 
 def is_instance_stopped(world: World, node: str, resource: str) -> bool:
     """Return whether the resource is an availability group whose SQL Server instance is stopped on the node."""
-    return resource in world.plan.availability_groups and (node, get_engine_service(world, resource)) in world.by_hand
+    return (
+        resource in world.plan.availability_groups
+        and (node, get_engine_service(world, resource)) in world.processes.by_hand
+    )
 
 
 def get_engine_service(world: World, resource: str) -> str:
@@ -59,7 +62,9 @@ def disconnect_replica(world: World, node: str, resource: str) -> None:
 def set_engine(world: World, node: str, resource: str, *, runs: bool) -> None:
     """Record whether the replica's engine runs. One that is started while it hangs does not answer."""
     if runs:  # the faults that killed it are over, so they neither prolong nor end a later stop
-        world.faults = tuple(each for each in world.faults if not _has_killed(world, each.fault, node, resource))
+        world.faults.active = tuple(
+            each for each in world.faults.active if not _has_killed(world, each.fault, node, resource)
+        )
     runs = runs and not processes.is_hung(world, node, resource)
     group = world.plan.resources[resource].group
     stopped = set(world.cluster.groups[group].stopped_replicas)
@@ -95,7 +100,7 @@ def kill_instance(world: World, node: str, resource: str, because: tuple[int, ..
     """
     if not world.has_power(node) or is_instance_stopped(world, node, resource):
         return
-    world.by_hand |= {(node, get_engine_service(world, resource))}
+    world.processes.by_hand |= {(node, get_engine_service(world, resource))}
     for name in world.plan.list_instance_groups(resource):
         if world.cluster.owner(name) == node and world.cluster.resources[name].process:
             processes.end_process(world, node, name, because, "died")
@@ -109,7 +114,7 @@ def start_instance(world: World, node: str, resource: str, because: tuple[int, .
     service = get_engine_service(world, resource)
     if check_service_disabled(service, world.machines[node].registry.root):
         return
-    world.by_hand -= {(node, service)}
+    world.processes.by_hand -= {(node, service)}
     for name in world.plan.list_instance_groups(resource):
         set_engine(world, node, name, runs=True)
         if awaits_engine(world, node, name):

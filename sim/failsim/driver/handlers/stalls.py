@@ -25,6 +25,7 @@ from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.copies import SESSION_TIMEOUT
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
+from failsim.driver.core.world_parts import Hang
 from failsim.driver.handlers import processes, replicas
 from failsim.history import events
 from failsim.scenario.model import Fault
@@ -67,9 +68,9 @@ def hang(world: World, fault: Fault, because: tuple[int, ...]) -> None:
     """
     places = tuple(_find_processes(world, fault))
     if fault.node and not places and fault.resource not in world.plan.availability_groups:
-        world.hangs += ((_identify(fault), ((fault.node, str(fault.resource)),), True),)
+        world.faults.hangs += (Hang(_identify(fault), ((fault.node, str(fault.resource)),), hangs_starts=True),)
         return
-    world.hangs += ((_identify(fault), places, False),)
+    world.faults.hangs += (Hang(_identify(fault), places),)
     for node, name in places:
         if name != fault.resource:
             world.emit(events.Fault, node, because, fault=fault.kind, parameters={"resource": name})
@@ -101,17 +102,17 @@ def _identify(fault: Fault) -> Fault:
 
 def end_hang(world: World, fault: Fault) -> None:
     """End the fault's oldest hang. Its processes continue, unless they were replaced or another hang lasts."""
-    hangs = list(world.hangs)
-    _, places, _ = hangs.pop([stated for stated, _, _ in hangs].index(_identify(fault)))
-    world.hangs = tuple(hangs)
-    for node, name in places:
+    hangs = list(world.faults.hangs)
+    ended = hangs.pop([each.fault for each in hangs].index(_identify(fault)))
+    world.faults.hangs = tuple(hangs)
+    for node, name in ended.processes:
         if name not in world.plan.resources or processes.is_hung(world, node, name):
             continue
         world.emit(events.Fault, node, fault=fault.kind, parameters={"resource": name, "ended": "yes"})
         if name in world.plan.availability_groups:
             replicas.set_engine(world, node, name, runs=not replicas.is_instance_stopped(world, node, name))
             # An instance that was restarted during the hang answers only now. A group that failed waits for its retry.
-            is_retried = any(isinstance(each.operation, Recover) for each in world.about(name))
+            is_retried = any(isinstance(each.operation, Recover) for each in world.operations.about(name))
             if processes.needs_reboot(world, name) and not is_retried and replicas.awaits_engine(world, node, name):
                 world.start(RestartPrimary(node, name), ())
         processes.resume_process(world, node, name)
@@ -137,7 +138,9 @@ def start_timeouts(world: World, name: str, because: tuple[int, ...], *, is_froz
 
     # A hang can spare the thread that renews the lease.
     if is_group and (is_frozen or not world.choices.pick(f"lease-renewed/{name}", 2)):
-        lease = world.started_with.get(name, stated).get(health.LEASE, default_value(world.plan, health.LEASE))
+        lease = world.processes.started_with.get(name, stated).get(
+            health.LEASE, default_value(world.plan, health.LEASE)
+        )
         if lease != settings[health.LEASE] and world.choices.pick(f"new-lease/{name}", 2):
             lease = settings[health.LEASE]  # a change may or may not apply before the resource restarts
         window = health.lease_window(lease)

@@ -29,18 +29,18 @@ _NEVER_MET = (Need(KeyPath(("SYSTEM",)), "an assumed prerequisite", AnyBut(None)
 def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
     """Ask before a process starts, and apply the answer."""
     planned, ledger = world.plan.resources.get(resource), world.ledger
-    if not world.has_scripts or planned is None or planned.type in NEVER_ASKED:
+    if not world.progress.has_scripts or planned is None or planned.type in NEVER_ASKED:
         return
     if is_assumed_to_fail(world, resource):
         return
-    if all(index in world.done or script.gone for index, script in world.scripts.items()):
+    if all(index in world.progress.done or script.gone for index, script in world.scripts.items()):
         return  # no script is left that could react to the failure
 
     # Data with which the resource has already started cannot make it fail.
     earlier_starts = [settings for name, settings in ledger.facts.started_with if name == resource]
     changed = dict.fromkeys(list_changed_values(world, node, planned.group))
     untried = tuple(each for each in changed if not any(each in settings for settings in earlier_starts))
-    if not untried and world.case is None:
+    if not untried and world.settings.case is None:
         return
     plain_starts = earlier_starts.count(frozenset())
     number = len(earlier_starts) - plain_starts + 1 if untried else -plain_starts

@@ -44,11 +44,11 @@ def end_blocked_processes(world: World, because: tuple[int, ...] = ()) -> None:
     if (lost := find_lost_volumes(world.cluster)) != world.cluster.lost_volumes:
         world.changed(replace(world.cluster, lost_volumes=lost))
 
-    before, cluster = world.blockers_checked, world.cluster
+    before, cluster = world.processes.blockers_checked, world.cluster
     concerned = None if before is None else find_concerned(before, cluster, list_changed_parts(before, cluster))
     names = list(cluster.resources if concerned is None else filter(concerned.__contains__, cluster.resources))
-    if world.idle_polls is not None:  # a search edits its worlds, and a naive run takes no shortcuts
-        world.blockers_checked = cluster
+    if world.processes.idle_polls is not None:  # a search edits its worlds, and a naive run takes no shortcuts
+        world.processes.blockers_checked = cluster
 
     limits = find_pause_limits(world.plan)
     add_notes(world, *list_for_volumes(cluster, names))
@@ -68,8 +68,8 @@ def _start_process(world: World, running: RunningOperation, effect: StartProcess
     name, node, owner = effect.resource, require_host(running), world.cluster.owner(effect.resource)
     assert owner == node, f"{name} starts on {node}, its group is owned by {owner}"
     world.machines[node].start_process(name)
-    world.started_with.pop(name, None)
-    world.by_hand -= {(node, name)}  # a service has one process, which the cluster now controls
+    world.processes.started_with.pop(name, None)
+    world.processes.by_hand -= {(node, name)}  # a service has one process, which the cluster now controls
     world.report(running, events.ProcessStarted, node, resource=name)
     world.change_resource(name, process=True, hung=False)
     died = refuse_blocked(world, node, name, running.because) or refuse_disabled(world, node, name, running.because)
@@ -93,9 +93,11 @@ def _while_pending(world: World, running: RunningOperation, effect: StartProcess
     """Wait for a process to start or stop, for at most PendingTimeout."""
     length = draw_pending_time(world, effect.resource, timer)
     patience = _pending_timeout(world, effect.resource)
-    if effect.resource in world.applications and isinstance(effect, StopProcess):
+    if effect.resource in world.settings.applications and isinstance(effect, StopProcess):
         length = max(length, world.choices.between(f"{STOP_CHOICE}/{effect.resource}", 0, MAX_TIME, drawn=0))
-        if world.on_stop is not None and world.on_stop(PendingStop(running, effect, world.now, length, patience)):
+        if world.settings.on_stop is not None and world.settings.on_stop(
+            PendingStop(running, effect, world.now, length, patience)
+        ):
             return world.fly(running, Overdue(effect.resource), patience)
     if length > patience:
         add_notes(world, NO_PROGRESS.note(effect.resource))

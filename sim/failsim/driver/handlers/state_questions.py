@@ -75,14 +75,14 @@ def ask_whether_resource_has_failed(world: World, script: RunningScript, asked: 
 def _ask_initial_states(world: World, script: RunningScript, shown: Collection[str]) -> None:
     """Only record the questions. A case that answers one starts in that state (`scenario.cases`)."""
     ledger = world.ledger
-    if world.case is None or ledger.is_disturbed or _has_changed_something(world):
+    if world.settings.case is None or ledger.is_disturbed or _has_changed_something(world):
         return
 
     location = Location(script.machine.reached)
     for claim, resources in _list_initial_claims(world, shown):
         question = Question(QuestionKind.INITIAL, location, claim, answers=(SUCCEEDS, FAILS), is_trial=True)
         # If the script has stopped the resources itself, their initial state makes no difference to this request.
-        matters = question.name in world.case.answers or State.ONLINE in map(world.cluster.state_of, resources)
+        matters = question.name in world.settings.case.answers or State.ONLINE in map(world.cluster.state_of, resources)
         if matters and world.ask(question) == FAILS:
             ledger.learn(has_other_answer=True)
 
@@ -231,7 +231,7 @@ def list_shown_names(world: World, asked: Execute | Query | Inspect) -> set[str]
 def _ask_late_event(world: World, script: RunningScript, kind: QuestionKind, text: str) -> bool:
     """Ask one of the `LATE_EVENTS`, and return whether it has happened."""
     ledger = world.ledger
-    if world.case is None or ledger.is_disturbed or list_failing_groups(world):  # one failure at a time
+    if world.settings.case is None or ledger.is_disturbed or list_failing_groups(world):  # one failure at a time
         return False
 
     # The number is part of the question's name, which stored tokens contain. The questions that are asked before the

@@ -47,7 +47,7 @@ def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: 
 
 def _has_stopped_unnoticed(world: World, name: str) -> bool:
     """Return whether the resource's process has ended, and its next health poll will find that."""
-    is_polled = any(isinstance(each.operation, PollResource | PollClosely) for each in world.about(name))
+    is_polled = any(isinstance(each.operation, PollResource | PollClosely) for each in world.operations.about(name))
     return is_polled and ProcessGone(name).holds(world.cluster)
 
 

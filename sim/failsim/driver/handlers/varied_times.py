@@ -286,7 +286,7 @@ def _is_slow(world: World, pending: PendingEffect) -> bool:
 
 def allow_for_delay(world: World, script: RunningScript, span: Span, length: int) -> None:
     """Move a stated end of the run back, so that a delay that is only assumed does not cut the script off."""
-    if world.has_stated_end and length > 0:
+    if world.settings.has_stated_end and length > 0:
         script.added_run_time += longest(span)
 
 
@@ -317,7 +317,7 @@ def _is_time_limit(wait: int | None) -> bool:
 
 def is_varied(world: World) -> bool:
     """Whether commands can be late and resources slow in this run."""
-    return world.has_scripts and not world.ledger.is_disturbed
+    return world.progress.has_scripts and not world.ledger.is_disturbed
 
 
 def _is_in_transition(world: World, group: str) -> bool:

@@ -58,7 +58,9 @@ def update_client_access(world: World, name: str, because: tuple[int, ...]) -> N
 def update_pause(world: World, name: str, minutes: int, because: tuple[int, ...]) -> bool:
     """Pause or resume a resource that outlasts a loss of its storage by `minutes`. Return whether it is paused now."""
     cluster, node = world.cluster, world.cluster.owner(name)
-    current = next((each.operation for each in world.about(name) if isinstance(each.operation, AwaitStorage)), None)
+    current = next(
+        (each.operation for each in world.operations.about(name) if isinstance(each.operation, AwaitStorage)), None
+    )
     runs = cluster.resources[name].process and cluster.state_of(name) is State.ONLINE
     wait = find_io_wait(cluster, name, node) if runs else None
     if not (minutes or current or wait):

@@ -101,7 +101,7 @@ def hold(assumptions: Assumptions, world: World, before: ClusterState | None = N
     if get_run_monitor(world).lists_more and SearchAssumption.LISTED in assumptions:
         raise AssumptionViolated(SearchAssumption.LISTED)
     is_checked = before is not None and before.resources is world.cluster.resources  # they are immutable
-    if not world.polled and not is_checked and has_dead_process(world):
+    if not world.processes.are_polled and not is_checked and has_dead_process(world):
         raise AssumptionViolated(SearchAssumption.ALIVE)
     if world.scripts and SearchAssumption.PLAIN_SCRIPTS in assumptions and not has_plain_scripts(world):
         raise AssumptionViolated(SearchAssumption.PLAIN_SCRIPTS)

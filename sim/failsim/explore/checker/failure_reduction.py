@@ -3,7 +3,7 @@
 Never:    a guess. A command that is not known to be harmless is assumed to be able to end a process.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 
 from failsim.cluster import database, state
 from failsim.cluster.application import check_service_disabled, service_key
@@ -62,14 +62,18 @@ def may_find_dead_process(world: World) -> bool:
     if find_named_volumes(world.plan):
         return True  # so can a volume that is stopped, or that no node starts
     depends_on_registry = any(resource.needs for resource in world.plan.resources.values())
-    may_end = depends_on_registry or may_lose_routes(world.plan) or any(map(_may_end_process, _unfinished_steps(world)))
+    may_end = (
+        depends_on_registry or may_lose_routes(world.plan) or any(map(_may_end_process, world.list_remaining_steps()))
+    )
     return has_dead_process(world) or may_block(world.cluster) or may_end or _may_time_out(world)
 
 
 def _may_time_out(world: World) -> bool:
     """Return whether SQL Server may still fail because of a frozen node or a hung replica."""
-    freezes = (isinstance(step.act, Fault) and step.act.kind is FaultKind.FREEZE for step in _unfinished_steps(world))
-    may_stall = world.hangs or any(freezes) or any(node.frozen for node in world.cluster.nodes.values())
+    freezes = (
+        isinstance(step.act, Fault) and step.act.kind is FaultKind.FREEZE for step in world.list_remaining_steps()
+    )
+    may_stall = world.faults.hangs or any(freezes) or any(node.frozen for node in world.cluster.nodes.values())
     return bool(may_stall) and any(health.has_health_check(world.plan, name) for name in world.plan.resources)
 
 
@@ -80,7 +84,7 @@ def has_dead_process(world: World) -> bool:
 def nodes_at_power_risk(world: World) -> frozenset[str | None]:
     """Return the nodes that may still revert to their flushed registry. Only a fault cuts the power."""
     nodes = set[str | None]()
-    for step in _unfinished_steps(world):
+    for step in world.list_remaining_steps():
         act = step.act
         if isinstance(act, Fault) and act.kind in POWER:
             # A fault that names the owner of a group may hit any node.
@@ -100,7 +104,9 @@ def forget_flushes(world: World) -> None:
 def forget_failures(world: World) -> None:
     """Drop failure counters and their expiry timers if no resource can fail any more. The history is unaffected."""
     lapses = (LetFailureLapse, LetFailoverLapse)
-    if not any(isinstance(running.operation, lapses) for running in world.running.values()) or _may_fail(world):
+    if not any(isinstance(running.operation, lapses) for running in world.operations.by_number.values()) or _may_fail(
+        world
+    ):
         return
 
     world.kill(lambda operation: isinstance(operation, lapses))
@@ -129,10 +135,6 @@ def drop_unread_state(recovery: Recover, answers: list[object]) -> list[object]:
     return reduced
 
 
-def _unfinished_steps(world: World) -> Iterator[Step]:
-    return (step for index, step in enumerate(world.steps) if index not in world.done)
-
-
 def _may_end_process(step: Step) -> bool:
     match step.act:
         case Fault(kind=kind):
@@ -153,9 +155,11 @@ def _may_fail(world: World) -> bool:
     return (
         may_find_dead_process(world)
         or any(resource.hung for resource in world.cluster.resources.values())
-        or any(hangs_starts for _, _, hangs_starts in world.hangs)
-        or any(needs_reboot(world, name) for _, places, _ in world.hangs for _, name in places)
-        or any(isinstance(running.operation, HandleFailure | Recover) for running in world.running.values())
+        or any(hang.hangs_starts for hang in world.faults.hangs)
+        or any(needs_reboot(world, name) for hang in world.faults.hangs for _, name in hang.processes)
+        or any(
+            isinstance(running.operation, HandleFailure | Recover) for running in world.operations.by_number.values()
+        )
         or _may_be_overdue(world)
         or _may_be_disabled(world)
     )
@@ -204,7 +208,7 @@ def _may_be_disabled(world: World) -> bool:
             return True
         if any(check_service_disabled(service, machine.registry.root) for machine in world.machines.values()):
             return True
-    return any(map(_may_disable, _unfinished_steps(world)))
+    return any(map(_may_disable, world.list_remaining_steps()))
 
 
 def _may_disable(step: Step) -> bool:

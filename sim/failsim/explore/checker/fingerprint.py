@@ -4,8 +4,8 @@ Runs with equal fingerprints and equal times behave identically. A set of runs c
 with the same fingerprint includes all of its times.
 
 Start with `Fingerprints.of`. It walks the world, and turns it into a nested tuple that is only compared and hashed.
-A new field of `World` or of a struct is included by itself. The methods in `_WALKS` that pick fields by hand, such as
-`_flight` and `_machine`, must be extended when their type gets one.
+A new field of `World`, of one of its parts or of any struct is included by itself. Only `_flight` and `_machine`
+pick fields by hand, and must be extended when their type gets one.
 
 Included: every field reachable from the world, except `IGNORED_FIELDS`. Omitting a relevant field is unsound; including
           an irrelevant one only costs time.
@@ -39,9 +39,11 @@ from failsim.cluster.state import ClusterState, Group, MembershipView, NodeRecor
 from failsim.cluster.votes import VoteAssignment
 from failsim.driver.core.beats import Beats
 from failsim.driver.core.databases import AwaitUpdate, Databases, UpdatePurpose
+from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import AwaitReply, World
+from failsim.driver.core.world_parts import Checkpoints, Operations, Processes, StepProgress, WorldSettings
 from failsim.driver.execution.results import IssuedCommand
 from failsim.driver.execution.steps import AwaitStep, RunStep
 from failsim.driver.handlers.images import SaveOnChange
@@ -68,16 +70,21 @@ from failsim.simulated.node_registry import SimulatedMachine
 IGNORED_FIELDS: dict[type, frozenset[str]] = {
     World: frozenset(
         {
-            "_interpreter", "case", "applications", "on_stop",  # the same in all runs of a search
+            "interpreter",  # the same in all runs of a search
             "steps",  # see `of` for the `may:` faults; a step that has started is held by its operation or script
             "choices",  # see `of`
-            "backend", "plan", "by_operation", "_by_subject", "_everything",  # redundant with other fields
-            "blockers_checked",  # only a run that defers polls sets it
+            "backend", "plan",  # redundant with other fields
             "event_log",  # display only: scripts see it as unknown
-            "_started", "_copyable",  # the counter for operation numbers, and whether the world can be copied
-            "clock", "running", "saves", "replies", "done", "recorder", "cluster", "disk",  # see `_world`
+            "clock", "recorder", "cluster", "disk",  # see `of` and `_world`
         }
     ),
+    WorldSettings: frozenset({"case", "applications", "on_stop"}),  # the same in all runs of a search
+    # See `of` for the operations themselves. Their numbers only tell in which order they started.
+    Operations: frozenset({"by_number", "numbers", "by_subject", "last_number", "keeps_answers"}),
+    StepProgress: frozenset({"done", "replies"}),  # see `of` and `_world`
+    Checkpoints: frozenset({"saves"}),  # see `_world`
+    Processes: frozenset({"blockers_checked"}),  # only a run that defers polls sets it
+    Beats: frozenset({"clock", "_series", "_ranked"}),  # see `_beats`; a rank only orders the beats of an instant
     QuorumDisk: frozenset({"_plan", "_cache", "files"}),  # the same in all runs of a search; see `_disk`
     Databases: frozenset({"setup_plan"}),  # what is read from it is the same in all runs of a search
     RunningScript: frozenset(
@@ -198,7 +205,7 @@ class Fingerprints:
         self._times = [(0, 0)]
         self._commands = {}
         self._forgets_boots = world.choices.peers is not None
-        self._polls_matter = world.polled and may_find_dead_process(world)
+        self._polls_matter = world.processes.are_polled and may_find_dead_process(world)
         self._never_reverting = frozenset(world.machines) - nodes_at_power_risk(world)
         issued: dict[int, int] = {}
         for number, command in get_run_monitor(world).commands.items():
@@ -206,7 +213,7 @@ class Fingerprints:
             self._commands[number] = command.step, issued[command.step]
 
         # The gist: everything except the flushes that no later event can read.
-        step_ends = [(index, time) for index, time in world.done.items() if index < len(run.scenario.steps)]
+        step_ends = [(index, time) for index, time in world.progress.done.items() if index < len(run.scenario.steps)]
         # The `may:` faults that occur are appended to the steps, so the same index can mean another fault.
         optional = range(len(run.scenario.steps), len(world.steps))
         # Sorted by content, so that the order in which the operations started does not split states.
@@ -216,13 +223,13 @@ class Fingerprints:
         ]
         key = (
             self._world(world),
-            self._list([world.steps[index].act for index in optional if index not in world.done]),
+            self._list([world.steps[index].act for index in optional if index not in world.progress.done]),
             tuple([self._running(clock, task) for task in running if task not in harmless_flushes]),
             tuple([self._operation(flight.running) for flight in clock.queue]),
             # Without `until`, the run ends a fixed time after its last step.
-            None if run.until is not None or not step_ends else self._timer(*step_ends[-1]),
-            run.overtime,
-            self._timer(clock, clock.now) if clock.ready or (run.overtime and is_quiescent(world)) else None,
+            None if run.limit.until is not None or not step_ends else self._timer(*step_ends[-1]),
+            run.limit.is_overtime,
+            self._timer(clock, clock.now) if clock.ready or (run.limit.is_overtime and is_quiescent(world)) else None,
             world.choices.to_come,
         )
         gist = self._state_ids[key]
@@ -253,7 +260,7 @@ class Fingerprints:
         return self._walk(time)
 
     def _list_running(self, world: World) -> Collection[RunningOperation]:
-        return world.running.values()
+        return world.operations.by_number.values()
 
     def _walk(self, value: object) -> object:
         """Return the relevant content of a value in comparable form."""
@@ -288,15 +295,15 @@ class Fingerprints:
     def _world(self, world: World) -> object:
         # Add the fields that `IGNORED_FIELDS` leaves to this method, without their event ids and operation numbers.
         # Replies are kept only for the steps that have not ended.
-        open_steps = frozenset([index + 1 for index in range(len(world.steps)) if index not in world.done])
+        open_steps = frozenset([index + 1 for index in range(len(world.steps)) if index not in world.progress.done])
         replies, saves = [], []
-        for number, error in world.replies.items():
+        for number, error in world.progress.replies.items():
             if command := self._commands.get(number):
                 step, _ = command
                 if step in open_steps:
                     replies.append((command, error))
-        for number, save in world.saves.items():
-            saver = self._operation(world.running[number])
+        for number, save in world.checkpoints.saves.items():
+            saver = self._operation(world.operations.by_number[number])
             saves.append((saver, save.node, save.checkpoint, save.version, save.trigger))
 
         judged = state_key.state_key(get_run_monitor(world), self._future(open_steps))
@@ -396,7 +403,7 @@ class Fingerprints:
         series = beats._series
         for name in sorted(filter(self._is_read, series)):
             counted += *name, series[name].since, series[name].interval
-        return self._list(counted)
+        return self._object(beats), self._list(counted)
 
     def _is_read(self, series: tuple[str, str]) -> bool:
         """Return whether the phase of this timer and subject can still matter."""
@@ -508,6 +515,7 @@ _WALKS: dict[type, Walk] = {
     KeyTree: lambda _, tree: tree.digest,
     KeyPath: lambda _, path: path.names,
     msgspec.Struct: Fingerprints._struct,
+    Mutable: Fingerprints._object,
     dict: Fingerprints._dict,
     set: Fingerprints._set,
     frozenset: Fingerprints._set,

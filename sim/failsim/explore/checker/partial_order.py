@@ -249,14 +249,18 @@ def _footprint_of_resource(world: World, operation: Operation, name: str, effect
 
 def _awaits_copy(world: World, resource: str) -> bool:
     storage = world.plan.storage_of.get(resource)
-    return storage is not None and any(isinstance(each.operation, AwaitCopy) for each in world.about(storage))
+    return storage is not None and any(
+        isinstance(each.operation, AwaitCopy) for each in world.operations.about(storage)
+    )
 
 
 def _footprint_of_step_end(world: World, index: int) -> Footprint | None:
     """Return the footprint of a step's end: it reads the cluster state, and the next step starts a nonzero wait."""
     act, expect, plan = world.steps[index].act, world.steps[index].expect, world.plan
     following = [step.when for step in world.steps[index + 1 : index + 2]]
-    if index in world.rounds or any(isinstance(when, After) and shortest(when.delay) <= 0 for when in following):
+    if index in world.progress.repetitions or any(
+        isinstance(when, After) and shortest(when.delay) <= 0 for when in following
+    ):
         return None
     if expect is None:
         return _make_footprint({STEPS}, plan.resources) if isinstance(act, Do) and len(act.commands) <= 1 else None
@@ -373,7 +377,9 @@ def _saves_plainly(world: World) -> bool:
 def _only_stops(world: World, name: str) -> bool:
     """Return whether no start is under way in the resource's group. No operation with a footprint then begins one."""
     names = world.plan.groups[world.plan.resources[name].group].resources
-    return not any(isinstance(running.operation, BringOnline) for each in names for running in world.about(each))
+    return not any(
+        isinstance(running.operation, BringOnline) for each in names for running in world.operations.about(each)
+    )
 
 
 def _make_footprint(writes: Iterable[str], reads: Iterable[str] = ()) -> Footprint:

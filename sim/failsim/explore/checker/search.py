@@ -304,7 +304,7 @@ class PathSearch:
     def _run_to_end(self, run: ActiveRun, take_branch: Callable[[], Callable[[], None]]) -> bool:
         """Step through the path. Return False if it is pruned before its end."""
         path, world = self.path, run.world
-        forks, steps_done, checked_cluster = 0, len(world.done), None
+        forks, steps_done, checked_cluster = 0, len(world.progress.done), None
         may_converge = False  # at this instant; two orders can converge only after both operations have run
         while self._step(run):
             if world.recorder.last > LONG_RUN:
@@ -325,8 +325,8 @@ class PathSearch:
                     return False
 
             # With few open choices, forks are rare, so states are also compared after each step of the scenario.
-            if self.compares_steps and len(world.done) > steps_done:
-                steps_done = len(world.done)
+            if self.compares_steps and len(world.progress.done) > steps_done:
+                steps_done = len(world.progress.done)
                 may_converge |= path.is_maintenance or steps_done + FEW_STEPS < len(world.steps)
 
             ready = len(world.clock.ready)

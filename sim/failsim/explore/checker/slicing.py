@@ -198,7 +198,7 @@ class SliceState(Frozen):
         """Whether groups that are adrift may be coming online now."""
         if not self.adrift:
             return False
-        return self.settling != _membership(world.cluster) or bool(world.about(SETTLE_SUBJECT))
+        return self.settling != _membership(world.cluster) or bool(world.operations.about(SETTLE_SUBJECT))
 
     def _queue_time(self, plan: ClusterPlan) -> int:
         """Return the longest time for which the bystanders can delay one transfer."""
@@ -217,7 +217,7 @@ class SliceState(Frozen):
         kept = [name for name, _ in world.ledger.newest if plan.resources[name].group not in self.of.removed]
         transfer = max(longest(plan.timing[timer]) for timer in TRANSFERS)
         # A kept checkpoint queues at most a save and a restore at once.
-        time_per_restore = self._queue_time(plan) + 2 * (len(kept) + len(world.claims)) * transfer
+        time_per_restore = self._queue_time(plan) + 2 * (len(kept) + len(world.checkpoints.claims)) * transfer
 
         start = max(map(longest, plan.spans_of("resource_online")))
         # Groups start in parallel, so the slowest one decides. The flush comes after it.

@@ -153,7 +153,7 @@ class MergingSearch(PathSearch):
 
             *_, self._current, state = heapq.heappop(self._waiting)
             state.waits = False
-            region, done = self._resume(state), sum(index < steps for index in state.run.world.done)
+            region, done = self._resume(state), sum(index < steps for index in state.run.world.progress.done)
             self._add(OpenBranch(ResumePoint(state.run, region, asleep=frozenset())))
 
     def _resume(self, state: MergedState) -> PathRegion:
@@ -219,7 +219,7 @@ class MergingSearch(PathSearch):
     def _measure_progress(self, run: ActiveRun) -> tuple[int, ...]:
         """Return the progress of the runs: finished steps, and the earliest possible current time."""
         start, offset = self.path.here()
-        return len(run.world.done), offset - self.path.region.zone.bound(0, start)
+        return len(run.world.progress.done), offset - self.path.region.zone.bound(0, start)
 
     def _ended(self, run: ActiveRun) -> None:
         run.end()

@@ -26,7 +26,7 @@ def may_votes_matter(world: World, cluster: ClusterState) -> bool:
     has_network_fault = cluster.cuts or cluster.delayed or cluster.losses
     if cluster.plan.witness_host or cluster.failed_sites:
         return True  # the witness may be lost without a further fault
-    if any(type(running.operation) is Attend for running in world.about("quorum")):
+    if any(type(running.operation) is Attend for running in world.operations.about("quorum")):
         return True  # the operator may force a node, which counts by the votes that it knew
     if has_network_fault or any(
         node.frozen or node.mode not in (Mode.NORMAL, Mode.DEFERRED) for node in cluster.nodes.values()
@@ -34,7 +34,7 @@ def may_votes_matter(world: World, cluster: ClusterState) -> bool:
         return True
     if not all(cluster.is_active(node) for node in cluster.view.members):
         return True
-    return any(_may_separate_nodes(step) for index, step in enumerate(world.steps) if index not in world.done)
+    return any(_may_separate_nodes(step) for step in world.list_remaining_steps())
 
 
 def may_be_drawn(scenario: Scenario) -> bool:

@@ -136,7 +136,7 @@ class WindowSearch(MergingSearch):
 
         # A window that reaches `end` is open-ended. That is the final failover, or else a while after the last step.
         fails_over = isinstance(steps[-1].act, Fault)
-        last_step_at = run.world.done.get(len(steps) - 1)
+        last_step_at = run.world.progress.done.get(len(steps) - 1)
         end = None
         if last_step_at is not None:
             end = instant(last_step_at if fails_over else last_step_at + QUIET)

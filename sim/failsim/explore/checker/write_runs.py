@@ -68,7 +68,9 @@ class _Run:
         """Return whether the last simulator step met the conditions in the module's docstring."""
         new_events, self._event = world.recorder.after(self._event), world.recorder.last
         if not (
-            all(map(self._is_expected, new_events)) and self._only_edits(world) and self.save.number in world.saves
+            all(map(self._is_expected, new_events))
+            and self._only_edits(world)
+            and self.save.number in world.checkpoints.saves
         ):
             return False
 
@@ -89,7 +91,7 @@ class _Run:
         """Return each other operation's number and count of answers, which change whenever it runs."""
         return [
             (running.number, len(running.answers))
-            for running in world.running.values()
+            for running in world.operations.by_number.values()
             if running is not self.save
             and not (type(running.operation) is RunScript and running.operation.index == self.step)
         ]

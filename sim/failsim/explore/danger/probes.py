@@ -108,7 +108,7 @@ def run_probe(
     world.go_on_alone()
     starts, progress = {find_period(world): 0}, 0
     while run.step():
-        if progress != (progress := len(world.done) + len(choices.started)):  # a step has started or ended
+        if progress != (progress := len(world.progress.done) + len(choices.started)):  # a step has started or ended
             starts.setdefault(find_period(world), world.now)
     names = dict(enumerate(run.fault_choices, len(scenario.steps)))
     faults = {names[index]: period for index, period in choices.started.items() if index in names}

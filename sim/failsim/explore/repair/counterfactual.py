@@ -118,7 +118,7 @@ class RepeatableRun(Baseline):
         """The time at which each step completed, by its index. The first step follows -1, the start of the run."""
         run = start_run(self.scenario, policy=self.policy, until=self.until)
         run.finish()
-        return {-1: 0, **run.world.done}
+        return {-1: 0, **run.world.progress.done}
 
     def _get_choices(self, changed: Scenario) -> dict[str, int]:
         """A change to `scenario` has the run's choices, under the numbers of its own steps."""

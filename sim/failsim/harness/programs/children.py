@@ -171,7 +171,9 @@ class _Child:
         return re.sub(r"\r?\n", "\r\n", format_with_unknowns(text)).encode(self._encoding, "replace")
 
     def _has_ended(self) -> bool:
-        return self.returncode is not None or self._step is None or self._step in self._parent.session.world.done
+        return (
+            self.returncode is not None or self._step is None or self._step in self._parent.session.world.progress.done
+        )
 
     def wait(self, timeout: float | None = None) -> int | None:
         if not (self._has_ended() or (current() or self._parent).wait(self._has_ended, timeout)):

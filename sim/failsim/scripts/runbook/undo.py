@@ -355,4 +355,6 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
     changed = replace(cluster.cluster, resources=resources)
     cluster = replace(cluster, shadow_data=world.ledger.facts.shadow_data)
     backups = dict(world.ledger.facts.backup_keys)
-    return replace(cluster, cluster=changed, registry=registry, written_files=world.files, backup_keys=backups, text="")
+    return replace(
+        cluster, cluster=changed, registry=registry, written_files=world.progress.files, backup_keys=backups, text=""
+    )

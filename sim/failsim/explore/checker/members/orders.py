@@ -99,7 +99,7 @@ def _has_whole_sides(world: World) -> bool:
             return False
         if any(sides[other] != side for other in side) or cluster.outcasts(node):
             return False
-    regrouping = (operation for operation in world.by_operation if isinstance(operation, GoOn))
+    regrouping = (operation for operation in world.operations if isinstance(operation, GoOn))
     return all(
         operation.still_at(cluster, stage) in ((), *sides.values()) for operation in regrouping for stage in Stage
     )

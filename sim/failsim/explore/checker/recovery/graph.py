@@ -348,7 +348,7 @@ class RecoveryGraph(AvailabilityMerging):
         for name, old in series.items():
             series[name] = UnknownPhase(0, old.interval, old.rank, name, self.path)
         world.clock.instant = 0  # type: ignore[attr-defined]  # it is read only if it is one of the timers
-        run._ends = None
+        run.limit.known_end = None
         for place, owner in owners.items():
             variable = next(unused)
             times[place] = variable, 0
@@ -360,7 +360,7 @@ class RecoveryGraph(AvailabilityMerging):
                     owner.first = time - owner.counting * old.interval
                     series[owner.series] = BeatSeries(time, old.interval, old.rank)
             elif isinstance(owner, int):
-                world.done[owner] = time
+                world.progress.done[owner] = time
             else:
                 world.clock.instant = time  # type: ignore[attr-defined]
 
@@ -392,7 +392,7 @@ class RecoveryGraph(AvailabilityMerging):
     def _measure_progress(self, run: ActiveRun) -> tuple[int, ...]:
         """Within a step, the runs that are still recovering go first, because they may catch up with the others."""
         world = run.world
-        steps = sum(index < len(run.scenario.steps) for index in world.done)
+        steps = sum(index < len(run.scenario.steps) for index in world.progress.done)
         done, earliest = super()._measure_progress(run)
         is_noticed = world.cluster.active() == world.cluster.view.members
-        return steps, done, is_noticed, -len(world.faults), len(world.cluster.view.members), earliest
+        return steps, done, is_noticed, -len(world.faults.active), len(world.cluster.view.members), earliest

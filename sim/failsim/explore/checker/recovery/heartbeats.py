@@ -79,7 +79,7 @@ def end_abandoned_regroups(world: World) -> None:
         )
 
     # One that has installed the next view is past its last wait.
-    if any(map(is_abandoned, world.by_operation)) and not list_failures(world):
+    if any(map(is_abandoned, world.operations)) and not list_failures(world):
         world.kill(is_abandoned)
 
 
@@ -123,10 +123,10 @@ def _restart(
     running, counted = flight.running, flight.condition
     assert isinstance(counted, HeartbeatMatters)
     world.clock.flights.remove(running.number)
-    del world.by_operation[running.operation]
+    del world.operations.numbers[running.operation]
 
     running.operation, running.live = kind(None, counted.node, missed), None
     flight.condition = condition(counted.node, missed, counted.most)
     flight.effect = replace(flight.effect, condition=flight.condition)
-    world.by_operation[running.operation] = running.number
+    world.operations.numbers[running.operation] = running.number
     world.clock.flights.add(flight)

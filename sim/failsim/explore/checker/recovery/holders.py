@@ -51,7 +51,7 @@ def _list_restarts(world: World) -> list[str] | None:
     restarts = []
     for index, step in enumerate(world.steps):
         act = step.act
-        if isinstance(act, Script) and index not in world.done:
+        if isinstance(act, Script) and index not in world.progress.done:
             return None
         for command in act.commands if isinstance(act, Do) else ():
             assert isinstance(act, Do)
@@ -62,6 +62,6 @@ def _list_restarts(world: World) -> list[str] | None:
                 is_single = len(act.commands) == step.repeat == 1 and not (act.owner_of or act.caller or request.node)
                 if not (is_awaited and is_in_turn and is_single and act.node):
                     return None
-                if index not in world.done:
+                if index not in world.progress.done:
                     restarts.append(act.node)
     return restarts

@@ -11,13 +11,13 @@ SEPARATIONS = frozenset({FaultKind.FREEZE, FaultKind.PARTITION})
 
 def list_failures(world: World) -> list[Fault]:
     """Return the failures of nodes that are still to come."""
-    remaining = [step.act for index, step in enumerate(world.steps) if index not in world.done]
+    remaining = [step.act for step in world.list_remaining_steps()]
     return [act for act in remaining if isinstance(act, Fault) and act.kind in NODE_FAILURES | SEPARATIONS]
 
 
 def awaits_script(world: World) -> bool:
     """Return whether a script is still to come that may do more than restart a node."""
-    remaining = (step.act for index, step in enumerate(world.steps) if index not in world.done)
+    remaining = (step.act for step in world.list_remaining_steps())
     return any(isinstance(act, Script) and not act.only_restarts(world.plan.nodes) for act in remaining)
 
 

@@ -94,7 +94,7 @@ class RecoveryFingerprints(AvailabilityFingerprints):
             and flight.series[0] not in POLLS
             and not getattr(flight.condition, "missed", ())
         ]
-        return [task for task in world.running.values() if task not in idle]
+        return [task for task in world.operations.by_number.values() if task not in idle]
 
     def _is_read(self, series: tuple[str, str]) -> bool:
         """A node starts the timers of the witness again when it takes it."""
@@ -106,7 +106,7 @@ class RecoveryFingerprints(AvailabilityFingerprints):
     def _disk(self, disk: QuorumDisk) -> object:
         """Older images and claims are read only after damage, or by a save."""
         world = self._current
-        if world.saves or any(saves for _, saves in world.late.values()):
+        if world.checkpoints.saves or any(former.saves for former in world.checkpoints.former_owners.values()):
             return super()._disk(disk)
         images = [disk.newest(each) for name in world.plan.resources for each in world.list_checkpoints(name)]
         return bool(disk.owner), bool(disk.tenure.writer), self._list(images)

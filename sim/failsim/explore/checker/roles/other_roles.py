@@ -183,10 +183,10 @@ class OtherRoles(Frozen):
             AwaitOthers: self._after_others,
             Await: self._after_await,
         }
-        world._interpreter = Interpreter(
+        world.interpreter = Interpreter(
             {**INTERPRETER.performers, **performers}, {**INTERPRETER.landings, **landings}, INTERPRETER.notices
         )
-        if world.has_scripts:
+        if world.progress.has_scripts:
             world.bystanders = NodeScripts(
                 Slice(frozenset(), frozenset(), ()), watched=self.watched, has_checkpoints=self.has_checkpoints
             )
@@ -263,7 +263,7 @@ class OtherRoles(Frozen):
 
     def _is_emptied(self, world: World, node: str) -> bool:
         """Return whether no role is assumed to be on the node, because it was drained and nothing has failed yet."""
-        has_failed = any(isinstance(world.steps[index].act, Fault) for index in world.done)
+        has_failed = any(isinstance(world.steps[index].act, Fault) for index in world.progress.done)
         return self.always_drains and world.cluster.nodes[node].paused and not has_failed
 
     def _delays_leave_unexpectedly(self, world: World) -> bool:
@@ -278,7 +278,7 @@ class OtherRoles(Frozen):
         """Verify what the other parts assume of this one. Raises NotSeparable."""
         if _has_other_effects(world) or self._delays_leave_unexpectedly(world):
             raise NotSeparable
-        watch = world.about(SUBJECT)[0].operation
+        watch = world.operations.about(SUBJECT)[0].operation
         assert isinstance(watch, Watch)
         members = Members.of(world.cluster)
         has_changed = members != watch.members
@@ -321,7 +321,7 @@ class OtherRoles(Frozen):
             own = (GroupLeft(node, group) for group in self.watched if cluster.groups[group].owner == node)
             if record.leaving and cluster.is_active(node) and not all(left.holds(cluster) for left in own):
                 world.start(watch, ())
-            elif watch in world.by_operation:
+            elif watch in world.operations:
                 world.kill(lambda operation: type(operation) is WatchLeave, node)
 
     def _is_busy(self, world: World) -> bool:
@@ -367,7 +367,7 @@ def _only_awaits_faults(world: World) -> bool:
 def _has_other_effects(world: World) -> bool:
     """Return whether roles can now affect each other in a way that nothing here stands for."""
     cluster = world.cluster
-    if world.saves or world.disk.offline or may_block(cluster):
+    if world.checkpoints.saves or world.disk.offline or may_block(cluster):
         return True
     # A role that a drain cannot move keeps the node from being paused.
     if any(node.mode is Mode.SPLIT or (node.drained and not node.paused) for node in cluster.nodes.values()):
