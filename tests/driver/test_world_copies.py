@@ -18,9 +18,9 @@ PARTS = ["database", "beats", "operations", "progress", "checkpoints", "faults",
 
 
 def add_field(part, monkeypatch):
-    """Return the part as if its class had one more field, which contains a list inside a dictionary."""
+    """Return the part as if its class had one more field, an optional dictionary of lists."""
     kind = type(part)
-    extended = defstruct(kind.__name__, [("added", dict, {})], bases=(kind,), kw_only=True)
+    extended = defstruct(kind.__name__, [("added", dict[str, list[int]] | None, None)], bases=(kind,), kw_only=True)
     monkeypatch.setitem(IGNORED_FIELDS, extended, IGNORED_FIELDS.get(kind, frozenset()))
     return extended(**asdict(part), added={"A": [1]})
 
@@ -47,10 +47,10 @@ def test_a_new_field_is_copied_and_fingerprinted(name, monkeypatch):
         setattr(world, name, extended)
 
     other, fingerprints = world.copy(), Fingerprints()
-    assert fingerprints._object(other) == fingerprints._object(world)
+    assert fingerprints._part(other) == fingerprints._part(world)
     get_part(other).added["A"].append(2)
     assert extended.added == {"A": [1]}
-    assert fingerprints._object(other) != fingerprints._object(world)
+    assert fingerprints._part(other) != fingerprints._part(world)
 
 
 def test_every_part_is_tested():

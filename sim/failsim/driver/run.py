@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os.path
 from collections.abc import Callable, Container, Iterator
-from copy import copy
 from functools import partial
 from typing import Any
 
@@ -170,7 +169,8 @@ class ActiveRun:
         world.clock.drain()
 
     def copy(self) -> ActiveRun:
-        other = copy(self)
+        other = ActiveRun.__new__(ActiveRun)  # `copy.copy` is several times slower
+        vars(other).update(vars(self))
         other.world = self.world.copy()
         other.limit = self.limit.copy()
         return other

@@ -11,8 +11,6 @@ Invariant: both kinds of run produce byte-identical histories. A beat runs first
 Units:     microseconds of simulated time.
 """
 
-from __future__ import annotations
-
 from failsim.cluster.state import ClusterState
 from failsim.driver.core.backend import Clock
 from failsim.driver.core.mutable import Mutable

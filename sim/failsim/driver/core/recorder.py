@@ -1,7 +1,5 @@
 """Records the events of a run and feeds them to the ledger, which tracks which write is stored where."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from failsim.driver.core.mutable import Mutable

@@ -3,12 +3,10 @@
 Units:     microseconds of simulated time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any, Self
 
-from failsim.checkpoint.effects import Checkpoint
+from failsim.checkpoint.effects import Checkpoint, Op
 from failsim.checkpoint.store import Tenure
 from failsim.cluster.components.copies import Copy
 from failsim.cluster.effects import Operation
@@ -74,7 +72,7 @@ class Operations(Mutable):
         """Return the operations on this subject, in the order in which they started."""
         return tuple(map(self.by_number.__getitem__, self.by_subject.get(subject, ())))
 
-    def add(self, operation: Operation, because: tuple[int, ...], generator: Any) -> RunningOperation:
+    def add(self, operation: Operation, because: tuple[int, ...], generator: Op[None]) -> RunningOperation:
         number = self.last_number = self.last_number + 1
         subject = operation.subject
         running = self.by_number[number] = RunningOperation(number, operation, because, subject, generator)

@@ -308,7 +308,7 @@ class Fingerprints:
 
         judged = state_key.state_key(get_run_monitor(world), self._future(open_steps))
         assert isinstance(world.disk, QuorumDisk)
-        parts = self._object(world), self._cluster(world.cluster), self._disk(world.disk)
+        parts = self._part(world), self._cluster(world.cluster), self._disk(world.disk)
         return *parts, judged, open_steps, frozenset(replies), frozenset(saves)
 
     def _future(self, open_steps: frozenset[int]) -> state_key.FutureEvents:
@@ -403,7 +403,7 @@ class Fingerprints:
         series = beats._series
         for name in sorted(filter(self._is_read, series)):
             counted += *name, series[name].since, series[name].interval
-        return self._object(beats), self._list(counted)
+        return self._part(beats), self._list(counted)
 
     def _is_read(self, series: tuple[str, str]) -> bool:
         """Return whether the phase of this timer and subject can still matter."""
@@ -426,7 +426,7 @@ class Fingerprints:
         plans = databases.known  # never changed, only replaced
         if id(plans) not in self._cached:
             self._cached[id(plans)] = plans, self._value_ids[self._dict(plans)]
-        return self._object(databases)
+        return self._part(databases)
 
     def _machine(self, machine: SimulatedMachine) -> object:
         """Return the key of a machine's registry, watches and open keys, ignoring handle numbers."""
@@ -490,6 +490,10 @@ class Fingerprints:
         kind: type = type(value)
         return kind, self._list(_field_getter(kind, *getattr(value, "__dict__", ()))(value))
 
+    def _part(self, part: Mutable) -> object:
+        """Like `_object`, but faster: a field always has the same type of part, and a part has no `__dict__`."""
+        return self._list(_field_getter(type(part))(part))
+
     def _scalar(self, value: object) -> object:
         """Return the key of a number or string of a special type, such as a script's `[long]`: value and attributes."""
         return value, self._object(value)
@@ -515,7 +519,7 @@ _WALKS: dict[type, Walk] = {
     KeyTree: lambda _, tree: tree.digest,
     KeyPath: lambda _, path: path.names,
     msgspec.Struct: Fingerprints._struct,
-    Mutable: Fingerprints._object,
+    Mutable: Fingerprints._part,
     dict: Fingerprints._dict,
     set: Fingerprints._set,
     frozenset: Fingerprints._set,
