@@ -135,15 +135,12 @@ class QuorumStore(ABC):
         """Return the version that a save of the checkpoint would get now."""
         return int(self.look_up(store.next_version, self._slot(checkpoint)))
 
-    def save(self, checkpoint: Checkpoint, tree: KeyTree, host: str) -> Win32 | None:
-        """Store an image durably, or return an error and leave the stored images unchanged."""
-        return self._put(checkpoint, tree, host)
-
     def delete(self, checkpoint: Checkpoint, host: str) -> Win32 | None:
         """Remove the checkpoint's images. Return an error or None."""
-        return self._put(checkpoint, None, host)
+        return self.save(checkpoint, None, host)
 
-    def _put(self, checkpoint: Checkpoint, tree: KeyTree | None, host: str) -> Win32 | None:
+    def save(self, checkpoint: Checkpoint, tree: KeyTree | None, host: str) -> Win32 | None:
+        """Store an image durably, or return an error and leave the stored images unchanged. None removes them."""
         error = self._writable()
         if error is not None:
             return error

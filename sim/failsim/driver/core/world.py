@@ -155,11 +155,11 @@ class World(Mutable, kw_only=True):
     beats: Beats  # the periodic timers: heartbeats, polls and renewals
 
     operations: Operations = field(default_factory=Operations)  # everything that is running
-    progress: StepProgress = field(default_factory=StepProgress)  # how far the steps have come
+    progress: StepProgress  # how far the steps have come
     scripts: dict[int, RunningScript] = {}  # the script of each step that has started one, by the step's index
     checkpoints: Checkpoints = field(default_factory=Checkpoints)  # the saves in progress
     faults: Faults = field(default_factory=Faults)  # the faults in effect
-    processes: Processes = field(default_factory=Processes)  # services started by hand, and health polls
+    processes: Processes  # services started by hand, and health polls
     bystanders: Bystanders | None = None  # the roles that a search leaves unsimulated
 
     def copy(self) -> Self:

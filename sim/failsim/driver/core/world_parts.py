@@ -15,7 +15,7 @@ from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.history.events import Trigger
 from failsim.json_types import Frozen
-from failsim.registry import EMPTY, KeyPath, KeyTree, Win32
+from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Case, Fault
 from failsim.windows.filesystem import FileContent, FileLocation
 
@@ -31,11 +31,11 @@ class WorldSettings(Frozen):
     """The user has set the end of the run with `until`."""
     has_stand_ins: bool
     """The registries contain stand-ins, for the keys and values that the cluster file does not list."""
-    open_keys: KeyTree = EMPTY
+    open_keys: KeyTree
     """The keys that may have more values and subkeys than the cluster file lists."""
-    examples: KeyTree = EMPTY
+    examples: KeyTree
     """The part of the registry that is only a product's defaults, and not data from the user's cluster."""
-    applications: tuple[str, ...] = ()
+    applications: tuple[str, ...]
     """The resources whose process is a Python application, or a recording of one."""
     on_stop: Callable[[Any], bool] | None = None
     """Called when such an application begins to stop. Returns whether to wait for it. None for a recording."""
