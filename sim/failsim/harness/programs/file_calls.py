@@ -449,35 +449,44 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
         raise make_error(21, file.name)
     if verb in ("", "wrote to") and is_locked(file, find_region(descriptor, sys.maxsize if length < 0 else length)):
         raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
-    if verb:
-        outside(restoring.remember_again, process.session.storage, file.path)
-    is_sync, local = verb == "synced", process.session.storage.cache.local
-    if is_sync:
-        check_sync(descriptor)
-    if verb and not file.mount:
-        (local.discard if is_sync or file.writes_through else local.add)(_identify(file.status))
-    if not (verb or file.mount):
-        check_log_read(process, file.path)
     if not verb:
+        if not file.mount:
+            check_log_read(process, file.path)
         return function(*arguments)
 
-    if file.mount and not is_sync:
+    outside(restoring.remember_again, process.session.storage, file.path)
+    if verb == "synced":  # a real sync would only take time
+        check_sync(descriptor)
+        _sync(process, file)
+        return None
+
+    cache = process.session.storage.cache
+    if file.mount:
         _prepare_change(process, file.path)
+    elif not file.writes_through:
+        cache.local.add(_identify(file.status))
     size = fstat(descriptor).st_size
-    result = None if is_sync else function(*arguments)  # a real sync would only take time
-    if not is_sync:
-        date_change(process, descriptor)
-    if not file.mount:
-        return result
-    is_append = verb == "wrote to" and length > 1 and fstat(descriptor).st_size == size + length
+    result = function(*arguments)
+    date_change(process, descriptor)
+
+    is_append = file.mount and verb == "wrote to" and length > 1 and fstat(descriptor).st_size == size + length
     # One sector is written atomically (Microsoft, "WriteFile"), but sooner or later, a log's record spans two.
     if is_append and (size or length > _SECTOR or outside(local_files.is_log, process.session, file.path)):
-        process.session.storage.cache.set_torn_size(file.path, size + length // 2)
-    if is_sync or file.writes_through:
-        outside(process.session.storage.cache.sync, file.path)
-    if not is_sync:
+        cache.set_torn_size(file.path, size + length // 2)
+    if file.writes_through:
+        _sync(process, file)
+    if file.mount:
         report_change(process, verb, file.name)
     return result
+
+
+def _sync(process: ProgramProcess, file: OpenFile) -> None:
+    """Record that the file's data is on its disk."""
+    cache = process.session.storage.cache
+    if file.mount:
+        outside(cache.sync, file.path)
+    else:
+        cache.local.discard(_identify(file.status))
 
 
 def _replace_all(module: Any, simulated: Callable[..., Any], *names: str) -> None:
