@@ -81,7 +81,7 @@ def import_cluster(path: str | Path) -> Scenario:
 
     The scenario's `about` lists what was omitted or assumed. Raises `failsim.ClusterError` if it cannot be read.
     """
-    return mark_guessed_owners(*_read_collected(path))
+    return mark_guessed_owners(*read_collected(path))
 
 
 def mark_guessed_owners(found: ImportedScenario, scenario: Scenario) -> Scenario:
@@ -99,11 +99,11 @@ def mark_guessed_owners(found: ImportedScenario, scenario: Scenario) -> Scenario
     return replace(scenario, unknown_checkpoints=(*scenario.unknown_checkpoints, *guessed))
 
 
-def _read_collected(path: str | Path) -> tuple[ImportedScenario, Scenario]:
+def read_collected(path: str | Path, *, with_notes: bool = True) -> tuple[ImportedScenario, Scenario]:
     from failsim.inventory.conversion import convert  # noqa: PLC0415 - only for a collected cluster
     from failsim.inventory.reader import read_cluster  # noqa: PLC0415
 
-    return convert(read_cluster(path), partial(scenario_imported, with_notes=True))
+    return convert(read_cluster(path), partial(scenario_imported, with_notes=with_notes))
 
 
 def scenario_imported(found: ImportedScenario, *, with_notes: bool = False) -> Scenario:
@@ -572,7 +572,7 @@ def load_designs(cluster: ScenarioOrPath | Design) -> list[Design]:
     if isinstance(cluster, Design):
         return [cluster]
     if isinstance(cluster, str | PathLike) and is_collected(Path(cluster)):
-        imported, scenario = _read_collected(fspath(cluster))
+        imported, scenario = read_collected(fspath(cluster))
         document = {key: section for key, section in imported.document.items() if key in SECTIONS}
         return [Design(fspath(cluster), scenario, document, dict(imported.files), collected=imported.collected)]
     if isinstance(cluster, Mapping):

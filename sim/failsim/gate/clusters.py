@@ -3,7 +3,7 @@
 from pathlib import Path
 from typing import NamedTuple
 
-from failsim.api import mark_guessed_owners, scenario_imported
+from failsim.api import mark_guessed_owners, read_collected
 from failsim.cluster.profile import Profile
 from failsim.inventory.model import is_collected
 from failsim.scenario.loader import load
@@ -23,16 +23,10 @@ def load_cluster(name: str | None, profile: str | None = None) -> LoadedCluster:
     if name is None:
         return LoadedCluster()
     if is_collected(Path(name)):
-        scenario, remarks = _import(name)
+        imported, scenario = read_collected(name, with_notes=False)
+        scenario = mark_guessed_owners(imported, scenario)
+        remarks = tuple(map(escape_to_one_line, imported.notes))
     else:
         scenario = load(name)
         remarks = scenario.remarks
     return LoadedCluster(scenario if profile is None else scenario.under(Profile(profile)), remarks)
-
-
-def _import(name: str) -> tuple[Scenario, tuple[str, ...]]:
-    from failsim.inventory.conversion import convert  # noqa: PLC0415 - only for a collected cluster
-    from failsim.inventory.reader import read_cluster  # noqa: PLC0415
-
-    imported, scenario = convert(read_cluster(name), scenario_imported)
-    return mark_guessed_owners(imported, scenario), tuple(map(escape_to_one_line, imported.notes))
