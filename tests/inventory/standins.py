@@ -13,7 +13,9 @@ from pathlib import Path
 from typing import Any
 
 from failsim.cluster import database, reconfiguration
+from failsim.cluster.migration import CLUSTER_LIMIT, HOST_LIMIT
 from failsim.cluster.properties import resource_default
+from failsim.declarations.settings import ONLY_IN_DEFAULTS, effective_value
 from failsim.driver.core.world import World
 from failsim.driver.execution import cmdlet_objects, listings
 from failsim.driver.run import ActiveRun
@@ -114,6 +116,7 @@ class Collector:
                 for name, group in world.cluster.plan.groups.items()
             ],
             "resources": [_resource(world, name, (parameters or {}).get(name, {})) for name in world.cluster.resources],
+            "types": [{"Name": "Virtual Machine", "Private": _list_type_settings(world.plan)}],
             "keys": [
                 (
                     node,
@@ -181,7 +184,13 @@ def _cluster(plan):
     if plan.since("2016"):
         found |= {"CrossSiteDelay": 1000, "CrossSiteThreshold": 20, "PreferredSite": ""}
         found |= {"ResiliencyLevel": "AlwaysIsolate", "ResiliencyDefaultPeriod": 240}
-    return found | _values(plan.properties)
+    limit = {name: value for name, value in plan.defaults.items() if name == CLUSTER_LIMIT}  # the loader moves it there
+    return found | limit | _values(plan.properties)
+
+
+def _list_type_settings(plan):
+    names = (name for name in ONLY_IN_DEFAULTS if name != HOST_LIMIT)  # that one is Hyper-V's
+    return [{"Name": name, "Value": effective_value(plan, name)} for name in names]
 
 
 def _pool_property(plan: Any) -> dict[str, int]:

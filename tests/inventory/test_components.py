@@ -1,15 +1,13 @@
 """Storage, networks and health settings are imported, or reported as unknown."""
 
 import json
-import re
-from importlib.resources import files
 
 import pytest
 
 import failsim
 from failsim.cluster.components.health import read_settings
 from failsim.cluster.network import WITNESS
-from failsim.declarations.settings import CLUSTER_SETTINGS, SETTINGS, default_value, effective_value
+from failsim.declarations.settings import effective_value
 from failsim.inventory.components import convert_networks
 from failsim.inventory.reader import read_cluster
 from failsim.simulated.run import start_run
@@ -133,15 +131,3 @@ def test_collector_reads_storage_and_networks(tmp_path, pool):
 def test_drain_on_shutdown_is_imported(tmp_path, value):
     plan, _ = imported(tmp_path, {"Type": "Virtual Machine"}, properties={"DrainOnShutdown": value})
     assert effective_value(plan, "DrainOnShutdown") == value
-
-
-@pytest.mark.parametrize("name", CLUSTER_SETTINGS)
-def test_every_cluster_setting_is_collected_and_imported(tmp_path, name):
-    script = files("failsim").joinpath("data", "collector.ps1").read_text(encoding="utf-8")
-    (collected,) = re.findall(r"Get-Common \(Get-Cluster\)([^}]+)", script)
-    assert name in re.findall(r"\w+", collected)
-
-    default = default_value(imported(tmp_path, {"Type": "Virtual Machine"})[0], name)
-    value = default + 1 if default < SETTINGS[name].highest else default - 1
-    plan, _ = imported(tmp_path, {"Type": "Virtual Machine"}, properties={name: value})
-    assert effective_value(plan, name) == value

@@ -113,7 +113,7 @@ def test_settings_are_read_from_the_objects_that_json_nests(tmp_path):
     resources = [{**RESOURCES[0], "OwnerGroup": role, "Cluster": {"Name": "C", **CLUSTER}}]
     plan = failsim.import_cluster(export(tmp_path, {"nodes": NODES, "resources": resources})).cluster
     assert plan.timing.counts["heartbeats_missed"] == 30
-    assert list(plan.groups["Orders"].properties) == ["FailoverThreshold", "FailoverPeriod", "Priority"]
+    assert set(plan.groups["Orders"].properties) == {"FailoverThreshold", "FailoverPeriod", "Priority"}
 
 
 def test_storage_key_in_an_export_is_not_imported(tmp_path):

@@ -11,10 +11,10 @@ import pytest
 import failsim
 from failsim.cluster.profile import GENERATIONS, Profile
 from failsim.declarations.defaults import NEVER
-from failsim.declarations.properties import ObjectKind
 from failsim.declarations.settings import (
     ONLY_IN_DEFAULTS,
     SETTINGS,
+    ObjectKind,
     default_value,
     effective_value,
     has_setting,

@@ -8,8 +8,9 @@ import failsim
 from failsim.cluster import database
 from failsim.cluster.migration import MIGRATION_SETTINGS
 from failsim.cluster.network import WITNESS, Role
-from failsim.declarations.properties import ObjectKind, Situation, list_properties
+from failsim.declarations.properties import Situation, list_properties
 from failsim.declarations.resource_types import ResourceType, find_type_name
+from failsim.declarations.settings import ObjectKind
 from failsim.scenario.property_spelling import KEYS, SIMULATED
 from failsim.syntax.dependency_expression import parse_dependency_expression
 

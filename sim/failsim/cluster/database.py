@@ -22,7 +22,7 @@ from failsim.cluster.plan import ClusterPlan, GroupPlan, QuorumPlan, ResourcePla
 from failsim.cluster.properties import with_cluster_properties
 from failsim.cluster.votes import Model
 from failsim.declarations.defaults import NEVER
-from failsim.declarations.settings import CLUSTER_SETTINGS, SETTINGS, find_setting
+from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, RESOURCE, ROLE, SETTINGS, find_setting
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.tree import NameMap
 
@@ -30,17 +30,7 @@ T = TypeVar("T")
 
 ROOT = KeyPath.parse("Cluster")
 
-COMMON = {
-    "Description": "text",
-    "RestartAction": "number",
-    "RestartThreshold": "number",
-    "RestartPeriod": "number",
-    "RetryPeriodOnFailure": "number",
-    "LooksAlivePollInterval": "number",
-    "IsAlivePollInterval": "number",
-    "PendingTimeout": "number",
-    "RestartDelay": "number",
-}
+COMMON = {"Description": "text"} | NUMERIC_PROPERTIES[RESOURCE]
 """Common properties, kept in the resource's own key; all others are private and live below `Parameters`."""
 
 PRIVATE = {
@@ -79,23 +69,20 @@ MORE_PRIVATE = {
     "SqlDumperDumpPath": "text",
     "SqlDumperDumpTimeOut": "number",
 }
-"""Other documented private properties, which a cluster file may list. Commands treat them like any other name."""
+"""Other documented private properties, which a cluster file may list. Commands treat them like any other name.
+
+Under `properties`, a value of another kind is an error. A private setting needs no entry: it gets a warning instead.
+"""
 
 GROUP_COMMON = {
     "Description": "text",
-    "FailoverThreshold": "number",
-    "FailoverPeriod": "number",
-    "AutoFailbackType": "number",
-    "FailbackWindowStart": "number",
-    "FailbackWindowEnd": "number",
+    **NUMERIC_PROPERTIES[ROLE],
     "AntiAffinityClassNames": "list",
-    "Priority": "number",
-    "ResiliencyPeriod": "number",
     "PreferredSite": "list",
 }
 """A group's common properties, as far as they are modelled (facts 67, 69, 216-218). A list may be one string."""
 
-CLUSTER_COMMON = {"PreferredSite": "text"} | dict.fromkeys(CLUSTER_SETTINGS, "number")
+CLUSTER_COMMON = {"PreferredSite": "text"} | NUMERIC_PROPERTIES[CLUSTER]
 """The cluster's common properties, as far as they are modelled, other than the quorum settings."""
 
 TIME_UNITS = {name: each.unit for name, each in SETTINGS.items() if each.unit}

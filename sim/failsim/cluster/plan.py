@@ -23,10 +23,10 @@ from failsim.cluster.profile import GENERATIONS, Profile, Span, Timing, longest,
 from failsim.cluster.votes import DISK, Model, QuorumConfiguration
 from failsim.declarations.durations import START, STOP, Duration
 from failsim.declarations.possible_owners import Requirements, ResourceLimits, RoleLimits, combine_requirements
-from failsim.declarations.properties import ObjectKind, Unsimulated
+from failsim.declarations.properties import Unsimulated
 from failsim.declarations.replica_modes import Failover, read_mode
 from failsim.declarations.resource_types import ResourceType, service_of
-from failsim.declarations.settings import SETTINGS, Setting
+from failsim.declarations.settings import SETTINGS, ObjectKind, Setting
 from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS, Check, Move, Runs, TypeSpec
 from failsim.history.layout import Layout
 from failsim.json_types import Frozen, JsonObject

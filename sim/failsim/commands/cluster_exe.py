@@ -52,8 +52,7 @@ from failsim.commands.requests import (
     ResourceVerb,
     SetParameters,
 )
-from failsim.declarations.properties import ObjectKind
-from failsim.declarations.settings import SETTINGS, SWITCH, Setting
+from failsim.declarations.settings import SETTINGS, SWITCH, ObjectKind, Setting
 from failsim.registry import Value
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression

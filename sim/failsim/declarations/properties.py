@@ -2,34 +2,23 @@
 
 Each is either irrelevant to failover, or relevant in some situations. A relevant one with another value than its
 default is an assumption, which a result shows in full if its run meets such a situation.
-Typed and collected clusters, and commands, all use this table. `failsim.cluster.database` has the simulated ones.
+Typed and collected clusters, and commands, all use this table. A row in `settings.SETTINGS` overrides an entry.
 """
 
 import re
-from collections.abc import Iterator
 from enum import StrEnum
 from functools import cache
 from typing import Any
 
 import msgspec
 
+from failsim.declarations.settings import NUMERIC_PROPERTIES, ObjectKind
 from failsim.history.notes import (
     ScenarioNote,
     make_assumption,
     summarize_names,
 )
 from failsim.json_types import Frozen
-
-
-class ObjectKind(StrEnum):
-    """The holder of a property. `PRIVATE` stands for the private properties of Microsoft's resource types."""
-
-    CLUSTER = "cluster"
-    NODE = "node"
-    NETWORK = "network"
-    ROLE = "role"
-    RESOURCE = "resource"
-    PRIVATE = "private"
 
 
 class Situation(StrEnum):
@@ -103,26 +92,24 @@ def read_data_file(name: str, shape: type) -> Any:
     return msgspec.toml.decode(files("failsim.declarations").joinpath(name).read_bytes(), type=shape)
 
 
-def _read_tables() -> dict[ObjectKind, _Section]:
-    tables: dict[ObjectKind, _Section] = read_data_file("properties.toml", dict[ObjectKind, _Section])
-    return tables
+@cache
+def list_properties(kind: ObjectKind) -> dict[str, Property]:
+    """Return the properties by name. The simulated ones are included, and need no mention either."""
+    section: _Section = read_data_file("properties.toml", dict[ObjectKind, _Section])[kind]
+    listed = dict.fromkeys((*section.irrelevant, *section.simulated), Property()) | section.not_simulated
+    return listed | dict.fromkeys(NUMERIC_PROPERTIES[kind], Property())
 
 
 @cache
-def list_properties(kind: ObjectKind) -> dict[str, Property]:
-    """Return the properties by name. A simulated private one is included, and needs no mention either."""
-    section = _read_tables()[kind]
-    return dict.fromkeys((*section.irrelevant, *section.simulated), Property()) | section.not_simulated
-
-
-def list_relevant(kind: ObjectKind) -> Iterator[str]:
-    return iter(_read_tables()[kind].not_simulated)
+def list_relevant(kind: ObjectKind) -> dict[str, Property]:
+    """Return the properties that can affect failover, but are not simulated."""
+    return {name: each for name, each in list_properties(kind).items() if each.when}
 
 
 @cache
 def find_property(name: str, *kinds: ObjectKind) -> Property | None:
     """Return the first property with this name, in any letter case. Without `kinds`, a relevant one of any kind."""
-    tables = map(list_properties, kinds) if kinds else (each.not_simulated for each in _read_tables().values())
+    tables = map(list_properties, kinds) if kinds else map(list_relevant, ObjectKind)
     return next((each for table in tables for known, each in table.items() if known.lower() == name.lower()), None)
 
 

@@ -1,16 +1,31 @@
 """The numeric settings that failsim simulates, and the value that each has in a cluster.
 
+A row of `SETTINGS` declares a setting. Cluster files, commands, the cluster database and `import` derive their lists
+from it. Only the collector's script repeats the names, and `tests/laws/test_collected_settings.py` compares them.
+
 The model asks about a plan, and the judge about a moment of a history. Both are a `Configuration`, so
 `effective_value` is the only code that combines a stated value with the release, the defaults and the timers.
 A value is in the unit of its property, as Windows stores it.
 """
 
 from collections.abc import Mapping
+from enum import StrEnum
 from typing import Protocol
 
 from failsim.declarations.defaults import GROUP_DEFAULTS, NEVER, RESOURCE_DEFAULTS, Number, Since
-from failsim.declarations.properties import ObjectKind
 from failsim.json_types import Frozen
+
+
+class ObjectKind(StrEnum):
+    """The holder of a property. `PRIVATE` stands for the private properties of Microsoft's resource types."""
+
+    CLUSTER = "cluster"
+    NODE = "node"
+    NETWORK = "network"
+    ROLE = "role"
+    RESOURCE = "resource"
+    PRIVATE = "private"
+
 
 CLUSTER, ROLE, RESOURCE, PRIVATE = ObjectKind.CLUSTER, ObjectKind.ROLE, ObjectKind.RESOURCE, ObjectKind.PRIVATE
 
@@ -22,6 +37,7 @@ SWITCH = {"true": 1, "false": 0}
 
 class Setting(Frozen):
     holder: ObjectKind
+    """The cluster, a role or a resource. A node's vote and a network's role are keys of a cluster file instead."""
 
     default: int | Number = NEVER
     """Unless `failsim.declarations.defaults` has one for each profile."""
@@ -36,6 +52,12 @@ class Setting(Frozen):
 
     lowest: int = 0
     highest: int = NEVER
+
+    can_be_never: bool = False
+    """Whether `NEVER` turns off what the default does. Otherwise, `import` takes that value for "not set"."""
+
+    only_in_defaults: bool = False
+    """Whether it belongs to a resource type or to Hyper-V. A file states it under the cluster's `defaults:`."""
 
     words: dict[str, int] = {}
     """The names of its values, in lower case and without spaces."""
@@ -75,7 +97,7 @@ SETTINGS = {
     "RestartThreshold": Setting(RESOURCE),
     "RestartPeriod": Setting(RESOURCE, unit="ms"),
     "RestartDelay": Setting(RESOURCE, unit="ms"),
-    "RetryPeriodOnFailure": Setting(RESOURCE, unit="ms"),
+    "RetryPeriodOnFailure": Setting(RESOURCE, unit="ms", can_be_never=True),
     "LooksAlivePollInterval": Setting(RESOURCE, unit="ms", timer="looks_alive"),
     "IsAlivePollInterval": Setting(RESOURCE, unit="ms", timer="is_alive"),
     "PendingTimeout": Setting(RESOURCE, unit="ms", timer="pending_timeout"),
@@ -96,18 +118,21 @@ SETTINGS = {
     "ResiliencyPeriod": Setting(ROLE, since="2016", unit="s"),
     "DrainOnShutdown": Setting(CLUSTER, 1, since="2012 R2", words=SWITCH),
     "MaximumParallelMigrations": Setting(CLUSTER, 1, since="2022"),
-    "MoveTypeThreshold": Setting(CLUSTER, _MOVE_THRESHOLD),  # of the resource type, so only `defaults:` states it
-    "MaximumVirtualMachineMigrations": Setting(CLUSTER, _MIGRATION_LIMIT),  # of Hyper-V, so the same applies
+    "MoveTypeThreshold": Setting(CLUSTER, _MOVE_THRESHOLD, only_in_defaults=True),
+    "MaximumVirtualMachineMigrations": Setting(CLUSTER, _MIGRATION_LIMIT, only_in_defaults=True),
     "DefaultMoveType": Setting(PRIVATE, highest=4),
     "NotMonitoredInCluster": Setting(PRIVATE, 0, highest=1, words=SWITCH),
     "AutomaticCriticalErrorAction": Setting(PRIVATE, 1, highest=1, words={"pause": 1, "none": 0}),
     "AutomaticCriticalErrorActionTimeout": Setting(PRIVATE, 30, unit="min"),
 }
 
-ONLY_IN_DEFAULTS = "MoveTypeThreshold", "MaximumVirtualMachineMigrations"
+ONLY_IN_DEFAULTS = [name for name, each in SETTINGS.items() if each.only_in_defaults]
 
-CLUSTER_SETTINGS = [name for name, each in SETTINGS.items() if each.holder is CLUSTER and name not in ONLY_IN_DEFAULTS]
-"""Those that Get-Cluster lists. Files, commands and `import` accept each one. The collector has its own list."""
+NUMERIC_PROPERTIES = {
+    kind: {name: "number" for name, each in SETTINGS.items() if each.holder is kind and not each.only_in_defaults}
+    for kind in ObjectKind
+}
+"""The settings that each kind of object has as properties, with their kind of value."""
 
 SINCE = {name: each.since for name, each in SETTINGS.items() if each.since} | {"PreferredSite": "2016"}
 

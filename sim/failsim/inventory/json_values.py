@@ -72,12 +72,10 @@ def dependencies(given: object) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
-def as_number(given: object, names: dict[int, str] | None = None) -> int | None:
-    """Convert a number, its text, or one of the `names` of an enum's values. Return None for anything else."""
-    text = as_text(given).strip().lower()
-    if re.fullmatch(r"-?[0-9]{1,20}", text):
-        return int(text)
-    return next((number for number, name in (names or {}).items() if name.lower() == text), None)
+def as_number(given: object) -> int | None:
+    """Convert a number or its text. Return None for anything else."""
+    text = as_text(given).strip()
+    return int(text) if re.fullmatch(r"-?[0-9]{1,20}", text) else None
 
 
 def as_dict(given: object) -> JsonObject:

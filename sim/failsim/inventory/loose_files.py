@@ -16,15 +16,14 @@ from contextlib import contextmanager
 from pathlib import PurePosixPath
 from typing import Any
 
-from failsim.declarations.properties import ObjectKind, list_relevant
+from failsim.declarations.properties import list_relevant
+from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, PRIVATE, RESOURCE, ROLE
 from failsim.inventory.archive import COLLECT_HINT, Files
 from failsim.inventory.cmdlet_output import Row, is_truncated, parse_rows
 from failsim.inventory.json_values import NODE_STATES, as_dict, as_list, as_text
 from failsim.inventory.model import (
     CLUSTER_PROPERTIES,
     GROUP_PROPERTIES,
-    PLACEMENT_PROPERTIES,
-    RESOURCE_PROPERTIES,
     RESTART_PROPERTIES,
     ClusterError,
     Unread,
@@ -59,8 +58,6 @@ MAX_LISTED_FILES = 12
 
 READ_ERRORS = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
 """The exceptions that reading any kind of file may raise."""
-
-_ROLE_PROPERTIES = (*GROUP_PROPERTIES, *PLACEMENT_PROPERTIES)
 
 # An optional byte order mark, then "Windows Registry Editor Version 5.00" or "REGEDIT4".
 _REG_FILE_HEADER = re.compile(rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4)")
@@ -124,9 +121,7 @@ class ClusterBuilder:
     def take_database(self, tree: KeyTree) -> None:
         r"""Add the tree of `HKLM\Cluster`. It refers to nodes by id, and to resources by GUID."""
         self.cluster = self.cluster or str(_read_value(tree, "ClusterName") or "")
-        self.properties = (
-            _select(_as_row(tree), (*CLUSTER_PROPERTIES, *list_relevant(ObjectKind.CLUSTER))) | self.properties
-        )
+        self.properties = _select(_as_row(tree), (*CLUSTER_PROPERTIES, *list_relevant(CLUSTER))) | self.properties
 
         node_names = {}
         for node_id, node in _subkeys(tree, "Nodes"):
@@ -140,7 +135,7 @@ class ClusterBuilder:
             preferred = [
                 node_names[owner] for owner in _read_strings(group, "PreferredOwners") if node_names.get(owner)
             ]
-            properties = _select(_as_row(group), _ROLE_PROPERTIES)
+            properties = _select(_as_row(group), GROUP_PROPERTIES)
             self._add_entry(self.groups, name, PreferredOwners=preferred, Properties=properties)
             for guid in _read_strings(group, "Contains"):
                 group_of[upcase(guid)] = name
@@ -200,8 +195,8 @@ class ClusterBuilder:
     def _add_object(self, row: Row) -> bool:
         """Add the cluster, a fault domain, a resource, a group or a node."""
         properties = _select(row, CLUSTER_PROPERTIES)
-        if properties.keys() - {"PreferredSite"}:  # a group has that property too
-            self.properties = properties | _select(row, list_relevant(ObjectKind.CLUSTER)) | self.properties
+        if properties.keys() - {"PreferredSite", *list_relevant(ROLE)}:  # a group has those too
+            self.properties = properties | _select(row, list_relevant(CLUSTER)) | self.properties
             self.cluster = self.cluster or self._full_name(row.get("name"))
             return True
 
@@ -225,7 +220,7 @@ class ClusterBuilder:
             return self._add_listed_node(_node_properties(row))
         if _select(row, RESTART_PROPERTIES).keys() - {"PendingTimeout"}:  # a resource type has that too
             return self._add_resource(row)
-        return bool(_select(row, _ROLE_PROPERTIES)) and self._add_group(row)
+        return bool(_select(row, GROUP_PROPERTIES)) and self._add_group(row)
 
     def _full_name(self, given: object) -> str:
         """Return an object's name. If it is truncated, record that and return ""."""
@@ -273,7 +268,7 @@ class ClusterBuilder:
             OwnerNode=self._add_owner(row.get("ownernode")),
             State=row.get("state"),
             PreferredOwners=_parse_list(row.get("preferredowners")),
-            Properties=_select(row, (*_ROLE_PROPERTIES, *list_relevant(ObjectKind.ROLE))),
+            Properties=_select(row, (*GROUP_PROPERTIES, *list_relevant(ROLE))),
         )
         return bool(entry)
 
@@ -295,7 +290,7 @@ class ClusterBuilder:
             State=row.get("state"),
             Type=self._full_name(row.get("resourcetype") or row.get("type")),
             RegistryCheckpoints=_parse_list(row.get("registrycheckpoints")),
-            Properties=_select(row, (*RESOURCE_PROPERTIES, *list_relevant(ObjectKind.RESOURCE))),
+            Properties=_select(row, (*NUMERIC_PROPERTIES[RESOURCE], *list_relevant(RESOURCE))),
         )
         return bool(entry)
 
@@ -378,9 +373,7 @@ def _read_values(tree: KeyTree) -> JsonObject:
 
 
 def _as_row(tree: KeyTree) -> Row:
-    return {
-        name.lower(): list(value) if isinstance(value, tuple) else value for name, value in _read_values(tree).items()
-    }
+    return _lowercase_keys(_read_values(tree))
 
 
 def _read_strings(tree: KeyTree, name: str) -> list[str]:
@@ -391,9 +384,8 @@ def _read_strings(tree: KeyTree, name: str) -> list[str]:
 
 
 def _read_parameters(tree: KeyTree) -> JsonObject:
-    """Return only the parameters that identify the service. The others are not needed and may be secret."""
-    parameters = {name: _read_value(tree, name) for name in ("ServiceName", "InstanceName")}
-    return {name: value for name, value in parameters.items() if isinstance(value, str) and value}
+    """Return only the settings, and the parameters that identify the service. The others may be secret."""
+    return _select(_as_row(tree), ("ServiceName", "InstanceName", *NUMERIC_PROPERTIES[PRIVATE]))
 
 
 # --- files ------------------------------------------------------------------------------------------------------

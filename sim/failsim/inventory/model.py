@@ -13,7 +13,7 @@ import msgspec
 
 from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
 from failsim.declarations.resource_types import ResourceType
-from failsim.declarations.settings import CLUSTER_SETTINGS, SETTINGS
+from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, ROLE
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
 from failsim.registry.files import with_end
@@ -34,23 +34,18 @@ RESTART_PROPERTIES = (
     "RetryPeriodOnFailure",
     "PendingTimeout",
 )
-"""The common properties that control how a failed resource is restarted."""
-RESOURCE_PROPERTIES = (*RESTART_PROPERTIES, "LooksAlivePollInterval", "IsAlivePollInterval")
-GROUP_PROPERTIES = (
-    "AutoFailbackType",
-    "FailbackWindowStart",
-    "FailbackWindowEnd",
-    "FailoverThreshold",
-    "FailoverPeriod",
+"""Printed output with one of these is about a resource. They are a signature, not all that is imported."""
+
+GROUP_PROPERTIES = (*NUMERIC_PROPERTIES[ROLE], "AntiAffinityClassNames", "PreferredSite")
+"""A group's common properties that affect availability."""
+
+CLUSTER_PROPERTIES = (
+    *NUMERIC_PROPERTIES[CLUSTER],
+    "PreferredSite",
+    "DynamicQuorum",
+    "LowerQuorumPriorityNodeId",
+    "S2DEnabled",
 )
-"""The group properties that control failover and failback."""
-PLACEMENT_PROPERTIES = ("Priority", "AntiAffinityClassNames", "PreferredSite", "ResiliencyPeriod")
-"""The group properties that control where and when a role starts."""
-HEARTBEAT_PROPERTIES = ("SameSubnetDelay", "SameSubnetThreshold", "CrossSiteDelay", "CrossSiteThreshold")
-POSITIVE_PROPERTIES = [name for name in CLUSTER_SETTINGS if SETTINGS[name].lowest]
-"""The cluster's numeric properties that cannot be 0 in a scenario."""
-NUMERIC_PROPERTIES = [name for name in CLUSTER_SETTINGS if not SETTINGS[name].lowest]
-CLUSTER_PROPERTIES = (*CLUSTER_SETTINGS, "PreferredSite", "DynamicQuorum", "LowerQuorumPriorityNodeId", "S2DEnabled")
 """The cluster's common properties that affect availability."""
 
 

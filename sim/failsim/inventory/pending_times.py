@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from itertools import groupby
 
-from failsim.inventory.json_values import as_number
+from failsim.declarations.settings import RESOURCE
 from failsim.inventory.model import Cluster, Resource, StateChange
+from failsim.inventory.settings import select_numbers
 from failsim.json_types import JsonObject
 from failsim.registry import upcase
 
@@ -60,9 +61,7 @@ class PendingTimes:
             )
 
     def _add(self, resource: Resource, timer: str, times: list[int]) -> None:
-        timeout = as_number(resource.properties.get("PendingTimeout"))
-        if timeout is None or not 0 < timeout < 0xFFFFFFFF:
-            timeout = PENDING_TIMEOUT
+        timeout = select_numbers(resource.properties, RESOURCE).get("PendingTimeout") or PENDING_TIMEOUT
         plausible = [time for time in times if time < timeout]
         if len(plausible) < len(times):
             self.too_long[resource.name] = None

@@ -5,10 +5,20 @@ Unknown: a setting that was not collected gets the release's default. Every resu
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from failsim.declarations.properties import ObjectKind, list_properties
+from failsim.cluster.properties import CROSS_SITE, SAME_SUBNET
+from failsim.declarations.defaults import NEVER
+from failsim.declarations.properties import list_relevant
 from failsim.declarations.resource_types import ResourceType
+from failsim.declarations.settings import (
+    CLUSTER,
+    NUMERIC_PROPERTIES,
+    ONLY_IN_DEFAULTS,
+    ROLE,
+    SETTINGS,
+    ObjectKind,
+    read_number,
+)
 from failsim.history.notes import NODES_NOT_UP
-from failsim.inventory import model
 from failsim.inventory.json_values import as_number, as_text, as_texts
 from failsim.inventory.model import Cluster, Group, Resource, canonical_name, is_same_name
 from failsim.json_types import JsonObject
@@ -23,9 +33,6 @@ QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
 """The quorum types, as Get-ClusterQuorum names them."""
 WITNESS_MODELS: dict[str, str] = {CLOUD_WITNESS: CLOUD, ResourceType.FILE_SHARE_WITNESS: SHARE}
 """The resource types that exist only as a witness."""
-RESILIENCY_LEVELS = {1: "IsolateOnSpecialHeartbeat", 2: "AlwaysIsolate"}
-HIGH_PRIORITY = 3000
-USE_DEFAULT = 0xFFFFFFFF
 
 
 def without_empty(section: Mapping[str, object]) -> JsonObject:
@@ -33,41 +40,46 @@ def without_empty(section: Mapping[str, object]) -> JsonObject:
     return {key: value for key, value in section.items() if value}
 
 
-def select_numbers(properties: dict[str, object], names: Iterable[str]) -> JsonObject:
-    """Return the properties that are explicitly set. Values such as -1 mean the type's default."""
-    values = {name: as_number(properties.get(name), RESILIENCY_LEVELS) for name in names}
-    return {name: value for name, value in values.items() if value is not None and 0 <= value < USE_DEFAULT}
+def select_numbers(properties: dict[str, object], kind: ObjectKind) -> JsonObject:
+    """Return an object's settings, and the other relevant numbers that are no default, so that results name them."""
+    selected = _select_settings(properties, NUMERIC_PROPERTIES[kind])
+    for name, known in list_relevant(kind).items():
+        number = as_number(known.read_value(as_text(properties.get(name))))
+        if number is not None and 0 <= number < NEVER and known.matters(number):
+            selected[name] = number
+    return selected
 
 
-def select_ignored(properties: dict[str, object], kind: ObjectKind) -> JsonObject:
-    """Return the properties that are not simulated and differ from their default, so that results can name them."""
-    known = list_properties(kind)
-    values = {name: known[name].read_value(as_text(value)) for name, value in properties.items() if name in known}
-    return {name: number for name, number in select_numbers(values, values).items() if known[name].matters(number)}
+def _select_settings(properties: dict[str, object], names: Iterable[str]) -> JsonObject:
+    """Return the settings that are set. For one that is not, Windows lists `NEVER`, or 0 if that is out of range."""
+    selected: JsonObject = {}
+    for name in names:
+        setting, number = SETTINGS[name], read_number(name, as_text(properties.get(name)).strip())
+        if number is not None and (setting.lowest <= number < NEVER or (number == NEVER and setting.can_be_never)):
+            selected[name] = number
+    return selected
 
 
 def cluster_settings(cluster: Cluster) -> JsonObject:
-    """Return the scenario's `quorum`, `sites` and `properties`, as far as they are known."""
-    properties = without_empty(select_numbers(cluster.properties, model.POSITIVE_PROPERTIES))
-    properties |= select_numbers(cluster.properties, model.NUMERIC_PROPERTIES) | select_ignored(
-        cluster.properties, ObjectKind.CLUSTER
-    )
+    """Return the scenario's `quorum`, `sites`, `properties` and `defaults`. Each is empty if nothing is known."""
+    properties = select_numbers(cluster.properties, CLUSTER)
     if preferred := _preferred_sites(cluster, cluster.properties):
         properties["PreferredSite"] = preferred[0]
     sites = {_site_name(cluster, site): list(nodes) for site, nodes in (cluster.sites or {}).items()}
-    return without_empty({"quorum": _convert_quorum(cluster), "sites": sites, "properties": properties})
+    quorum, defaults = _convert_quorum(cluster), _select_settings(cluster.properties, ONLY_IN_DEFAULTS)
+    return {"quorum": quorum, "sites": sites, "properties": properties, "defaults": defaults}
 
 
 def role_properties(cluster: Cluster, group: Group) -> JsonObject:
     """Return the role's properties that scenarios support."""
-    properties = select_numbers(group.properties, (*model.GROUP_PROPERTIES, "Priority", "ResiliencyPeriod"))
+    properties = select_numbers(group.properties, ROLE)
     if "Priority" in properties:  # the cluster's own groups have priorities above High
-        properties["Priority"] = min(properties["Priority"], HIGH_PRIORITY)
+        properties["Priority"] = min(properties["Priority"], SETTINGS["Priority"].highest)
     if classes := as_texts(group.properties.get("AntiAffinityClassNames")):
         properties["AntiAffinityClassNames"] = list(classes)
     if preferred := _preferred_sites(cluster, group.properties):
         properties["PreferredSite"] = preferred
-    return properties | select_ignored(group.properties, ObjectKind.ROLE)
+    return properties
 
 
 def _preferred_sites(cluster: Cluster, properties: dict[str, object]) -> list[str]:
@@ -198,7 +210,7 @@ def _unknown_settings(cluster: Cluster) -> Iterator[str]:
         yield "the witness type"
     if _has_release(cluster, SERVER_2012) and _lacks(cluster.properties, "DynamicQuorum"):
         yield "dynamic quorum"
-    heartbeats = model.HEARTBEAT_PROPERTIES if cluster.sites else model.HEARTBEAT_PROPERTIES[:2]  # SameSubnet only
+    heartbeats = SAME_SUBNET + CROSS_SITE if cluster.sites else SAME_SUBNET
     if has_votes and _lacks(cluster.properties, *heartbeats):
         yield "heartbeat settings"
 

@@ -15,14 +15,14 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from failsim.declarations.properties import ObjectKind
+from failsim.cluster import database
 from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType, service_of
+from failsim.declarations.settings import RESOURCE
 from failsim.inventory import settings
 from failsim.inventory.audit import NO_CHECKPOINTS, strip_checkpointed_keys, uncheckpointed_keys
 from failsim.inventory.cmdlet_output import is_truncated
 from failsim.inventory.components import convert_networks, convert_storage
 from failsim.inventory.model import (
-    RESOURCE_PROPERTIES,
     Cluster,
     ClusterError,
     Group,
@@ -52,7 +52,7 @@ RELEASES = (
 DATABASE = ("Cluster",)
 UNKNOWN = NOT_COLLECTED
 """Placeholder data for a value that a node may or may not have."""
-COMMON = frozenset(map(upcase, (*RESOURCE_PROPERTIES, "Description")))
+COMMON = frozenset(map(upcase, database.COMMON))
 NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
 """The private properties by which commands find a resource. A mask must not be mistaken for such a name."""
 ONLINE, FAILED = "Online", "Failed"
@@ -281,8 +281,7 @@ def _with_unknown_data(tree: KeyTree) -> KeyTree:
 
 def _convert_properties(resource: Resource) -> JsonObject:
     """Return the resource's properties that scenarios support."""
-    properties = settings.select_numbers(resource.properties, RESOURCE_PROPERTIES)
-    properties |= settings.select_ignored(resource.properties, ObjectKind.RESOURCE)
+    properties = settings.select_numbers(resource.properties, RESOURCE)
     if str(resource.properties.get("SeparateMonitor")).lower() in ("1", "true"):
         properties["SeparateMonitor"] = 1
     parameters = {name: value for name, value in resource.parameters.items() if not str(value).startswith(MASKED)}

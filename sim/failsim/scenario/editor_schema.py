@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator
 
 from failsim.declarations.faults import FAULT_SPECS, TARGETS
-from failsim.declarations.properties import ObjectKind
+from failsim.declarations.settings import ObjectKind
 from failsim.scenario.property_spelling import HOLDERS, list_names
 from failsim.scenario.schema import (
     AFTER,

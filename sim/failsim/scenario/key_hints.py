@@ -3,7 +3,7 @@
 import re
 
 from failsim.commands.arguments import find_name
-from failsim.declarations.properties import ObjectKind
+from failsim.declarations.settings import ObjectKind
 from failsim.scenario.property_spelling import HOLDERS, describe_misplaced, list_names
 from failsim.scenario.schema import (
     CLUSTER,

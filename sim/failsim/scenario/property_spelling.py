@@ -15,8 +15,9 @@ from copy import copy
 
 from failsim.cluster import database
 from failsim.declarations.defaults import NEVER
-from failsim.declarations.properties import ObjectKind, find_property, list_properties
+from failsim.declarations.properties import find_property, list_properties
 from failsim.declarations.resource_types import find_type_name
+from failsim.declarations.settings import ObjectKind
 from failsim.scenario import ambiguities
 from failsim.scenario.property_values import read_parameter, read_property
 from failsim.scenario.schema import (

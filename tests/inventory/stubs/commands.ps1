@@ -8,6 +8,7 @@ function Get-ClusterNetworkInterface { foreach ($network in $Job.networks) { $Jo
 function Get-ClusterSharedVolume { $Job.volumes }
 function Get-ClusterGroup { $Job.groups }
 function Get-ClusterResource { $Job.resources }
+function Get-ClusterResourceType($Name) { $Job.types | Where-Object Name -CEQ $Name }
 function Get-ClusterQuorum { $Job.quorum }
 function Get-ClusterOwnerNode($Group, $Resource) { if ($Group) { $Job.groups | Where-Object Name -CEQ $Group } else { $Job.resources | Where-Object Name -CEQ $Resource } }
 function Get-ClusterResourceDependency($Resource) { $Job.resources | Where-Object Name -CEQ $Resource }

@@ -1,9 +1,7 @@
 """The settings that affect failover in Windows but not in failsim. Results name them, except for defaults."""
 
-from failsim.cluster import database
-from failsim.declarations.properties import ObjectKind, find_property, suggests_failover
-
-_SIMULATED = {name.lower() for name in (*database.COMMON, *database.MORE_PRIVATE, "FailoverMode")}
+from failsim.declarations.properties import find_property, suggests_failover
+from failsim.declarations.settings import ObjectKind
 
 
 def is_ignored(name: str, data: object, *, of_resource: bool = False) -> bool:
@@ -15,5 +13,5 @@ def is_ignored(name: str, data: object, *, of_resource: bool = False) -> bool:
 
 def is_unknown_failover_setting(name: str) -> bool:
     """Return whether a private property is undocumented, and its name suggests that it affects failover."""
-    is_suspect = name.lower().partition(".")[0] not in _SIMULATED and suggests_failover(name)
+    is_suspect = suggests_failover(name) and not name.lower().startswith("failovermode.")  # that of one replica
     return is_suspect and not find_property(name, ObjectKind.PRIVATE, ObjectKind.RESOURCE)

@@ -24,7 +24,7 @@ from failsim.commands.requests import (
     ResourceVerb,
     Shell,
 )
-from failsim.declarations.settings import stored_default
+from failsim.declarations.settings import NUMERIC_PROPERTIES, RESOURCE, stored_default
 from failsim.history import events
 from failsim.registry import KeyTree, Type, Value
 from failsim.syntax.safe_patterns import simple_wildcard_to_regex
@@ -248,7 +248,7 @@ def read_stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, commo
         return {}
     if not common:
         return dict(tree.values.items())
-    defaults = _list_defaults(plan, GENERATIONS[plan.profile].resource)
+    defaults = _list_defaults(plan, NUMERIC_PROPERTIES[RESOURCE])
     return {name: tree.value(name) or default for name, default in defaults.items()}
 
 

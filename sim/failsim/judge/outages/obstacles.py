@@ -8,10 +8,9 @@ from typing import Self
 from msgspec.structs import replace
 
 from failsim.declarations.obstacles import list_obstacles
-from failsim.declarations.properties import ObjectKind
 from failsim.declarations.replica_modes import Failover, read_mode
 from failsim.declarations.resource_types import ResourceType
-from failsim.declarations.settings import SETTINGS, Setting, effective_value
+from failsim.declarations.settings import SETTINGS, ObjectKind, Setting, effective_value
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.judge.outages import Obstacle, ObstacleKind, Quarantine

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from rich.console import Console
 from rich.table import Table
 
+from failsim.cluster.database import TIME_UNITS
 from failsim.cluster.generation import NEVER
 from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, resolve_release
 from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph
@@ -73,12 +74,7 @@ def _format_default(title: str, name: str, generation: Generation, number: Numbe
     return "n/a" if number is None else format_setting(title, name, generation.at(number, generation.release))
 
 
-_UNITS = {
-    "quorum_log_size": "bytes",
-    **dict.fromkeys(("RestartPeriod", "RestartDelay", "RetryPeriodOnFailure", "PendingTimeout"), "ms"),
-    **dict.fromkeys(("LooksAlivePollInterval", "IsAlivePollInterval"), "ms"),
-    "FailoverPeriod": "hours",
-}
+_UNITS = TIME_UNITS | {"quorum_log_size": "bytes", "FailoverPeriod": "hours"}
 _MEANINGS = {
     ("RestartAction", 2): "2 (restart, then fail over)",
     ("AutoFailbackType", 0): "0 (no failback)",

@@ -27,8 +27,8 @@ from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, resolve_rele
 from failsim.cluster.state import State, find_reachable
 from failsim.cluster.votes import Model
 from failsim.commands.arguments import find_name
-from failsim.declarations.properties import ObjectKind
 from failsim.declarations.resource_types import SHARED_VOLUME, find_resource_type
+from failsim.declarations.settings import ObjectKind
 from failsim.registry import KeyPath
 from failsim.scenario.loading.auxiliary import find_auxiliary
 from failsim.scenario.loading.properties import (

@@ -13,9 +13,9 @@ from failsim.cluster.profile import Profile, timing
 from failsim.cluster.properties import timing_of, with_cluster_properties
 from failsim.commands.arguments import find_name
 from failsim.declarations.defaults import NEVER
-from failsim.declarations.properties import ObjectKind, find_property
+from failsim.declarations.properties import find_property
 from failsim.declarations.replica_modes import MODES, mode_property, spell_mode
-from failsim.declarations.settings import SETTINGS
+from failsim.declarations.settings import SETTINGS, ObjectKind
 from failsim.registry import Value
 from failsim.scenario.loading.source import NO_SETTINGS, Source, alike, describe_duplicate, get_mapping_items, get_value
 from failsim.scenario.property_spelling import KEYS, SIMULATED, describe_misplaced, list_names

@@ -6,14 +6,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.components.volumes import find_named_volumes, find_volume_users
 from failsim.cluster.plan import ClusterPlan, ResourceType
-from failsim.declarations.properties import (
-    ObjectKind,
-    Property,
-    Situation,
-    Unsimulated,
-    find_property,
-    suggests_failover,
-)
+from failsim.declarations.properties import Property, Situation, Unsimulated, find_property, suggests_failover
+from failsim.declarations.settings import ObjectKind
 from failsim.history.notes import summarize_names
 from failsim.scenario.loading.source import get_mapping_items, get_value
 from failsim.scenario.property_spelling import SIMULATED

@@ -15,8 +15,8 @@ from failsim.cluster.profile import GENERATIONS
 from failsim.cluster.properties import CROSS_SITE, CROSS_SUBNET, SAME_SUBNET, with_cluster_properties
 from failsim.declarations import settings
 from failsim.declarations.defaults import NEVER
-from failsim.declarations.properties import ObjectKind, Property, Situation, find_property, suggests_failover
-from failsim.declarations.settings import SETTINGS, effective_value, has_setting
+from failsim.declarations.properties import Property, Situation, find_property, suggests_failover
+from failsim.declarations.settings import SETTINGS, ObjectKind, effective_value, has_setting
 from failsim.json_types import JsonObject
 from failsim.registry import Value
 from failsim.scenario.client_waits import read_name_settings
