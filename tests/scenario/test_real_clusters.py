@@ -6,11 +6,10 @@ import pytest
 
 import failsim
 from failsim.cluster import database
-from failsim.cluster.migration import MIGRATION_SETTINGS
 from failsim.cluster.network import WITNESS, Role
 from failsim.declarations.properties import Situation, list_properties
 from failsim.declarations.resource_types import ResourceType, find_type_name
-from failsim.declarations.settings import ObjectKind
+from failsim.declarations.settings import SETTINGS, ObjectKind
 from failsim.scenario.property_spelling import KEYS, SIMULATED
 from failsim.syntax.dependency_expression import parse_dependency_expression
 
@@ -57,7 +56,7 @@ def load_with(kind, values):
 
 @pytest.mark.parametrize("kind", ObjectKind)
 def test_a_documented_property_is_an_assumption_exactly_if_it_is_relevant(kind):
-    checked = {*SIMULATED[kind], *database.COMMON, "Name", "AutomaticCriticalErrorAction", *MIGRATION_SETTINGS}
+    checked = {*SIMULATED[kind], *database.COMMON, "Name", *SETTINGS}
     if kind is ObjectKind.RESOURCE:
         checked.add("OwnerNode")
     if kind is ObjectKind.PRIVATE:

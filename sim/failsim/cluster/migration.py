@@ -12,7 +12,7 @@ from failsim.cluster.state import ClusterState, State, with_resources
 from failsim.declarations.settings import effective_value, has_setting
 from failsim.declarations.type_specs import Move
 
-MOVE_TYPE, UNPROTECTED = MIGRATION_SETTINGS = "DefaultMoveType", "NotMonitoredInCluster"
+MOVE_TYPE, UNPROTECTED = "DefaultMoveType", "NotMonitoredInCluster"
 THRESHOLD, DRAIN_ON_SHUTDOWN = "MoveTypeThreshold", "DrainOnShutdown"
 HOST_LIMIT, CLUSTER_LIMIT = "MaximumVirtualMachineMigrations", "MaximumParallelMigrations"
 

@@ -5,7 +5,6 @@ Unknown: a setting that was not collected gets the release's default. Every resu
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from failsim.cluster.properties import CROSS_SITE, SAME_SUBNET
 from failsim.declarations.defaults import NEVER
 from failsim.declarations.properties import list_relevant
 from failsim.declarations.resource_types import ResourceType
@@ -210,8 +209,8 @@ def _unknown_settings(cluster: Cluster) -> Iterator[str]:
         yield "the witness type"
     if _has_release(cluster, SERVER_2012) and _lacks(cluster.properties, "DynamicQuorum"):
         yield "dynamic quorum"
-    heartbeats = SAME_SUBNET + CROSS_SITE if cluster.sites else SAME_SUBNET
-    if has_votes and _lacks(cluster.properties, *heartbeats):
+    between_sites = ("CrossSiteDelay", "CrossSiteThreshold") if cluster.sites else ()
+    if has_votes and _lacks(cluster.properties, "SameSubnetDelay", "SameSubnetThreshold", *between_sites):
         yield "heartbeat settings"
 
     if any(_lacks(resource.properties, "RestartAction", "RestartThreshold", "RestartPeriod") for resource in resources):

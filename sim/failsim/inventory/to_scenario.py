@@ -15,9 +15,8 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from failsim.cluster import database
 from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType, service_of
-from failsim.declarations.settings import RESOURCE
+from failsim.declarations.settings import NUMERIC_PROPERTIES, RESOURCE
 from failsim.inventory import settings
 from failsim.inventory.audit import NO_CHECKPOINTS, strip_checkpointed_keys, uncheckpointed_keys
 from failsim.inventory.cmdlet_output import is_truncated
@@ -52,7 +51,7 @@ RELEASES = (
 DATABASE = ("Cluster",)
 UNKNOWN = NOT_COLLECTED
 """Placeholder data for a value that a node may or may not have."""
-COMMON = frozenset(map(upcase, database.COMMON))
+COMMON = frozenset(map(upcase, (*NUMERIC_PROPERTIES[RESOURCE], "Description")))
 NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
 """The private properties by which commands find a resource. A mask must not be mistaken for such a name."""
 ONLINE, FAILED = "Online", "Failed"
