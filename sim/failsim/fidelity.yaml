@@ -508,7 +508,7 @@ chapters:
         statement: 'The quarantine policy, which exists only in failsim, saves reverted changes to an undo file.'
         source: ['our default']
         strength: assumed
-        code: [failsim.checkpoint.policy.reconcile, failsim.checkpoint.engine.keep_aside]
+        code: [failsim.checkpoint.policy.reconcile, failsim.checkpoint.engine.back_up_changes]
         pins:
           - tests/laws/test_policies.py::test_an_undo_file_brings_back_exactly_the_lost_edits
           - scenarios/quarantined-edit.yaml

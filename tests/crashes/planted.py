@@ -43,8 +43,8 @@ class Mistake(msgspec.Struct, frozen=True):
             yield
             return
         # The cache of listings must neither hide the mistake nor outlive it.
-        uncached = store._by_number.__wrapped__
-        with patch.object(store, self.name, self.function), patch.object(store, "_by_number", uncached):
+        uncached = store._group_by_number.__wrapped__
+        with patch.object(store, self.name, self.function), patch.object(store, "_group_by_number", uncached):
             yield
 
 
@@ -241,10 +241,12 @@ MISTAKES = (
     Mistake("an unfinished file is promoted", name="image_name", function=promoted),
     in_line("a new folder is not flushed", "_make_folder", "error or (yield from flush_folder(ROOT))", "error"),
     in_line(
-        "names are not flushed before an index lists them", "_write_down", "yield from flush_folder(folder)", "None"
+        "names are not flushed before an index lists them", "_write_index", "yield from flush_folder(folder)", "None"
     ),
-    in_line("a take-over does not heed a rival", "take_over", "(yield from _rival(epoch, writer)) or error", "error"),
-    in_line("a rival in the same epoch is not seen", "_rival", "claim[0] >= epoch", "claim[0] > epoch"),
+    in_line(
+        "a take-over does not heed a rival", "take_over", "(yield from _find_rival(epoch, writer)) or error", "error"
+    ),
+    in_line("a rival in the same epoch is not seen", "_find_rival", "claim[0] >= epoch", "claim[0] > epoch"),
     in_line("no look before the sweep", "take_over", "(yield from newer_claim(epoch)) or error", "error"),
     in_line(
         "the sweep deletes later owners' claims",
@@ -264,7 +266,7 @@ MISTAKES = (
         "name.endswith(ASIDE) and _epoch(name) < tenure.epoch",
         "name.endswith(ASIDE)",
     ),
-    in_line("the sweep leaves old images", "_sweep_folder", "unread += yield from _drop(folder, name)", "pass"),
+    in_line("the sweep leaves old images", "_sweep_folder", "damage += yield from _drop(folder, name)", "pass"),
     in_line(
         "a damaged newest image is not listed",
         "as_left",
@@ -291,7 +293,7 @@ MISTAKES = (
     in_line(
         "the last good image is dropped",
         "tidy",
-        "keep = {newest, *(spare if image.tree is not None else ())}",
+        "keep = {newest, *(fallback if image.tree is not None else ())}",
         "keep = {newest}",
     ),
     in_line("a save drops later owners' images", "tidy", " and name.epoch <= tenure.epoch", ""),
@@ -308,12 +310,12 @@ MISTAKES = (
         "error or (yield from flush_folder(slot.folder))",
         "error",
     ),
-    in_line("an undo file is not flushed", "quarantine", "error or (yield from flush_file(aside))", "error"),
+    in_line("an undo file is not flushed", "quarantine", "error or (yield from flush_file(temp))", "error"),
     in_line(
         "an undo file is written over another owner's",
         "quarantine",
-        'yield from link(aside, f"{slot.folder}/{_undo(slot, number)}")',
-        'yield from rename(aside, f"{slot.folder}/{_undo(slot, number)}")',
+        'yield from link(temp, f"{slot.folder}/{_undo_name(slot, number)}")',
+        'yield from rename(temp, f"{slot.folder}/{_undo_name(slot, number)}")',
     ),
 )
 """Not among them, since nothing that can happen tells it from the right thing: that an owner's own images are told by

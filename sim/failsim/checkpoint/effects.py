@@ -3,6 +3,10 @@
 An operation is a generator that yields effects and receives their results. It changes state only through effects,
 because its node can die between any two. The driver performs each effect on the operation's node. Failures are returned
 as `Win32` values, never raised, so that they appear in the history.
+
+Each class documents an effect. The function of the same name yields it, and checks the type of the result:
+
+    tree = yield from read_key(key)  # yields ReadKey(key), and returns what the driver sends back
 """
 
 from collections.abc import Generator
@@ -28,30 +32,27 @@ class Trigger(StrEnum):
 
 
 class Checkpoint(Frozen, cache_hash=True):
-    r"""A key of a resource and the number of its file: `<resource GUID>\0000000N.CPT`.
-
-    `key` is HKLM-relative, as it was specified (fact 15).
-    """
+    """A registry key that the cluster saves and restores for a resource."""
 
     resource: str
-    number: int
-    key: KeyPath
+    number: int  # the N in the name of its file, `<resource GUID>\0000000N.CPT`
+    key: KeyPath  # relative to HKLM, as it was specified (fact 15)
 
 
 class Image(Frozen):
-    """The image that a restore reads. `damaged`: the newest was unreadable, and this is the last good one."""
+    """A saved copy of a checkpoint's key, as a restore reads it."""
 
-    version: int
+    version: int  # increases with each save
     tree: KeyTree
-    damaged: bool = False
+    damaged: bool = False  # the newest image was unreadable, and this is an older one
 
 
 class Woken(StrEnum):
     """The event that ended the wait after a failed save."""
 
-    RETRY = "retry"
-    CHANGED = "changed"
-    CLOSED = "closed"
+    RETRY = "retry"  # the retry time has passed
+    CHANGED = "changed"  # the key has changed again
+    CLOSED = "closed"  # the watch was closed
 
 
 class ListCheckpoints(Frozen):
@@ -74,13 +75,13 @@ class GiveUp(Frozen):
 
 
 class EnterList(Frozen):
-    """Add the claimed checkpoint to the resource's list in the cluster database."""
+    """Add the claimed checkpoint to the resource's list in the cluster database. Result: None or an error."""
 
     checkpoint: Checkpoint
 
 
 class LeaveList(Frozen):
-    """Remove the checkpoint from the list, and delete its image."""
+    """Remove the checkpoint from that list, and delete its image. Result: None or an error."""
 
     checkpoint: Checkpoint
 
@@ -92,7 +93,7 @@ class ReadKey(Frozen):
 
 
 class SaveImage(Frozen):
-    """Store an image. Result: None once it is durable, or an error, which leaves the store unchanged."""
+    """Store an image. Result: None once it would survive a crash, or an error, which leaves the store unchanged."""
 
     checkpoint: Checkpoint
     tree: KeyTree
@@ -134,7 +135,7 @@ class ReadBase(Frozen):
 
 
 class KeepBase(Frozen):
-    """Set the node's base, or mark it unknown (None). It is flushed with the node's registry."""
+    """Set the node's base, or mark it unknown (None). It reaches the disk together with the node's registry."""
 
     checkpoint: Checkpoint
     tree: KeyTree | None
@@ -144,15 +145,15 @@ class Quarantine(Frozen):
     """Back up local changes that a restore will undo. Result: the file name or an error."""
 
     checkpoint: Checkpoint
-    lost: tuple[Change, ...]
+    lost: tuple[Change, ...]  # those changes
 
 
 class RecordMerge(Frozen):
-    """Record the local changes that are merged into the next image. `base`: the version that they are merged into."""
+    """Record the local changes that are merged into the next image."""
 
     checkpoint: Checkpoint
-    taken: tuple[Change, ...]
-    base: int | None = None
+    taken: tuple[Change, ...]  # those changes
+    base: int | None = None  # the version of the image that they are merged into
 
 
 class Watch(Frozen):
@@ -162,7 +163,7 @@ class Watch(Frozen):
 
 
 class Rearm(Frozen):
-    """Re-arm a watch that has fired."""
+    """Re-arm a watch that has fired, so that it reports the next change."""
 
     checkpoint: Checkpoint
 
@@ -187,7 +188,7 @@ class AwaitRetry(Frozen):
 
 
 class AwaitSaves(Frozen):
-    """Wait until no change-triggered save of the resource is in flight on this node."""
+    """Wait until no change-triggered save of the resource is in progress on this node."""
 
     resource: str
 
@@ -199,7 +200,7 @@ class AbandonSaves(Frozen):
 
 
 class LogEvent(Frozen):
-    """An entry in this node's system event log."""
+    """Write an entry to this node's system event log."""
 
     source: str
     event_id: int
@@ -223,14 +224,14 @@ def give_up(checkpoint: Checkpoint) -> Op[None]:
 
 
 def enter_list(checkpoint: Checkpoint) -> Op[Win32 | None]:
-    return _refusal((yield EnterList(checkpoint)))
+    return _as_error((yield EnterList(checkpoint)))
 
 
 def leave_list(checkpoint: Checkpoint) -> Op[Win32 | None]:
-    return _refusal((yield LeaveList(checkpoint)))
+    return _as_error((yield LeaveList(checkpoint)))
 
 
-def _refusal(answer: object) -> Win32 | None:
+def _as_error(answer: object) -> Win32 | None:
     assert answer is None or isinstance(answer, Win32), f"a change of the list answered with {answer!r}"
     return answer
 

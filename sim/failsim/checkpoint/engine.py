@@ -3,8 +3,11 @@
 Documented behavior (KB 174070, fact 1): a key is saved to the quorum device when it is added, when it changes while the
 resource is online, and when the resource is taken offline. It is restored when the resource comes online.
 
-Holds:    the engine never loses an acknowledged save, nor a change made between notification and read. A failed save or
-          restore never stops the resource (events 1080 and 1024, KB 251284, KB 316772).
+For each resource, `before_online` runs first, then `save_on_change` whenever a watch fires, and finally
+`before_offline` and `after_offline`, or `after_failure`. The package's docstring defines the terms.
+
+Holds:    the engine never loses a save that was reported as successful, nor a change made between notification and
+          read. A failed save or restore never stops the resource (events 1080 and 1024, KB 251284, KB 316772).
 Never:    direct use of I/O, a clock or the registry; the driver provides them through effects.
 Assumed:  a save starts at the notification, and another follows if the key changed meanwhile; a failed save is retried
           after `checkpoint_retry` while online and once more at offline; no save when the resource fails, unless
@@ -17,17 +20,17 @@ from failsim.checkpoint.obligations import MSCS, Obligations
 from failsim.checkpoint.policy import Policy, Reconciled, reconcile
 from failsim.registry import Change, KeyPath, KeyTree, Win32
 
+# The source and the IDs of the entries that Windows writes to the system event log.
 SOURCE = "ClusSvc"
 RESTORE_FAILED = 1024
 SAVE_FAILED = 1080
 
+# The same for entries that only failsim writes. The first three belong to the `quarantine` and `merge` policies.
 OWN_SOURCE = "failsim"
-QUARANTINED = 1
-NOT_QUARANTINED = 2
-MERGED = 3
-"""Event IDs for the `quarantine` and `merge` policies, which Windows does not have."""
-STORE_DAMAGED = 4
-"""Event ID for damage found outside a restore (1024 is documented only for restores)."""
+QUARANTINED = 1  # local changes were backed up before a restore
+NOT_QUARANTINED = 2  # that backup failed
+MERGED = 3  # local changes were merged into the checkpoint
+STORE_DAMAGED = 4  # damage was found outside a restore (1024 is documented only for restores)
 
 
 def add_checkpoint(
@@ -105,66 +108,73 @@ def restore(checkpoint: Checkpoint, policy: Policy) -> Op[None]:
     if policy is Policy.OVERWRITE:
         error = yield from effects.restore_key(checkpoint, image)
     else:
-        error = yield from restore_beyond(checkpoint, image, policy)
+        error = yield from restore_reconciled(checkpoint, image, policy)
     if error is not None:
         yield from log_restore_failed(checkpoint)
 
 
-def restore_beyond(checkpoint: Checkpoint, image: Image, policy: Policy) -> Op[Win32 | None]:
-    """Restore under `merge` or `quarantine`: first merge or back up the local changes."""
+def restore_reconciled(checkpoint: Checkpoint, image: Image, policy: Policy) -> Op[Win32 | None]:
+    """Restore under the `merge` or `quarantine` policy, which first merges or backs up the local changes.
+
+    A local change is a difference from the *base*: the tree that this node last restored or saved (see `policy`).
+    """
     base = yield from effects.read_base(checkpoint)
     local = yield from effects.read_key(checkpoint.key)
-    # From here on a crash may leave the local key and the image in a relation that no base describes.
+    # Mark the base as unknown, because after a crash in the following steps it could be wrong.
     yield from effects.keep_base(checkpoint, None)
-    before, now = base, local
+    previous = base
     while True:
-        image = yield from reconciled(checkpoint, before, now, image, policy)
+        image = yield from reconcile_image(checkpoint, previous, local, image, policy)
         if not (yield from still_listed(checkpoint)):  # removed during the save, so there is nothing to restore
             yield from effects.restore_impossible(checkpoint, Win32.FILE_NOT_FOUND)
             return Win32.FILE_NOT_FOUND
         # Saving takes time, so changes made meanwhile must be reconciled in another round.
-        before, now = now, (yield from effects.read_key(checkpoint.key))
-        if now == before:
+        previous = local
+        local = yield from effects.read_key(checkpoint.key)
+        if local == previous:
             break
     error = yield from effects.restore_key(checkpoint, image)
     yield from effects.keep_base(checkpoint, base if error is not None else image.tree)
     return error
 
 
-def reconciled(
+def reconcile_image(
     checkpoint: Checkpoint, base: KeyTree | None, local: KeyTree | None, image: Image, policy: Policy
 ) -> Op[Image]:
     """Return the image with local changes merged in where possible, and back up the rest."""
     found = reconcile(base, local, image.tree, policy)
     if found.taken:
         merged = yield from save_merged(checkpoint, found, image.version)
-        if merged is None:
+        if merged is None:  # the disk failed, so back up all local changes instead
             found = reconcile(base, local, image.tree, Policy.QUARANTINE)
         else:
             image = merged
-    # Do not wait for the disk after a removal: the checkpoint could be added again meanwhile, with another image.
+    # Skip the backup of a removed checkpoint. During that wait, it could be added again with another image.
     if found.lost and (yield from still_listed(checkpoint)):
-        yield from keep_aside(checkpoint, found)
+        yield from back_up_changes(checkpoint, found)
     return image
 
 
 def save_merged(checkpoint: Checkpoint, found: Reconciled, base: int | None = None) -> Op[Image | None]:
-    """Store the image that was merged from version `base`, and read it back. Return None if the disk refuses."""
+    """Save the tree that was merged from image version `base`, and read it back. Return None if either fails."""
     yield from effects.record_merge(checkpoint, found.taken, base)
     error = yield from effects.save_image(checkpoint, found.tree, Trigger.MERGE)
     if error is not None:
         yield from log_save_failed(checkpoint, error)
         return None
-    text = f"{_count(found.taken)} of this node to HKEY_LOCAL_MACHINE\\{checkpoint.key} went into the checkpoint."
+    text = f"{_count_text(found.taken)} of this node to HKEY_LOCAL_MACHINE\\{checkpoint.key} went into the checkpoint."
     yield from effects.log_event(OWN_SOURCE, MERGED, text)
     image = yield from effects.load_image(checkpoint)
     return image if isinstance(image, Image) else None
 
 
-def keep_aside(checkpoint: Checkpoint, found: Reconciled) -> Op[None]:
-    """Back up the local changes that will be undone. On failure, log an event and continue (as in fact 38)."""
+def back_up_changes(checkpoint: Checkpoint, found: Reconciled) -> Op[None]:
+    """Write the local changes that the restore will undo to a `.reg` file on the quorum disk.
+
+    On failure, log an event and continue (as in fact 38).
+    """
     file = yield from effects.quarantine(checkpoint, found.lost)
-    what = f"{_count(found.lost)} of this node to HKEY_LOCAL_MACHINE\\{checkpoint.key}"
+    what = f"{_count_text(found.lost)} of this node to HKEY_LOCAL_MACHINE\\{checkpoint.key}"
     if isinstance(file, Win32):
         text = f"{what} could not be kept aside and will be overwritten: error {file.value}."
         yield from effects.log_event(OWN_SOURCE, NOT_QUARANTINED, text)
@@ -174,7 +184,7 @@ def keep_aside(checkpoint: Checkpoint, found: Reconciled) -> Op[None]:
         )
 
 
-def _count(changes: tuple[Change, ...]) -> str:
+def _count_text(changes: tuple[Change, ...]) -> str:
     return "One change" if len(changes) == 1 else f"{len(changes)} changes"
 
 
@@ -183,33 +193,36 @@ def save_on_change(checkpoint: Checkpoint, policy: Policy = Policy.OVERWRITE) ->
 
     A failed save is retried after the retry time or at the next change, until the watch is closed.
     """
-    reported = False
+    has_logged_failure = False  # consecutive failures get only one event
     while True:
         # Re-arm before reading. A notification fires only once (fact 100), so a write between reading
         # and re-arming would be missed unless the handle keeps collecting changes (fact 101).
         yield from effects.rearm(checkpoint)
         error = yield from save(checkpoint, Trigger.CHANGE, policy)
         if error is not None:
-            if not reported:
+            if not has_logged_failure:
                 yield from log_save_failed(checkpoint, error)
-            reported = True
+            has_logged_failure = True
             if (yield from effects.await_retry(checkpoint)) is Woken.CLOSED:
                 return
-        elif not (yield from effects.signalled(checkpoint)):
+        elif not (yield from effects.signalled(checkpoint)):  # the key has not changed during the save
             return
         else:
-            reported = False
+            has_logged_failure = False
 
 
 def before_offline(resource: str, obligations: Obligations) -> Op[None]:
-    """The resource starts to go offline. An engine that does not wait for saves abandons them now."""
+    """Handle the start of going offline: abandon the saves in progress, if this engine does not wait for them."""
     if not obligations.offline_waits_for_saves:
         yield effects.AbandonSaves(resource)
         yield from effects.unwatch(resource)
 
 
 def after_offline(resource: str, policy: Policy = Policy.OVERWRITE, obligations: Obligations = MSCS) -> Op[None]:
-    """The resource's process has stopped: stop watching, let a save in flight end, then save every checkpoint."""
+    """Handle the stop of the resource's process: stop watching, and wait for the saves in progress.
+
+    Then save every checkpoint, if `obligations` require it.
+    """
     yield from effects.unwatch(resource)
     yield from effects.await_saves(resource)
     if obligations.saves_on_offline:

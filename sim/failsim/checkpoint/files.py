@@ -1,11 +1,13 @@
 """File effects that the store performs on the quorum disk, small enough to test a crash between any two.
 
-Durability: `FlushFile` makes contents durable, `FlushFolder` names (created, renamed, deleted). After a power loss,
-unflushed changes may survive in whole, in part or not at all, in any order.
+A change is *durable* once it survives a power loss. `FlushFile` makes a file's contents durable, and `FlushFolder` the
+names in a folder (created, renamed, deleted). Other changes may survive in whole, in part or not at all, in any order.
+`store` defines owners, epochs, claims and indexes.
+
 Paths:    relative to the store's folder (`ROOT`), at most one folder deep, separated by `/`.
 Errors:   returned as `Win32` values, never raised.
-Contents: values, not bytes. A real disk stores their `encode` form, the simulated disk the values themselves. Bytes
-          that do not decode are `UNREADABLE`.
+Contents: values, not bytes. A real disk stores their `image.encode` form, the simulated disk the values themselves.
+          Bytes that do not decode are `UNREADABLE`.
 """
 
 from collections.abc import Callable
@@ -22,26 +24,23 @@ ROOT: Final = ""
 
 
 class ImageFile(Frozen, kw_only=True):
-    """One image of a checkpoint. If `tree` is None, it is a tombstone for a removed checkpoint.
+    """One image of a checkpoint, or a *tombstone*, which records that the checkpoint was removed."""
 
-    `key` is HKLM-relative, as specified. `version` counts the images of this file number.
-    """
-
-    folder: str
-    number: int
-    key: str
-    epoch: int
-    writer: str
-    version: int
-    tree: KeyTree | None
+    folder: str  # the resource's GUID
+    number: int  # the checkpoint's file number
+    key: str  # relative to HKLM, as it was specified
+    epoch: int  # the epoch in which it was written
+    writer: str  # the node that wrote it
+    version: int  # counts the images of this file number
+    tree: KeyTree | None  # None for a tombstone
 
 
 class IndexFile(Frozen, kw_only=True):
-    """The good images that an owner found at takeover: for each `folder/number`, their names, newest first."""
+    """The images that a node found when it took over the disk."""
 
     epoch: int
     writer: str
-    images: dict[str, tuple[str, ...]]
+    images: dict[str, tuple[str, ...]]  # by `folder/number`: the file names, newest first
 
 
 class ClaimFile(Frozen, kw_only=True):
@@ -52,30 +51,30 @@ class ClaimFile(Frozen, kw_only=True):
 
 
 class UndoFile(Frozen, kw_only=True):
-    """A plain `.reg` file, without a seal, that reapplies the local changes that a restore undid."""
+    """A plain `.reg` file, without a checksum, that reapplies the local changes that a restore undid."""
 
     content: RegFile
 
 
 class DatabaseFile(Frozen, kw_only=True):
-    r"""A checkpoint of the cluster database: the tree of `HKLM\Cluster` with every update up to `sequence` in it."""
+    """A snapshot of the cluster database. Windows calls this a checkpoint too."""
 
-    sequence: int
-    tree: KeyTree
+    sequence: int  # the number of the last update that it includes
+    tree: KeyTree  # the contents of `HKLM\Cluster`
 
 
 class LogRecord(Frozen):
-    """One update of the cluster database: its number, and what it changes, in order (keys are HKLM-relative)."""
+    """One update of the cluster database."""
 
-    sequence: int
-    entries: tuple[RegEntry, ...]
+    sequence: int  # its number
+    entries: tuple[RegEntry, ...]  # its changes in order, with keys relative to HKLM
 
 
 class LogFile(Frozen, kw_only=True):
-    """The quorum log: the file name and digest of its base checkpoint, and the updates since."""
+    """The quorum log: the updates of the cluster database since its last snapshot."""
 
-    checkpoint: str
-    digest: str
+    checkpoint: str  # the name of that snapshot's file
+    digest: str  # the snapshot's digest
     records: tuple[LogRecord, ...] = ()
 
 
@@ -86,7 +85,7 @@ class Unreadable(Frozen):
 UNREADABLE: Final = Unreadable()
 
 Contents = ImageFile | IndexFile | ClaimFile | UndoFile | DatabaseFile | LogFile
-_READ: Final = Contents | Unreadable
+_READ_RESULT: Final = Contents | Unreadable
 
 
 class ListFolder(Frozen):
@@ -157,46 +156,47 @@ def list_folder(folder: str) -> Op[tuple[str, ...]]:
 
 def read_file(path: str) -> Op[Contents | Unreadable | None]:
     contents = yield ReadFile(path)
-    assert contents is None or isinstance(contents, _READ), f"ReadFile({path}) answered {contents!r}"
+    assert contents is None or isinstance(contents, _READ_RESULT), f"ReadFile({path}) answered {contents!r}"
     return contents
 
 
 def make_folder(folder: str) -> Op[Win32 | None]:
-    return _refusal((yield MakeFolder(folder)))
+    return _as_error((yield MakeFolder(folder)))
 
 
 def write_file(path: str, contents: Contents) -> Op[Win32 | None]:
-    return _refusal((yield WriteFile(path, contents)))
+    return _as_error((yield WriteFile(path, contents)))
 
 
 def flush_file(path: str) -> Op[Win32 | None]:
-    return _refusal((yield FlushFile(path)))
+    return _as_error((yield FlushFile(path)))
 
 
 def rename(old: str, new: str) -> Op[Win32 | None]:
-    return _refusal((yield Rename(old, new)))
+    return _as_error((yield Rename(old, new)))
 
 
 def link(old: str, new: str) -> Op[Win32 | None]:
-    return _refusal((yield Link(old, new)))
+    return _as_error((yield Link(old, new)))
 
 
 def delete(path: str) -> Op[Win32 | None]:
-    return _refusal((yield Delete(path)))
+    return _as_error((yield Delete(path)))
 
 
 def flush_folder(folder: str) -> Op[Win32 | None]:
-    return _refusal((yield FlushFolder(folder)))
+    return _as_error((yield FlushFolder(folder)))
 
 
-def _refusal(answer: object) -> Win32 | None:
+def _as_error(answer: object) -> Win32 | None:
     assert answer is None or isinstance(answer, Win32), f"a file effect answered with {answer!r}"
     return answer
 
 
 def carry_out(operation: Op[T], perform: Callable[[Any], object]) -> T:
-    """Run an operation to completion, passing each effect to `perform`."""
-    answer, send = None, operation.send
+    """Run an operation to its end, and return its result. `perform` computes the result of each effect."""
+    answer = None
+    send = operation.send
     while True:
         try:
             effect = send(answer)

@@ -2,11 +2,13 @@ r"""Binary format of the store's files: a hive that ordinary tools can open, fol
 
     hive (regf 1.5; empty for an index or a claim)  |  header (JSON)  |  seal (64 bytes)
 
-The seal contains the SHA-256 of everything before it, because a hive's own checksum covers only its first 508 bytes.
-Bytes after a hive's last bin are legal, and tools ignore them.
-A cluster database checkpoint has the same format, with the tree of `HKLM\Cluster` (a hive: KB 217147).
-An undo file is a plain `.reg` file as regedit writes it. The quorum log is text: a magic line, then one record per
-line, prefixed with its SHA-256; the first record names the checkpoint.
+A *hive* is Windows' file format for a registry key ("regf"). Tools ignore any bytes after its last block of data.
+The *seal* contains the SHA-256 of everything before it, because a hive's own checksum covers only its first 508 bytes.
+A snapshot of the cluster database has the same format, with the tree of `HKLM\Cluster` (a hive: KB 217147).
+
+An undo file is a plain `.reg` file as regedit writes it. The quorum log is text: a line that identifies the format,
+then one JSON record per line, prefixed with its SHA-256. The first record names the snapshot.
+
 Equal contents give equal bytes.
 """
 
@@ -47,7 +49,7 @@ from failsim.registry import (
 )
 
 _SEAL = struct.Struct("<16sQQ32s")
-"""Magic, bytes of the hive, bytes of the header, SHA-256 of all before the digest."""
+"""The fields of the seal: `_MAGIC`, the size of the hive, the size of the header, and the SHA-256 of all before it."""
 _MAGIC = b"failsim store 1\n"
 _LOG_MAGIC = b"failsim quorum log 1\n"
 
@@ -92,6 +94,7 @@ _decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(_ImageHeader | _Index
 
 
 def encode(contents: Contents) -> bytes:
+    """Return the bytes of a file with these contents."""
     hive = b""
     header: _ImageHeader | _IndexHeader | _ClaimHeader | _DatabaseHeader
     match contents:
@@ -116,29 +119,29 @@ def encode(contents: Contents) -> bytes:
         case UndoFile(content=content):
             return write_changes(content.entries, version=content.version)
         case LogFile():
-            return _log_bytes(contents)
-    about = _encoder.encode(header)
-    body = hive + about
-    front = _SEAL.pack(_MAGIC, len(hive), len(about), b"")[: -len(_digest(b""))]
-    return body + front + _digest(body + front)
+            return _encode_log(contents)
+    header_bytes = _encoder.encode(header)
+    body = hive + header_bytes
+    body += _SEAL.pack(_MAGIC, len(hive), len(header_bytes), b"")[: -len(_digest(b""))]  # the seal, without its digest
+    return body + _digest(body)
 
 
 def decode(data: bytes) -> Contents | Unreadable:
     """Invert `encode`. Return UNREADABLE if any bit differs (except in undo files, which have no seal)."""
     if data.startswith(BOM_UTF16_LE):
-        return _undo_file(data)
+        return _decode_undo_file(data)
     if data.startswith(_LOG_MAGIC):
-        return _log_file(data)
+        return _decode_log(data)
     if len(data) < _SEAL.size:
         return UNREADABLE
-    magic, hive_size, about_size, digest = _SEAL.unpack_from(data, len(data) - _SEAL.size)
-    whole = hive_size + about_size + _SEAL.size == len(data)
-    if magic != _MAGIC or not whole or _digest(data[: -len(digest)]) != digest:
+    magic, hive_size, header_size, digest = _SEAL.unpack_from(data, len(data) - _SEAL.size)
+    has_right_size = hive_size + header_size + _SEAL.size == len(data)
+    if magic != _MAGIC or not has_right_size or _digest(data[: -len(digest)]) != digest:
         return UNREADABLE
-    header = _decoder.decode(data[hive_size : hive_size + about_size])
+    header = _decoder.decode(data[hive_size : hive_size + header_size])
     match header:
         case _ImageHeader():
-            # The digest says that these are our own writer's bytes: an error here is a bug of ours.
+            # The digest matches, so `encode` wrote these bytes. An error in `read_hive` would be a bug, not damage.
             tree = None if header.removed else read_hive(memoryview(data)[:hive_size])
             return ImageFile(
                 folder=header.folder,
@@ -157,7 +160,7 @@ def decode(data: bytes) -> Contents | Unreadable:
             return ClaimFile(epoch=header.epoch, writer=header.writer)
 
 
-def _undo_file(data: bytes) -> UndoFile | Unreadable:
+def _decode_undo_file(data: bytes) -> UndoFile | Unreadable:
     try:
         return UndoFile(content=parse_reg(data))
     except RegTextError:
@@ -169,39 +172,39 @@ def _undo_file(data: bytes) -> UndoFile | Unreadable:
 
 def record_size(record: LogRecord) -> int:
     """Return the bytes that a record takes in the log."""
-    return len(_line(_record(record)))
+    return len(_encode_line(_to_log_line(record)))
 
 
-def _log_bytes(log: LogFile) -> bytes:
-    lines: list[_LogHeader | _LogLine] = [_LogHeader(log.checkpoint, log.digest), *map(_record, log.records)]
-    return _LOG_MAGIC + b"".join(_line(each) for each in lines)
+def _encode_log(log: LogFile) -> bytes:
+    lines: list[_LogHeader | _LogLine] = [_LogHeader(log.checkpoint, log.digest), *map(_to_log_line, log.records)]
+    return _LOG_MAGIC + b"".join(_encode_line(each) for each in lines)
 
 
-def _line(content: _LogHeader | _LogLine) -> bytes:
+def _encode_line(content: _LogHeader | _LogLine) -> bytes:
     data = _encoder.encode(content)
     return sha256(data).hexdigest().encode("ascii") + b" " + data + b"\n"
 
 
-def _log_file(data: bytes) -> LogFile | Unreadable:
+def _decode_log(data: bytes) -> LogFile | Unreadable:
     lines = data[len(_LOG_MAGIC) :].split(b"\n")
     parts = [line.partition(b" ") for line in lines[:-1]]
-    sealed = all(sha256(text).hexdigest().encode("ascii") == seal for seal, _, text in parts)
-    if lines[-1] or not parts or not sealed:
+    is_intact = all(sha256(text).hexdigest().encode("ascii") == seal for seal, _, text in parts)
+    if lines[-1] or not parts or not is_intact:  # text after the last line break is an incomplete line
         return UNREADABLE
     header = msgspec.json.decode(parts[0][2], type=_LogHeader)
     records = (msgspec.json.decode(text, type=_LogLine) for _, _, text in parts[1:])
     return LogFile(
         checkpoint=header.checkpoint,
         digest=header.digest,
-        records=tuple(LogRecord(each.sequence, tuple(map(_entry, each.entries))) for each in records),
+        records=tuple(LogRecord(each.sequence, tuple(map(_from_tuple, each.entries))) for each in records),
     )
 
 
-def _record(record: LogRecord) -> _LogLine:
-    return _LogLine(record.sequence, tuple(map(_plain, record.entries)))
+def _to_log_line(record: LogRecord) -> _LogLine:
+    return _LogLine(record.sequence, tuple(map(_to_tuple, record.entries)))
 
 
-def _plain(entry: RegEntry) -> tuple[object, ...]:
+def _to_tuple(entry: RegEntry) -> tuple[object, ...]:
     match entry:
         case RegSet(key=key, name=name, value=value):
             return "set", str(key), name, value.to_exact()
@@ -213,7 +216,7 @@ def _plain(entry: RegEntry) -> tuple[object, ...]:
             return "delete", str(key)
 
 
-def _entry(plain: tuple[Any, ...]) -> RegEntry:
+def _from_tuple(plain: tuple[Any, ...]) -> RegEntry:
     match plain:
         case ("set", key, name, value):
             return RegSet(KeyPath.parse(key), name, Value.from_exact(value))

@@ -1,4 +1,9 @@
-r"""Crash-safe store of immutable checkpoint images on the quorum disk, with epoch fencing between owners.
+r"""Crash-safe store of immutable checkpoint images on the quorum disk, which one node owns at a time.
+
+The *owner* is the node that may write to the disk. A node becomes the owner in a *takeover*, which starts a new,
+higher-numbered *epoch*. It writes a *claim*, a file that announces this epoch, and then an *index* of the images that
+it found. An owner is *stale* once a later epoch is claimed, although it may still be writing. A save is *acknowledged*
+when `save` returns the image. A removal is a save of a *tombstone*, which is an image without a tree.
 
     MSCS\quolog.log, Chk001.tmp                       the cluster database (`failsim.cluster.quorum_log`); not touched
     MSCS\claim-e6-NODE2                               NODE2 takes over the disk in epoch 6
@@ -10,10 +15,10 @@ r"""Crash-safe store of immutable checkpoint images on the quorum disk, with epo
 Holds:    an acknowledged image survives any crash; an unacknowledged one is complete or absent; a removed checkpoint
           stays removed; an unreadable file under its final name is reported and kept, never silently repaired; at most
           one owner's saves are acknowledged at a time.
-How:      write a temporary file, flush, rename, flush the folder. A final name implies durable contents.
-Owners:   each takes over in its own epoch: it claims, scans, writes its index, then rechecks the claims. It then reads
-          only indexed images and its own, so a stale owner's late image is ignored. A save is acknowledged only if no
-          newer claim exists, because the next owner may have missed it. Claims are never withdrawn.
+How:      write a temporary file, flush, rename, flush the folder. A file that has its final name is therefore complete.
+Fencing:  a takeover claims, scans, writes its index, and then checks the claims again. The owner reads only indexed
+          images and its own, so a stale owner's late image is ignored. A save is acknowledged only if no newer claim
+          exists, because the next owner may have missed it. Claims are never withdrawn.
 Assumed:  a node runs one Cluster service at a time, so two owners in one epoch have different names.
 Docs:     sim/failsim/checkpoint/STORE.md explains why a crash at each effect is safe.
 """
@@ -56,38 +61,41 @@ DAMAGED = ".damaged"
 
 
 class Slot(Frozen):
-    r"""A checkpoint's place in the store: the resource's folder, the file number, the key (HKLM-relative)."""
+    """A checkpoint's place in the store."""
 
-    folder: str
-    number: int
-    key: str
+    folder: str  # the resource's GUID
+    number: int  # the checkpoint's file number
+    key: str  # relative to HKLM
 
     @property
     def published(self) -> str:
-        r"""`<resource GUID>/0000000N.CPT`, as MSCS names it (facts 26, 27)."""
+        """The path of the copy for ordinary tools: `<resource GUID>/0000000N.CPT`, as in Windows (facts 26, 27)."""
         return f"{self.folder}/{self.number:08d}.CPT"
 
 
 class Tenure(Frozen):
-    """A node's period of ownership of the disk. An empty `writer` means read-only access."""
+    """A node's period of ownership of the disk."""
 
     epoch: int
-    writer: str
-    index: dict[str, tuple[str, ...]]
+    writer: str  # the node's name, after `file_safe`; empty for read-only access
+    index: dict[str, tuple[str, ...]]  # by `folder/number`: the images found at the takeover, newest first
 
 
 class Contested(Frozen):
-    """Another node has claimed the same or a later epoch, which means that the disk ignores reservations."""
+    """Another node has claimed the same or a later epoch.
 
-    by: str
-    epoch: int
+    A SCSI reservation normally keeps other nodes off the disk, so this means that the disk ignores reservations.
+    """
+
+    by: str  # that node, as in `Tenure.writer`
+    epoch: int  # the epoch that it claimed
 
 
 class Found(Frozen):
-    """The result of a takeover: the tenure, and a message for each damaged file."""
+    """The result of a takeover or a scan."""
 
     tenure: Tenure
-    damage: tuple[str, ...] = ()
+    damage: tuple[str, ...] = ()  # a message for each damaged file
 
 
 class ImageName(Frozen):
@@ -98,7 +106,7 @@ class ImageName(Frozen):
     version: int
     writer: str
 
-    @lru_cache(maxsize=4096)  # noqa: B019 - a few numbers, which may outlive their disk
+    @lru_cache(maxsize=4096)  # noqa: B019 - the cache keeps instances alive, but they are small
     def __str__(self) -> str:
         return f"{self.number:08d}-e{self.epoch}-v{self.version}-{self.writer}.img"
 
@@ -143,13 +151,13 @@ def take_over(node: str) -> Op[Found | Contested | Win32]:
     names = yield from list_folder(ROOT)
     epoch = 1 + max(map(_epoch, names), default=0)
     error = yield from put(ROOT, f"claim-e{epoch}-{writer}", ClaimFile(epoch=epoch, writer=writer))
-    # Rivals for one epoch both claim before they check, so at least one sees the other here.
-    refusal = (yield from _rival(epoch, writer)) or error
+    # If two nodes take the same epoch, both claim before they check, so at least one sees the other here.
+    refusal = (yield from _find_rival(epoch, writer)) or error
     if refusal is not None:
         return refusal
     found = yield from as_left()
     tenure = Tenure(epoch, writer, found.tenure.index)
-    error = yield from _write_down(tenure)
+    error = yield from _write_index(tenure)
     # A later owner may have claimed before this index was written, and may rely on images unknown to this owner.
     # If there is no such claim, every later owner starts from this index. No other image of an earlier epoch
     # will ever be read, so those can be deleted at any time from here on.
@@ -157,36 +165,38 @@ def take_over(node: str) -> Op[Found | Contested | Win32]:
     refusal = (yield from newer_claim(epoch)) or error
     if refusal is not None:
         return refusal
-    swept = yield from _sweep(tenure)
-    return Found(tenure, tuple(dict.fromkeys((*found.damage, *swept))))
+    sweep_damage = yield from _sweep(tenure)
+    return Found(tenure, tuple(dict.fromkeys((*found.damage, *sweep_damage))))
 
 
 def as_left() -> Op[Found]:
-    """Scan the store without writing to it, and return a read-only tenure.
+    """Scan the store as the last owner left it, without writing to it, and return a read-only tenure.
 
     Its index has up to two readable images for each *place*, which is `folder/number`. The places are those that the
     last index lists, and those that have an image file.
     """
-    before, damage = yield from _newest_index()
-    listed = {} if before is None else before.index
+    previous, damage = yield from _newest_index()
+    listed = {} if previous is None else previous.index
     index: dict[str, tuple[str, ...]] = {}
+    # The checkpoint numbers by folder.
     numbers: dict[str, set[int]] = {name: set() for name in (yield from list_folder(ROOT)) if not _is_file(name)}
     for place in listed:
         folder, _, digits = place.partition("/")
         numbers.setdefault(folder, set()).add(int(digits))
     for folder in sorted(numbers):
-        found = _by_number((yield from list_folder(folder)))
+        found = _group_by_number((yield from list_folder(folder)))
         for number in sorted(numbers[folder].union(found)):
             images = found.get(number, ())
-            candidates = _candidates(images, before, f"{folder}/{number}")
+            candidates = _candidates(images, previous, f"{folder}/{number}")
             good, bad = yield from _readable(folder, candidates, 2)
             for name in bad:
-                damage += (_unread(folder, name) if name in map(str, images) else f"image {folder}/{name} is gone",)
+                exists = name in map(str, images)
+                damage += (_describe_damage(folder, name) if exists else f"image {folder}/{name} is gone",)
             # An unreadable newest image stays listed, so that a later load reports the damage.
             names = (*(name for name in bad if name == candidates[0]), *good)
             if names:
                 index[f"{folder}/{number}"] = names
-    return Found(Tenure(0 if before is None else before.epoch, "", index), damage)
+    return Found(Tenure(0 if previous is None else previous.epoch, "", index), damage)
 
 
 def newer_claim(epoch: int) -> Op[Contested | None]:
@@ -196,7 +206,7 @@ def newer_claim(epoch: int) -> Op[Contested | None]:
     return Contested(claims[0][1], claims[0][0]) if claims and claims[0][0] > epoch else None
 
 
-def _rival(epoch: int, writer: str) -> Op[Contested | None]:
+def _find_rival(epoch: int, writer: str) -> Op[Contested | None]:
     """Return another owner's claim to this epoch or a later one, if any.
 
     Only a takeover needs this check: a node that claims the same epoch later sees this claim and yields.
@@ -207,7 +217,10 @@ def _rival(epoch: int, writer: str) -> Op[Contested | None]:
 
 
 def _newest_index() -> Op[tuple[Tenure | None, tuple[str, ...]]]:
-    """Return the last completed takeover, or None and a damage message if its index is unreadable."""
+    """Return the tenure in the newest index, and any damage message.
+
+    The tenure is None if there is no index, or if the newest is unreadable.
+    """
     indexes = [found for found in map(_INDEX.fullmatch, (yield from list_folder(ROOT))) if found is not None]
     newest = max(indexes, key=lambda found: int(found[1]), default=None)
     if newest is None:
@@ -218,7 +231,7 @@ def _newest_index() -> Op[tuple[Tenure | None, tuple[str, ...]]]:
     return None, (f"index {newest[0]} does not read: the highest version of each image is taken",)
 
 
-def _write_down(tenure: Tenure) -> Op[Win32 | None]:
+def _write_index(tenure: Tenure) -> Op[Win32 | None]:
     """Make the index durable. First flush the folders it lists, as their writer may have died before doing so."""
     for folder in sorted({place.partition("/")[0] for place in tenure.index}):
         error = yield from flush_folder(folder)
@@ -233,29 +246,30 @@ def _sweep(tenure: Tenure) -> Op[tuple[str, ...]]:
 
     Only files of earlier epochs are deleted, because a slow owner may be stale by now.
     """
-    unread: tuple[str, ...] = ()
+    damage: tuple[str, ...] = ()
     listed = {name for good in tenure.index.values() for name in good}
     for name in (yield from list_folder(ROOT)):
         if not _is_file(name):
-            unread += yield from _sweep_folder(tenure, name, listed)
+            damage += yield from _sweep_folder(tenure, name, listed)
         elif name.endswith(DAMAGED) or _DATABASE.fullmatch(name) or _epoch(name) >= tenure.epoch:
             continue
         elif _INDEX.fullmatch(name):
             yield from _drop(ROOT, name)  # an unreadable one was already reported, or is older than a readable one
         else:
             yield from delete(name)
-    return unread
+    return damage
 
 
 def _sweep_folder(tenure: Tenure, folder: str, listed: set[str]) -> Op[tuple[str, ...]]:
+    """Do what `_sweep` does in one resource's folder. `listed` has the names of all images in the index."""
     names = yield from list_folder(folder)
-    unread: tuple[str, ...] = ()
+    damage: tuple[str, ...] = ()
     for name in names:
         if name.endswith(ASIDE) and _epoch(name) < tenure.epoch:
             yield from delete(f"{folder}/{name}")
         elif image_name(name) is not None and name not in listed and _epoch(name) < tenure.epoch:
-            unread += yield from _drop(folder, name)
-    numbers = {int(name[:8]) for name in names if name.endswith(".CPT")} | set(_by_number(names))
+            damage += yield from _drop(folder, name)
+    numbers = {int(name[:8]) for name in names if name.endswith(".CPT")} | set(_group_by_number(names))
     for number in sorted(numbers):
         good = tenure.index.get(f"{folder}/{number}", ())
         contents = (yield from read_file(f"{folder}/{good[0]}")) if good else None
@@ -263,7 +277,7 @@ def _sweep_folder(tenure: Tenure, folder: str, listed: set[str]) -> Op[tuple[str
             yield from publish(tenure, contents)
         elif not good:
             yield from delete(f"{folder}/{number:08d}.CPT")
-    return unread
+    return damage
 
 
 def _drop(folder: str, name: str) -> Op[tuple[str, ...]]:
@@ -273,10 +287,10 @@ def _drop(folder: str, name: str) -> Op[tuple[str, ...]]:
         yield from delete(path)
         return ()
     yield from rename(path, path + DAMAGED)
-    return (_unread(folder, name),)
+    return (_describe_damage(folder, name),)
 
 
-def _unread(folder: str, name: str) -> str:
+def _describe_damage(folder: str, name: str) -> str:
     return f"image {folder}/{name} does not read"
 
 
@@ -296,22 +310,23 @@ def load(tenure: Tenure, slot: Slot) -> Op[Image | Contested | Win32]:
 
 
 def _load(tenure: Tenure, slot: Slot) -> Op[Image | Win32]:
-    names = _by_number((yield from list_folder(slot.folder))).get(slot.number, ())
-    unread = False
+    names = _group_by_number((yield from list_folder(slot.folder))).get(slot.number, ())
+    has_unreadable = False
     for position, name in enumerate(_candidates(names, tenure, f"{slot.folder}/{slot.number}")):
         contents = yield from read_file(f"{slot.folder}/{name}")
         if isinstance(contents, ImageFile):
             if contents.tree is not None and contents.key == slot.key:
                 return Image(contents.version, contents.tree, damaged=position > 0)
-            break  # what came before it was removed, or was another key's: nothing to fall back to
-        unread = unread or contents is not None
-    return Win32.REGISTRY_CORRUPT if unread else Win32.FILE_NOT_FOUND
+            break  # a tombstone, or an image of another key: older images must not be used
+        has_unreadable = has_unreadable or contents is not None
+    return Win32.REGISTRY_CORRUPT if has_unreadable else Win32.FILE_NOT_FOUND
 
 
 def _candidates(names: tuple[ImageName, ...], tenure: Tenure | None, place: str) -> list[str]:
     """Return the valid image names, newest first: this owner's, then the indexed ones, never a stale owner's.
 
-    Comparing the writer is redundant as long as at most one owner per epoch gets past `_rival`.
+    `place` is `folder/number`. Without a tenure there is no index, so all images count, by epoch and then by version.
+    Comparing the writer is redundant as long as at most one owner per epoch gets past `_find_rival`.
     """
     if tenure is None:
         return [str(name) for name in sorted(names, key=lambda each: (each.epoch, each.version), reverse=True)]
@@ -349,7 +364,7 @@ def _readable(folder: str, candidates: list[str], most: int) -> Op[tuple[list[st
 
 def next_version(slot: Slot) -> Op[int]:
     """Return the version that a save of the checkpoint would get now."""
-    names = _by_number((yield from list_folder(slot.folder))).get(slot.number, ())
+    names = _group_by_number((yield from list_folder(slot.folder))).get(slot.number, ())
     return 1 + max([name.version for name in names], default=0)
 
 
@@ -372,7 +387,7 @@ def save(tenure: Tenure, slot: Slot, tree: KeyTree | None) -> Op[ImageFile | Con
     error = (yield from _make_folder(slot.folder)) if version == 1 else None
     name = str(ImageName(slot.number, tenure.epoch, version, tenure.writer))
     error = error or (yield from put(slot.folder, name, image))
-    # Also where it failed: a later owner sweeps away what a stale one is writing.
+    # Check the claims even after an error, which a later owner can cause by deleting the temporary file.
     return (yield from newer_claim(tenure.epoch)) or error or image
 
 
@@ -388,20 +403,20 @@ def tidy(tenure: Tenure, image: ImageFile) -> Op[tuple[str, ...]]:
     After a removal no fallback is kept. The tombstone is deleted last, so it stays the newest while it exists.
     """
     slot = Slot(image.folder, image.number, image.key)
-    names = _by_number((yield from list_folder(slot.folder))).get(slot.number, ())
+    names = _group_by_number((yield from list_folder(slot.folder))).get(slot.number, ())
     newest = str(ImageName(image.number, image.epoch, image.version, image.writer))
     older = [name for name in _candidates(names, tenure, f"{slot.folder}/{slot.number}") if name != newest]
-    spare, _ = yield from _readable(slot.folder, older, 1)
-    keep = {newest, *(spare if image.tree is not None else ())}
+    fallback, _ = yield from _readable(slot.folder, older, 1)
+    keep = {newest, *(fallback if image.tree is not None else ())}
     if image.tree is None:
         yield from delete(slot.published)
     else:
         yield from publish(tenure, image)
-    unread: tuple[str, ...] = ()
+    damage: tuple[str, ...] = ()
     for name in names:
-        if str(name) not in keep and name.epoch <= tenure.epoch:  # a later owner's are not this one's to drop
-            unread += yield from _drop(slot.folder, str(name))
-    return unread
+        if str(name) not in keep and name.epoch <= tenure.epoch:  # never delete a later owner's images
+            damage += yield from _drop(slot.folder, str(name))
+    return damage
 
 
 def publish(tenure: Tenure, image: ImageFile) -> Op[None]:
@@ -417,21 +432,21 @@ def quarantine(tenure: Tenure, slot: Slot, content: RegFile) -> Op[str | Contest
     """Durably store an undo file under a free number and return its name. It is never deleted automatically."""
     assert tenure.writer, f"edits of {slot.key} cannot be quarantined: no node owns the disk"
     names = yield from list_folder(slot.folder)
-    taken = [int(found[2]) for found in map(_UNDO.fullmatch, names) if found and int(found[1]) == slot.number]
-    number = 1 + max(taken, default=0)
-    aside = f"{slot.folder}/{aside_name(tenure, f'{slot.number:08d}-undo')}{ASIDE}"
-    error = yield from write_file(aside, UndoFile(content=content))
-    error = error or (yield from flush_file(aside))
+    used = [int(found[2]) for found in map(_UNDO.fullmatch, names) if found and int(found[1]) == slot.number]
+    number = 1 + max(used, default=0)
+    temp = f"{slot.folder}/{aside_name(tenure, f'{slot.number:08d}-undo')}{ASIDE}"
+    error = yield from write_file(temp, UndoFile(content=content))
+    error = error or (yield from flush_file(temp))
     if error is None:
-        # Never overwrite another owner's file: it may have been acknowledged.
-        while (error := (yield from link(aside, f"{slot.folder}/{_undo(slot, number)}"))) is Win32.ALREADY_EXISTS:
+        # Unlike a rename, a link never overwrites another owner's file, which may have been acknowledged.
+        while (error := (yield from link(temp, f"{slot.folder}/{_undo_name(slot, number)}"))) is Win32.ALREADY_EXISTS:
             number += 1
     error = error or (yield from flush_folder(slot.folder))
-    yield from delete(aside)
-    return (yield from newer_claim(tenure.epoch)) or error or _undo(slot, number)
+    yield from delete(temp)
+    return (yield from newer_claim(tenure.epoch)) or error or _undo_name(slot, number)
 
 
-def _undo(slot: Slot, number: int) -> str:
+def _undo_name(slot: Slot, number: int) -> str:
     return f"{slot.number:08d}-undo-{number}.reg"
 
 
@@ -442,10 +457,14 @@ def undo_file(folder: str, name: str) -> Op[RegFile | None]:
 
 
 def put(folder: str, name: str, contents: Contents, aside: str = "") -> Op[Win32 | None]:
-    """Write a file atomically and durably, through a temporary file whose name is unique to this owner."""
-    below = f"{folder}/" if folder else ""
-    path, aside = below + name, below + (aside or name) + ASIDE
-    for effect in (WriteFile(aside, contents), FlushFile(aside), Rename(aside, path), FlushFolder(folder)):
+    """Write a file atomically and durably, through a temporary file.
+
+    The temporary name must be unique to this owner. If `name` is not, pass the result of `aside_name` as `aside`.
+    """
+    prefix = f"{folder}/" if folder else ""
+    path = prefix + name
+    temporary = prefix + (aside or name) + ASIDE
+    for effect in (WriteFile(temporary, contents), FlushFile(temporary), Rename(temporary, path), FlushFolder(folder)):
         error: Win32 | None = yield effect
         if error is not None:
             return error
@@ -456,7 +475,7 @@ def put(folder: str, name: str, contents: Contents, aside: str = "") -> Op[Win32
 
 
 def aside_name(tenure: Tenure, name: str) -> str:
-    """Return this owner's temporary name for a file whose final name includes no owner."""
+    """Return this owner's temporary name, without `ASIDE`, for a file whose final name includes no owner."""
     return f"{name}-e{tenure.epoch}-{tenure.writer}"
 
 
@@ -473,7 +492,7 @@ def _is_file(name: str) -> bool:
 
 
 @lru_cache(maxsize=1024)
-def _by_number(names: tuple[str, ...]) -> Mapping[int, tuple[ImageName, ...]]:
+def _group_by_number(names: tuple[str, ...]) -> Mapping[int, tuple[ImageName, ...]]:
     """Return the images in a folder's listing, by checkpoint number."""
     found: dict[int, tuple[ImageName, ...]] = {}
     for name in names:
