@@ -1,7 +1,12 @@
 """The search strategy: enumerate schedules, then use state merging as a guide, in one or several processes.
 
-1. `explore` enumerates paths. For a small scenario, that is all.
-2. Once many branches are open, state merging computes every aspect that can occur.
+The goal is one example *schedule* (a value for every duration and choice) for each *aspect* that can occur. An aspect
+is one reported part of an outcome, such as "the write `edit` is lost". A schedule is *shorter* if it has fewer
+*deviations*, which are choices that differ from the default run. The package's docstring defines the other terms.
+
+1. `explore` enumerates paths, each of which gives one schedule. For a small scenario, that is all.
+2. Once many branches are known, state merging computes a set that includes every aspect that can occur. It is much
+   faster, but it gives no schedules, and it may include aspects that no run has.
 3. The search then follows only the branches that lead to an aspect without a schedule, or to a shorter schedule.
 
 Holds:    unexplored branches remain in `PartialSearch.beyond`, and undecidable ones in its `reasons`. The schedules
@@ -42,28 +47,37 @@ from failsim.scenario.cases import get_failing_node
 from failsim.scenario.model import After, Do, Fault, May, Scenario
 from failsim.simulated.backend import SimulatedBackend
 
-MANY, MANY_DISTURBED = 80, 12
-"""State merging starts once this many branches are known. A disturbed procedure nearly always needs it."""
+MANY = 80
+"""State merging starts once this many branches are explored or open."""
+
+MANY_DISTURBED = 12
+"""The same for a procedure during which a fault may occur. That nearly always needs state merging."""
 
 SHORTER = 100
-"""Extra branches to explore for shorter schedules after every outcome has been found."""
+"""Extra branches to explore for shorter schedules after every aspect has a schedule."""
 
 LEADING = 1_000
-"""Branches to explore toward missing outcomes before falling back to the full search."""
+"""Branches to explore directly toward missing aspects, before the main search continues."""
 
-HANDED, ROUND = 4, 100
-"""Branches given to a process per round, and the limit on schedules for each branch."""
+HANDED = 4
+"""The number of branches for each process in one round of a parallel search."""
+
+ROUND = 100
+"""The most schedules to explore below each of those branches in one round."""
 
 POLL = 0.2
 """Seconds between progress reports while waiting for the processes."""
 
-FEW, FAILURES = 50, 400
-"""Limits on the search for a shorter schedule: in general, and if only faults deviate or one order is dropped."""
+FEW = 50
+"""The most schedules to try in a restricted search (`CheckJob.only`), such as one for a shorter schedule."""
+
+FAILURES = 400
+"""A higher limit for a restricted search that varies only the faults, or that drops one deviation in the order."""
 
 StartMerging = Callable[[PathSearch], MergingSearch]
-"""Starts the state merging of a search that finds failures.
+"""A factory for the state merging of a search that finds failures.
 
-`scripts.runbook.disturbances.risk` measures its windows in the same pass.
+`scripts.runbook.disturbances.risk` passes one that also measures when a fault is harmful, which saves a second pass.
 """
 
 MERGE_AFTER_FAILURE: ContextVar[StartMerging] = ContextVar("merge", default=MergingSearch)
@@ -77,18 +91,22 @@ class CheckJob(Frozen):
     """The input of a check, which is sent to worker processes."""
 
     scenario: Scenario
-    policy: Policy | None = None
-    until: int | None = None
+    policy: Policy | None = None  # None: the scenario's restore policy
+    until: int | None = None  # the end of each run in microseconds; None: as in the scenario
     reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS
-    assumptions: Assumptions = frozenset()
+    assumptions: Assumptions = frozenset()  # what the search may leave out; it raises if a run violates one
 
     def assuming(self, assumption: Slice | OtherRoles | None) -> CheckJob:
+        """Return this job with one more assumption, by which it simulates only some of the roles."""
         return self if assumption is None else replace(self, assumptions=self.assumptions | {assumption})
 
     def search(
         self, scripts: Iterable[tuple[int, ...]] = ((),), *, only: frozenset[str] | None = None, borders: bool = False
     ) -> PathSearch:
-        """Return a search below these branches; by default, of everything."""
+        """Return a search below the branches in `scripts`; by default, of all paths.
+
+        Each branch is given as in `PartialSearch.beyond`. See `PathSearch` for `only` and `borders`.
+        """
         return PathSearch(
             self.scenario,
             policy=self.policy,
@@ -101,7 +119,10 @@ class CheckJob(Frozen):
         )
 
     def only(self, names: Iterable[str], few: int) -> Iterator[Leaf]:
-        """Return the first `few` schedules that deviate only in these choices or sites (such as `order`)."""
+        """Return the first `few` paths that deviate only in the named choices.
+
+        A name without a slash stands for all choices that start with it, as `order` does for the orders of ties.
+        """
         return islice(self.search(only=frozenset(names)), few)
 
     def orders(self, choices: Mapping[str, int]) -> Iterator[dict[str, int]]:
@@ -111,14 +132,17 @@ class CheckJob(Frozen):
         yield from ({**times, **other.choices()} for other in pinned.only(["order"], FEW))
 
     def run(self, choices: Mapping[str, int], others: ChoiceSource = default_choice) -> RunResult:
-        """Run these choices in the concrete simulator."""
+        """Run these choices in the ordinary simulator, with concrete times. `others` decides the remaining choices."""
         source = PinnedSource({**self.scenario.choices, **choices}, others)
         if find_slice(self.assumptions) or find_other_roles(self.assumptions):
             return self.run_with(Choices(source))
         return run_scenario(self.scenario, policy=self.policy, until=self.until, source=source)
 
     def run_with(self, choices: Choices) -> RunResult:
-        """Run the concrete simulator, on the slice or part if there is one. Raises GroupsNeeded."""
+        """Run the ordinary simulator, without the roles that the assumptions leave out.
+
+        Raises GroupsNeeded if the run turns out to need a role that a `Slice` has left out.
+        """
         run = ActiveRun(
             choose_start(self.assumptions, self.scenario, choices),
             policy=self.policy,
@@ -140,14 +164,14 @@ class CheckJob(Frozen):
 
 
 class RunCache:
-    """A cache of concrete runs of schedules, whose histories must match the symbolic ones."""
+    """The runs of a job's schedules in the ordinary simulator, so that each is simulated only once."""
 
     def __init__(self, work: CheckJob) -> None:
         self.work = work
         self._results: dict[frozenset[tuple[str, int]], RunResult] = {}
 
     def replay(self, witness: ExampleSchedule) -> RunResult:
-        """Return the schedule's concrete run, and assert that its history matches."""
+        """Return the run of an example schedule, and assert that its history is the one that the search predicted."""
         result = self.made(witness.choices)
         assert result.history == witness.history, f"the explorer and the world disagree on {witness.choices}"
         return result
@@ -167,17 +191,20 @@ class RunCache:
 
 
 class PartialSearch(Struct):
-    """The results of part of a search, its unexplored branches, and the reasons for undecided ones."""
+    """A search that may be unfinished: its results so far, and the work that is left."""
 
+    # The outcomes found, each with its shortest schedule.
     tally: Tally
+    # The unexplored branches, each as the alternatives taken at the forks that lead to it. `[()]` is the whole search.
     beyond: list[tuple[int, ...]]
+    # The number of branches that could not be decided, by reason.
     reasons: dict[str, int] = {}
 
 
 def count_only_run(
     part: PartialSearch, result: RunResult, progress: Progress | None, news: OutcomeCallback | None
 ) -> None:
-    """Count the only run of a scenario without open choices."""
+    """Complete `part` with the only run of a scenario without open choices, and notify the callbacks."""
     outcome = _count_default_run(part.tally, result)
     part.beyond = []
     if news is not None:
@@ -195,24 +222,27 @@ def explore(
     news: OutcomeCallback | None = None,
     merge: StartMerging | None = None,
 ) -> PartialSearch:
-    """Explore up to `at_most` more schedules from the open branches. `part` keeps its results if interrupted."""
+    """Explore up to `at_most` more schedules from the open branches, and return `part` with the results added.
+
+    `part` keeps its results if the search is interrupted. `news` receives each new outcome.
+    """
     search = work.search(part.beyond)
     end = part.tally.schedules + at_most
     possible: frozenset[Aspect] | None = None  # all aspects that can occur, once merging has found them
-    since_all_found = 0
+    since_all_found = 0  # the branches explored since each of those got a schedule
 
     sliced = find_slice(work.assumptions)
-    # A procedure with a disturbance: a `may:` entry, or a restless slice, whose groups may fail at any time.
+    # A procedure is disturbed if it has a `may:` entry, or if a role that is left out may fail or move at any time.
     is_disturbed = work.scenario.expect.changes is not None and bool(work.scenario.may or (sliced and sliced.restless))
     merges_at = MANY_DISTURBED if is_disturbed else MANY
     may_merge = Reduction.JOINED in search.reductions and part.beyond == [()]  # once, and not by each process
 
     try:
-        for taken, leaf in enumerate(search.ways(), 1):
+        for explored, leaf in enumerate(search.ways(), 1):
             known_outcomes = len(part.tally.found)
             if leaf is not None:
                 part.tally.add(leaf)
-            if may_merge and search.left and taken + search.left >= merges_at:
+            if may_merge and search.left and explored + search.left >= merges_at:
                 may_merge = False
                 possible = _merge_states(work, search, part, progress, merge)
             if news is not None:
@@ -228,10 +258,11 @@ def explore(
                 search.deep = not possible <= part.tally.shortest.keys()
                 if not search.deep:
                     since_all_found += 1
-                is_shown = not is_disturbed or any(kind == "failure" for kind, *_ in possible)
-                if since_all_found > (SHORTER if is_shown else 0):  # a disturbance that passes shows no schedule
+                # A disturbed procedure that passes reports no schedule, so it needs no shorter one.
+                reports_schedule = not is_disturbed or any(kind == "failure" for kind, *_ in possible)
+                if since_all_found > (SHORTER if reports_schedule else 0):
                     search.leave()
-                    part.tally.hasty = True
+                    part.tally.hasty = True  # a dropped branch may have had a shorter schedule
     finally:
         part.beyond = search.beyond
         for reason, count in search.reasons.items():
@@ -242,19 +273,23 @@ def explore(
 def _merge_states(
     work: CheckJob, search: PathSearch, part: PartialSearch, progress: Progress | None, merge: StartMerging | None
 ) -> frozenset[Aspect] | None:
-    """Return all possible aspects, and restrict the search to useful states. Return None if merging is incomplete."""
+    """Run state merging, and return the aspects that it finds; None if it is incomplete.
 
-    def working(left: int = 0) -> None:
+    If it is complete, restrict `search` to the useful states, and look for schedules of the missing aspects.
+    """
+
+    def report_progress(left: int = 0) -> None:
         if progress is not None:
             progress(part.tally.schedules, search.left + left)
 
-    # A crash of the owner node nearly always loses an unsaved change, even if no schedule so far shows it.
+    # `merge` is only for a search that fails. Expect that if the owner node may crash early, even if no schedule
+    # shows it yet, because that nearly always loses an unsaved change.
     crashed = {act.node for may in work.scenario.may for act in may.acts if isinstance(act, Fault)} - {None}
     is_failing = any(outcome.failures for outcome in part.tally.found) or get_failing_node(work.scenario) in crashed
     merge = merge or MERGE_AFTER_FAILURE.get()
     merged = merge(search) if is_failing else MergingSearch(search)
     for left in merged.follow():
-        working(left)
+        report_progress(left)
     if merged.reasons:
         return None
 
@@ -262,35 +297,38 @@ def _merge_states(
     if max(part.tally.shortest.values(), default=0) > MANY_DEVIATIONS:
         _count_default_run(part.tally, work.run({}))  # so that no branch is explored only to shorten its schedule
 
-    # `shortest` is the tally's own table. It grows as schedules are found, so the callbacks below prune ever more.
-    outcomes, shortest = merged.outcomes(), part.tally.shortest
-    possible = outcomes[START]
+    reachable = merged.outcomes()  # the aspects that can follow each state, by `Fingerprint.gist`
+    possible = reachable[START]
+    # The fewest deviations of each aspect that has a schedule. The tally keeps updating this table, so the callbacks
+    # below prune more as schedules are found.
+    shortest = part.tally.shortest
 
-    def ahead(state: Fingerprint | None) -> frozenset[Aspect]:
+    def list_reachable(state: Fingerprint | None) -> frozenset[Aspect]:
         """Return the aspects that can still occur from this state."""
-        return possible if state is None else outcomes.get(state.gist, possible)
+        return possible if state is None else reachable.get(state.gist, possible)
 
-    def worth(state: Fingerprint | None, departures: int) -> bool:
+    def is_worth_exploring(state: Fingerprint | None, deviations: int) -> bool:
         """Return whether the state may lead to a new aspect, or seems to reach a known one with fewer deviations."""
         if not shortest.keys() >= possible and (state is None or not merged.covers(state)):
-            return True  # something is missing, and merging says nothing about this state
-        return any(aspect not in shortest or shortest[aspect] > departures for aspect in ahead(state))
+            return True  # an aspect is missing, and state merging has no result for this state
+        return any(aspect not in shortest or shortest[aspect] > deviations for aspect in list_reachable(state))
 
-    search.worth = worth
+    search.worth = is_worth_exploring
 
-    # Head straight for the missing aspects, in a search that treats ties as merging does and shares its state ids.
-    leading = work.search(borders=True)
-    leading.fingerprints = type(search.fingerprints)()
-    leading.fingerprints.keep(search.fingerprints)
-    leading.worth = lambda state, _: not shortest.keys() >= ahead(state)
-    leading.deep = True
-    _follow_guide(work, leading, part.tally, working)
+    # Search depth-first for the missing aspects. To pass through the states that merging knows, this second search
+    # treats ties in the same way (`borders`), and gives its states the same ids.
+    guided = work.search(borders=True)
+    guided.fingerprints = type(search.fingerprints)()
+    guided.fingerprints.keep(search.fingerprints)
+    guided.worth = lambda state, _: not shortest.keys() >= list_reachable(state)
+    guided.deep = True
+    _search_missing_aspects(work, guided, part.tally, report_progress)
 
     # What is still missing usually needs only a fault at the right time.
     fault_leaves = work.only(["may"], FAILURES)
     while not shortest.keys() >= possible and (leaf := next(fault_leaves, None)) is not None:
         part.tally.add(leaf)
-        working()
+        report_progress()
     return possible
 
 
@@ -302,32 +340,42 @@ def _count_default_run(tally: Tally, result: RunResult) -> Outcome:
     return outcome
 
 
-def _follow_guide(work: CheckJob, leading: PathSearch, tally: Tally, working: Callable[[], None]) -> None:
-    """Follow the merged states to find schedules for missing aspects. Some may be left to the main search."""
-    for leaf in islice(leading.ways(), LEADING):
-        working()
+def _search_missing_aspects(
+    work: CheckJob, guided: PathSearch, tally: Tally, report_progress: Callable[[], None]
+) -> None:
+    """Follow the merged states to find schedules for missing aspects. Some may be left to the main search.
+
+    With borders, not every run of a path has the path's outcome, so only runs of the ordinary simulator are counted.
+    """
+    for leaf in islice(guided.ways(), LEADING):
+        report_progress()
         if leaf is not None and not leaf.broken:
-            outcome, runs = leaf.outcome(), _propose_runs(work, leaf)
+            outcome = leaf.outcome()
+            runs = _propose_runs(work, leaf)
             while not tally.shows(outcome) and (choices := next(runs, None)) is not None:
                 _count_if_new(work, tally, choices, leaf.region.departures)
-                working()
+                report_progress()
 
 
 def _propose_runs(work: CheckJob, leaf: Leaf) -> Iterator[dict[str, int]]:
-    """Yield choices to try. With borders, a region's outcome may occur only on a boundary, in one order."""
+    """Yield the choices of runs that may have the leaf's outcome.
+
+    First come its roundest times, and those in the middle of its ranges. Then come other orders of ties at those
+    times, because the outcome may occur only where two times are equal, and only in one order.
+    """
     candidates = leaf.choices(leaf.region.roundest()), leaf.choices(leaf.region.midmost())
     yield from candidates
     for choices in candidates:
         yield from (other for other in work.orders(choices) if other != choices)
 
 
-def _count_if_new(work: CheckJob, tally: Tally, choices: dict[str, int], least: int) -> None:
+def _count_if_new(work: CheckJob, tally: Tally, choices: dict[str, int], min_deviations: int) -> None:
     """Count the run of these choices if its outcome has a new aspect."""
     result = work.run(choices)
     outcome = summarize_outcome(result.verdict())
     tally.accounts.add(result.monitor)
     if not tally.shows(outcome):
-        tally.count(outcome, OutcomeCount(1, ExampleSchedule.of(choices, result.history), least))
+        tally.count(outcome, OutcomeCount(1, ExampleSchedule.of(choices, result.history), min_deviations))
 
 
 def explore_in_parallel(
@@ -338,18 +386,22 @@ def explore_in_parallel(
     progress: Progress | None = None,
     news: OutcomeCallback | None = None,
 ) -> None:
-    """Explore in several processes. They work in rounds, so the results do not depend on their speed."""
+    """Like `explore`, in `jobs` processes.
+
+    They work in rounds, whose results are merged in a fixed order, so the results do not depend on their speed.
+    """
     end = part.tally.schedules + at_most
     with process_pool(jobs) as pool:
         while part.beyond and part.tally.schedules < end:
-            current, later = part.beyond[: HANDED * jobs], part.beyond[HANDED * jobs :]
+            current = part.beyond[: HANDED * jobs]
+            later = part.beyond[HANDED * jobs :]
             limit = max(1, min(ROUND, (end - part.tally.schedules) // len(current)))
-            futures = [pool.submit(explore, work, PartialSearch(Tally(), [script]), limit) for script in current]
-            while progress is not None and wait(futures, POLL).not_done:  # so that a limit can end a long round
+            futures = [pool.submit(explore, work, PartialSearch(Tally(), [branch]), limit) for branch in current]
+            while progress is not None and wait(futures, POLL).not_done:  # `progress` can raise to end a long round
                 progress(part.tally.schedules, len(part.beyond))
 
             results = [future.result() for future in futures]
-            part.beyond = later + [script for result in results for script in result.beyond]
+            part.beyond = later + [branch for result in results for branch in result.beyond]
             for result in results:
                 for outcome in result.tally.found:
                     if news is not None and outcome not in part.tally.found:
@@ -362,9 +414,10 @@ def explore_in_parallel(
 
 
 def get_search_bounds(work: CheckJob, at_most: int) -> JsonObject:
-    """Return the bounds of the search, in seconds. `choices`: the pinned choices, in scenario syntax.
+    """Describe what the search covers, for the JSON result. Times are in seconds.
 
-    `delays`: the windows that count from the end of the previous step.
+    `windows` has the range of each time that the scenario leaves open, and `delays` names those that count from the end
+    of the previous step. `choices` has the pinned choices, in scenario syntax.
     """
     scenario = work.scenario
     until = scenario.until if work.until is None else work.until

@@ -1,12 +1,20 @@
-"""The symbolic clock: it forks the path on which pending effect completes next.
+"""The model checker's clock. It forks the path on which pending effect completes next.
 
-It mirrors `failsim.simulated.clock` for symbolic times. Effects that are due at one instant complete together, so a tie
-is a third branch beside the two orders.
+It does the job of `failsim.simulated.clock`, but a time can be *symbolic*: unknown within bounds. The package's
+docstring defines paths, forks, zones and instants.
 
-Borders:  if the path has `borders`, a coincidental tie gets no branch. It is equivalent to one of the orders, unless
-          something else runs at that instant; effects that could interleave with that then complete with it.
-          State merging needs no disjoint branches. It lets such an effect interrupt at each point instead, because to
-          run it first or last would only repeat one of the orders. While one can, no order of the others is skipped.
+Suppose that a save ends between 1 s and 3 s, and a node crashes at 2 s. The two can *tie*, which means that they are
+due at the same instant. There are three ways to treat that:
+
+Exact:    the default. The branches are "before 2 s", "after 2 s" and "at 2 s". In the last, both effects complete
+          together, and the order in which their operations resume is another choice.
+Borders:  if `SymbolicPath.borders` is set, the branches are "up to 2 s" and "from 2 s", which overlap. The tie needs
+          no branch, because it is equivalent to one of the two orders. That is not so if several operations run at
+          that instant: the effect could then come between them, so `_fork_on_ties` adds a branch for it.
+Merging:  state merging also uses borders, but its branches need not be disjoint. Instead of `_fork_on_ties`, it lets
+          the effect *interrupt* the instant between any two operations. To run it first or last would only repeat one
+          of the two orders. While an interruption is possible, no order of the other operations is skipped.
+
 Units:    microseconds.
 """
 
@@ -19,12 +27,12 @@ from failsim.explore.checker.symbolic_time import Instant, SymbolicTime, instant
 
 
 class SymbolicClock:
-    """The pending effects of one path. A *flight* is one of them, and it *lands* when it completes.
+    """The current time and the pending effects of one path.
 
-    `ready`: those that have landed, and whose operations run at this instant. `queue`: those that need the quorum disk,
-    which the first one holds. `_maybe_due`: those just scheduled with a length that is zero or symbolic.
-    `is_open`: another effect can interrupt the ready ones. `interrupting`: one that has, and so must run next.
-    `_has_run`: an operation has run since that was decided.
+    An effect is added by `launch`, and gets a due time. `advance` finds the effects that are due first, and `land`
+    moves them to `ready`. The world resumes their operations one at a time, and calls `drain` after each.
+
+    A *flight* is the driver's name for a pending effect. A *parked* one is not scheduled: it waits to be woken.
     """
 
     __slots__ = (
@@ -42,14 +50,17 @@ class SymbolicClock:
 
     def __init__(self, path: SymbolicPath) -> None:
         self.path = path
-        self.instant: int | SymbolicTime = 0
-        self.flights = PendingEffects()
-        self.ready: list[PendingEffect] = []
-        self.queue: list[PendingEffect] = []
-        self._maybe_due: list[PendingEffect] = []
-        self._order = 0
-        self.interrupting: PendingEffect | None = None
-        self.is_open = self._has_run = False
+        self.instant: int | SymbolicTime = 0  # the current time; `path.now` has a copy
+        self.flights = PendingEffects()  # the effects that have not completed
+        self.ready: list[PendingEffect] = []  # completed effects, whose operations resume at this instant
+        self.queue: list[PendingEffect] = []  # the transfers that need the quorum disk; the first one is using it
+        self._maybe_due: list[PendingEffect] = []  # just scheduled with a length that is zero or symbolic
+        self._order = 0  # the last number that `next_order` returned
+
+        # Only state merging uses these three. `advance` sets the first two, and `SymbolicChoices.first` reads them.
+        self.is_open = False  # a pending effect can interrupt the ready ones
+        self.interrupting: PendingEffect | None = None  # the effect that has done so, and must therefore run next
+        self._has_run = False  # an operation has run since `advance` last considered an interruption
 
     @property
     def now(self) -> int:
@@ -57,13 +68,17 @@ class SymbolicClock:
         return self.instant  # type: ignore[return-value]
 
     def next_order(self) -> int:
+        """Return the next sequence number. By default, tied effects resume in the order of these numbers."""
         self._order += 1
         return self._order
 
     def copy(self, running: dict[int, RunningOperation]) -> SymbolicClock:
-        assert not self._maybe_due, "a clock is copied between two steps, when all that belongs to the instant is done"
+        """Return a copy for a copied world. `running` has that world's operations by number."""
+        assert not self._maybe_due, "a clock can be copied only after `drain`"
         other = SymbolicClock(self.path)
-        other.instant, other._order, other._has_run = self.instant, self._order, self._has_run
+        other.instant = self.instant
+        other._order = self._order
+        other._has_run = self._has_run
         other.flights = self.flights.copy(running)
         other.ready = [flight.copy(running[flight.running.number]) for flight in self.ready]
         for waiting in self.queue:
@@ -73,6 +88,7 @@ class SymbolicClock:
         return other
 
     def launch(self, flight: PendingEffect) -> None:
+        """Add a pending effect. A disk transfer gets its due time only when it is first in the queue."""
         flight.order = self.next_order()
         self.flights.add(flight)
         if flight.on_disk:
@@ -93,7 +109,7 @@ class SymbolicClock:
         self.ready.append(flight)
 
     def wake(self, flight: PendingEffect, answer: object) -> None:
-        """End a flight's wait now, with this answer."""
+        """End an effect's wait now, with this result."""
         flight.order, flight.answer = self.next_order(), answer
         self.land(flight)
 
@@ -116,77 +132,93 @@ class SymbolicClock:
             self.queue.remove(flight)
 
     def advance(self, until: int) -> bool:
-        """Advance to the next due time, up to `until`. Return False if there is none."""
+        """Fill `ready`, moving to the next due time if it is empty. Return False if nothing is due by `until`.
+
+        This can fork the path.
+        """
         is_same_instant = bool(self.ready)
         while not self.ready:
             due = self._choose_next_due(until)
             if not due:
                 return False
-            self.instant = self.path.now = _due(due[0])
+            self._set_time(due[0])
             for flight in due:
-                self._keep_time_symbolic(flight)
-                self._fire(flight)
+                self._fire_now(flight)
             self.drain()
 
-        if self.path.asleep is not None:  # only state merging has a sleep set
-            is_offered = is_same_instant and self._has_run
-            candidates = self.list_interruptions() if is_offered or len(self.ready) > 1 else []
-            self.interrupting = self._interrupt(candidates) if is_offered and candidates else None
-            self.is_open, self._has_run = bool(candidates), False
+        if self.path.asleep is not None:  # state merging, the only search that has a sleep set
+            # Fork only between two operations, and only once: a run that was copied at a tie calls `advance` again.
+            should_fork = is_same_instant and self._has_run
+            candidates = self.list_interruptions() if should_fork or len(self.ready) > 1 else []
+            self.interrupting = self._choose_interruption(candidates) if should_fork and candidates else None
+            self.is_open = bool(candidates)
+            self._has_run = False
         elif self.path.borders and (is_same_instant or len(self.ready) > 1):
-            self._land_coinciding()
+            self._fork_on_ties()
         return True
 
     def list_interruptions(self) -> list[PendingEffect]:
-        return list(filter(self._may_come_between, self._list_scheduled()))
+        """Return the pending effects that may be due now and may conflict with a ready operation."""
+        return list(filter(self._may_interleave, self._list_scheduled()))
 
-    def _interrupt(self, candidates: list[PendingEffect]) -> PendingEffect | None:
-        """Choose an effect that completes now, before the ready operations continue; or none."""
+    def _choose_interruption(self, candidates: list[PendingEffect]) -> PendingEffect | None:
+        """Fork on which candidate, if any, completes now, before the ready operations resume. Return that one."""
         now, offset = instant(self.instant)
-        dues = (instant(_due(flight)) for flight in candidates)
+        dues = (instant(_due_time(flight)) for flight in candidates)
         self.path.before_fork()
+        # Branch 0 has no interruption and no constraint. Branch n requires that candidate n is due by now.
         number = self.path.decide([(), *([(due, now, offset - due_offset)] for due, due_offset in dues)])
         if not number:
             return None
         flight = candidates[number - 1]
-        for other in self._list_scheduled():  # those that are always due with it would otherwise make more states
-            if self._always_equal(instant(_due(other)), instant(_due(flight))):
-                self._keep_time_symbolic(other)
-                self._fire(other)
+        # Complete it with all effects that are always due at the same time. Separating them would only add states.
+        for other in self._list_scheduled():
+            if self._always_equal(instant(_due_time(other)), instant(_due_time(flight))):
+                self._fire_now(other)
         self.drain()
         return flight
 
-    def _land_coinciding(self) -> None:
-        """Complete the effects that may coincide with this instant and interleave with the ready ones."""
+    def _fork_on_ties(self) -> None:
+        """For each effect that may interleave with the ready ones, fork on whether it is due now. If so, fire it."""
         scheduled = self._list_scheduled()
         while scheduled:
-            candidate = next((flight for flight in scheduled if self._may_come_between(flight)), None)
+            candidate = next((flight for flight in scheduled if self._may_interleave(flight)), None)
             if candidate is None:
                 break
             scheduled.remove(candidate)
-            if not self._maybe_due and not self._always_equal(instant(_due(candidate)), instant(self.instant)):
-                self.path.before_fork()
-            # This comparison forks if the times can be equal or not.
+            if not self._maybe_due and not self._always_equal(instant(_due_time(candidate)), instant(self.instant)):
+                self.path.before_fork()  # this may copy the run, which needs `_maybe_due` to be empty
+            # Comparing symbolic times forks the path if both results are possible.
             if candidate.due == self.instant:
-                self._keep_time_symbolic(candidate)
-                self._fire(candidate)
+                self._fire_now(candidate)
         self.drain()
 
-    def _keep_time_symbolic(self, flight: PendingEffect) -> None:
-        """Prefer a symbolic current time to a number, because only symbolic times can be merged."""
-        if self.path.is_mergeable and isinstance(self.instant, int):
-            self.instant = self.path.now = _due(flight)
+    def _set_time(self, flight: PendingEffect) -> None:
+        self.instant = _due_time(flight)
+        self.path.now = self.instant
 
-    def _may_come_between(self, flight: PendingEffect) -> bool:
+    def _fire_now(self, flight: PendingEffect) -> None:
+        """Fire an effect whose due time equals the current time on this path.
+
+        If the current time is a number, prefer the effect's form of it, because only symbolic times can be merged.
+        """
+        if self.path.is_mergeable and isinstance(self.instant, int):
+            self._set_time(flight)
+        self._fire(flight)
+
+    def _may_interleave(self, flight: PendingEffect) -> bool:
         """Return whether the effect may be due now and may conflict with a ready operation."""
-        world, may_be_due = self.path.world, self.path.may(instant(_due(flight)), instant(self.instant))
+        world = self.path.world
+        may_be_due = self.path.may(instant(_due_time(flight)), instant(self.instant))
         return may_be_due and (world is None or may_conflict(world, flight, self.ready))
 
     def drain(self) -> None:
         """Give the disk to the next transfer, and complete the effects that take no time."""
         self._has_run = True
         if self.path.is_maintenance or self.path.is_mergeable:
-            for flight in self.flights:  # a beat that no longer matters would only be parked when it is due
+            # A beat (a tick of a periodic timer) that would find nothing wrong is parked when it is due.
+            # Parking it now avoids the forks on its time.
+            for flight in self.flights:
                 flight.parked |= not flight.matters
         while True:
             if self.queue and self.queue[0].due is None:
@@ -194,51 +226,56 @@ class SymbolicClock:
                 self.queue[0].order = self.next_order()
             if not self._maybe_due:
                 return
-            candidates, self._maybe_due = self._maybe_due, []
+            candidates = self._maybe_due
+            self._maybe_due = []
             for flight in candidates:
                 is_pending = self.flights.of(flight.running.number) is flight and not flight.parked
                 if is_pending and flight.due == self.instant:
                     self._fire(flight)
 
     def _fire(self, flight: PendingEffect) -> None:
-        """Land a due effect, or only schedule its next beat if this one does not matter."""
+        """Complete a due effect. A beat that would find nothing wrong is rescheduled or parked instead."""
         if flight.matters:
             self.land(flight)
         else:
             self.reschedule(flight, flight.again, flight.order)
 
-    # --- what comes next ----------------------------------------------------------------------------------
+    # --- choosing the next effect -------------------------------------------------------------------------
 
     def _list_scheduled(self) -> list[PendingEffect]:
-        """The flights that have a time, in order."""
+        """Return the effects that have a due time and are not parked, in their default order for ties."""
         timed = [flight for flight in self.flights if not flight.parked and flight.due is not None]
         timed.sort(key=due_order)
         return timed
 
     def _constraints_if_first(self, number: int, dues: list[Instant], end: Instant) -> list[Constraint] | None:
-        """Return the constraints for this effect to be due first, by `end`. Effects before it are later or on a border.
+        """Return the constraints under which `dues[number]` is first and not after `end`; None if it gets no branch.
 
+        Without borders, the earlier entries of `dues` must be strictly later, so each tie belongs to only one branch.
         Of effects that are always simultaneous, only the first gets a branch, because they complete together.
         """
         due = dues[number]
         if not self.path.borders:
-            return self._not_after(due, [*dues, end], strict=number)
+            return self._constrain_not_after(due, [*dues, end], strict=number)
 
-        constraints = self._not_after(due, [*dues, end], strict=0)
+        constraints = self._constrain_not_after(due, [*dues, end], strict=0)
         if constraints is None or any(self._always_equal(due, other) for other in dues[:number]):
             return None
         return constraints
 
-    def _not_after(self, one: Instant, others: list[Instant], strict: int) -> list[Constraint] | None:
+    def _constrain_not_after(self, one: Instant, others: list[Instant], strict: int) -> list[Constraint] | None:
         """Return constraints for `one <= other`, strict for the first `strict` others; None if they are unsatisfiable.
 
-        All are upper bounds on one variable, so they are jointly satisfiable if each one is.
+        All are upper bounds on one variable, so they are jointly satisfiable if each one is. Here, `one` is
+        `x[i] + offset`, the constraint `(i, j, most)` means `x[i] - x[j] <= most`, and `rows[i][j]` is the largest
+        value that this difference can have so far.
         """
         i, offset = one
-        rows, constraints = self.path.region.zone.rows, []
+        rows = self.path.region.zone.rows
+        constraints = []
         for number, (j, other_offset) in enumerate(others):
             most = other_offset - offset - (number < strict)  # times are integers, so < is <= with one less
-            if rows[j][i] + most < 0:
+            if rows[j][i] + most < 0:  # even the smallest difference is too large
                 return None
             if most < rows[i][j]:  # otherwise the zone already implies it
                 constraints.append((i, j, most))
@@ -254,7 +291,7 @@ class SymbolicClock:
         for number, (i, offset) in enumerate(instants):
             row = rows[i]
             for other, (j, other_offset) in enumerate(instants):
-                if row[j] + offset >= other_offset and other != number:
+                if row[j] + offset >= other_offset and other != number:  # it can be as late as the other
                     break
             else:
                 return number
@@ -262,16 +299,17 @@ class SymbolicClock:
 
     def _choose_next_due(self, until: int) -> list[PendingEffect]:
         """Return the effects that are due first, all at one instant; empty if none is due by `until`."""
-        scheduled, end = _list_earliest(self._list_scheduled()), instant(until)
-        dues = [instant(_due(flight)) for flight in scheduled]
+        scheduled = _list_earliest(self._list_scheduled())
+        end = instant(until)
+        dues = [instant(_due_time(flight)) for flight in scheduled]
         certain = self._find_certain_first([*dues, end])
         if certain is not None:
             self.path.region.tighten()
-            return scheduled[certain : certain + 1]
+            return scheduled[certain : certain + 1]  # empty if the end is first
 
         # One branch for each effect that can be first, and a last one in which the run ends before all of them.
         branches = [self._constraints_if_first(number, dues, end) for number in range(len(dues))]
-        branches.append(self._not_after(end, dues, len(dues)))
+        branches.append(self._constrain_not_after(end, dues, len(dues)))
         possible = [number for number, branch in enumerate(branches) if branch is not None]
         assert possible, "nothing is first, not even the end"
         if len(possible) > 1:
@@ -282,8 +320,9 @@ class SymbolicClock:
         if number == len(scheduled):
             return []
 
-        # Add the later effects that are due at the same instant. Without borders, each comparison may fork.
-        first, due = scheduled[number], dues[number]
+        # Add the effects later in the list that are due at the same instant. Without borders, each comparison may fork.
+        first = scheduled[number]
+        due = dues[number]
         may_tie = [index for index in range(number + 1, len(scheduled)) if self.path.may(dues[index], due)]
         if self.path.borders:
             return [first, *(scheduled[index] for index in may_tie if self._always_equal(due, dues[index]))]
@@ -293,13 +332,14 @@ class SymbolicClock:
 def _list_earliest(scheduled: list[PendingEffect]) -> list[PendingEffect]:
     """Drop each effect that is due a fixed time after another: it is never first, and adds no constraint.
 
-    The rest are compared in pairs, and a role that keeps failing has hundreds of timers.
+    For example, of `x + 5`, `x + 60` and `y`, this keeps `x + 5` and `y`. It saves time, because the remaining effects
+    are compared in pairs, and a role that keeps failing has hundreds of timers.
     """
-    dues = [instant(_due(flight)) for flight in scheduled]
-    least = dict(sorted(dues, reverse=True))
+    dues = [instant(_due_time(flight)) for flight in scheduled]
+    least = dict(sorted(dues, reverse=True))  # the smallest offset of each variable
     return [flight for flight, (variable, offset) in zip(scheduled, dues, strict=True) if offset == least[variable]]
 
 
-def _due(flight: PendingEffect) -> int:
+def _due_time(flight: PendingEffect) -> int:
     assert flight.due is not None
     return flight.due

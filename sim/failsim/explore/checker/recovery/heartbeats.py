@@ -1,12 +1,22 @@
-"""Make the detection of a silent node a single timer, whether the node has crashed, is frozen or is cut off.
+"""Turns the detection of a silent node into a single timer, so that a search can merge more runs.
 
-A run batches the heartbeats that only count, but leaves out the last of them. `Detection` batches that one too, and
-every count is moved back into the batch, so that runs which have counted for different times are in one state.
+A node is *silent* while its heartbeats are expected but cannot arrive, because it has crashed, is frozen or is cut off.
+Its *failure detector* (`HearNode`) counts the missed heartbeats on each link. At the threshold, a *listener* (a node
+that expects them) starts a *regroup*, in which the nodes agree on the new members.
 
-Holds:    each regroup starts at the same time as before. When a silence ends, its counts are dropped at once instead of
-          at the next beat, so they are missing if the node falls silent again before that beat. It cannot after a
-          crash, because no failure remains. After a freeze or a partition, every new silence may be detected early.
-Never:    used for a run that is reported, because the skipped beats can take part in ties, whose choices are numbered.
+Most ticks (*beats*) of the detector only increment the counts, so a run waits for a whole *batch* of them at once
+(`driver.core.beats`). Even so, runs with different counts are in different states. This module makes them equal:
+
+1. The batch extends up to the beat that reaches the threshold. An ordinary run also stops at the beat before it.
+2. The beats that were already counted move back into the batch. With a threshold of 20, "5 missed, and 15 to come"
+   becomes "0 missed, and 20 to come, starting 5 beats earlier".
+
+Holds:    each regroup starts at the same time as without this module. When a silence ends, its counts are dropped at
+          once instead of at the next beat, so they would be missing if the node fell silent again before that beat.
+          After a crash it cannot, because this applies only when no node failure is still to come. After a freeze or
+          a partition it can, so every new silence may then be detected early, which only adds runs.
+Never:    used for a run that is reported. The skipped beats can take part in ties, whose choices are numbered, so a
+          replay would apply those choices to other ties.
 """
 
 from typing import ClassVar
@@ -31,46 +41,63 @@ class Detection(HearNode):
     """A failure detector whose next wait ends with the beat that reaches the threshold."""
 
     def touches(self, world: World) -> frozenset[str]:
+        # Its beat can start a regroup, so it is not independent of other operations, whatever the counts are.
         return world.everything_at(None)
 
 
 class ThresholdReached(HeartbeatMatters):
-    UNBATCHED: ClassVar[int] = 1
+    """The condition that a `Detection` waits for."""
+
+    UNBATCHED: ClassVar[int] = 1  # only the beat that reaches the threshold
 
     def count_now(self, before: ClusterState, after: ClusterState, batch: int) -> int:
+        # If the silence has ended, the elapsed beats are dropped instead of counted.
         return super().count_now(before, after, batch) if after.silent(self.node) else 0
 
 
 def skip_counting(world: World, path: SymbolicPath | None = None) -> None:
-    """Batch all beats that only count. Without a `path`, add no runs: the caller only looks for their state."""
+    """Give each silent node a single timer, and clear the counts of nodes that are no longer silent.
+
+    With a `path`, this also adds the runs in which a silence is detected early. A caller that only looks up the state
+    of existing runs passes none.
+    """
+    # The waits of the failure detectors, except ordinary ones that are idle.
     waiting = [
-        flight
-        for flight in world.clock.flights
-        if isinstance(flight.condition, HeartbeatMatters)
-        and (not flight.parked or isinstance(flight.running.operation, Detection))
+        pending
+        for pending in world.clock.flights
+        if isinstance(pending.condition, HeartbeatMatters)
+        and (not pending.parked or isinstance(pending.running.operation, Detection))
     ]
     if not waiting or list_failures(world):
         return
+    # A separation is a freeze or a partition: the node keeps its state, and can be heard again.
     separations = sum(isinstance(step.act, Fault) and step.act.kind in SEPARATIONS for step in world.steps)
     if separations > 1:
-        return  # one can end while another lasts
+        return  # one can end while another lasts, and `has_healed` would miss that
     cluster = world.cluster
     has_healed = bool(separations) and not is_separated(cluster)
 
-    for flight in waiting:
-        node = flight.running.subject
+    for pending in waiting:
+        node = pending.running.subject
         if cluster.silent(node):
-            if type(flight.running.operation) is HearNode and _batch(world, flight) and has_healed and path:
-                _detect_early(world, flight, path)
+            if type(pending.running.operation) is HearNode and _extend_batch(world, pending) and has_healed and path:
+                _allow_early_detection(world, pending, path)
         elif (separations or not cluster.is_up(node)) and not cluster.outcasts(node):
-            _restart(world, flight, HearNode, HeartbeatMatters, ())
-            flight.parked, flight.matters, flight.counting = True, False, 0
-        elif flight.counting == 0 and isinstance(flight.running.operation, Detection):
-            _restart(world, flight, HearNode, HeartbeatMatters, ())  # its next beat only stops a removed node
+            # The next beat would only clear the counts, so do that now, and let the detector idle.
+            _replace_detector(world, pending, HearNode, HeartbeatMatters, ())
+            pending.parked = True
+            pending.matters = False
+            pending.counting = 0
+        elif pending.counting == 0 and isinstance(pending.running.operation, Detection):
+            # The next beat can only tell a removed node of its removal (`outcasts`), as an ordinary detector does.
+            _replace_detector(world, pending, HearNode, HeartbeatMatters, ())
 
 
 def end_abandoned_regroups(world: World) -> None:
-    """End the arbitration of a side whose nodes have all left its view. It could only notice a later freeze."""
+    """End each side of a regroup (`GoOn`) whose nodes have all moved on to another membership.
+
+    Such an operation could only notice a later freeze. If no node failure is to come, it only keeps states apart.
+    """
     cluster = world.cluster
 
     def is_abandoned(operation: Operation) -> bool:
@@ -78,55 +105,68 @@ def end_abandoned_regroups(world: World) -> None:
             cluster.nodes[node].view.has_membership_of(operation.view) for node in operation.nodes
         )
 
-    # One that has installed the next view is past its last wait.
+    # An operation that has itself installed the next membership never waits again, so it is not found here.
     if any(map(is_abandoned, world.operations)) and not list_failures(world):
         world.kill(is_abandoned)
 
 
-def _batch(world: World, flight: PendingEffect) -> bool:
-    """Move the beats that all links have counted back into the batch. Return False if no beat can be batched."""
-    cluster, counted = world.cluster, flight.condition
-    assert isinstance(counted, HeartbeatMatters)
-    counts = dict.fromkeys(cluster.silent(counted.node), 0)
-    if not all(link in counts or stays_unwatched(cluster, link) for link, _ in counted.missed):
-        return False
-    counts |= {link: count for link, count in counted.missed if link in counts}
-    shared = min(counts.values())
+def _extend_batch(world: World, pending: PendingEffect) -> bool:
+    """Replace an ordinary detector by a `Detection`. Return False, and change nothing, if that is not possible."""
+    cluster = world.cluster
+    old_condition = pending.condition
+    assert isinstance(old_condition, HeartbeatMatters)
+    counts = dict.fromkeys(cluster.silent(old_condition.node), 0)
+    if not all(link in counts or stays_unwatched(cluster, link) for link, _ in old_condition.missed):
+        return False  # a link that is no longer silent has a count, which could still matter
+    counts |= {link: count for link, count in old_condition.missed if link in counts}
+    shared = min(counts.values())  # the beats that every link has missed, which move back into the batch
     missed = tuple((link, count - shared) for link, count in counts.items() if count > shared)
-    counting = ThresholdReached(counted.node, missed, counted.most).only_count(cluster)
-    if counting < max(1, shared):  # the threshold has been reached
+    counting = ThresholdReached(old_condition.node, missed, old_condition.most).only_count(cluster)
+    if counting < max(1, shared):  # the new batch is empty, or the threshold has already been reached
         return False
 
-    _restart(world, flight, Detection, ThresholdReached, missed)
-    interval = world.beats.interval_of(("heartbeat", counted.node))
-    flight.first, flight.counting = flight.first - shared * interval, counting
-    flight.due = flight.first + counting * interval
+    _replace_detector(world, pending, Detection, ThresholdReached, missed)
+    interval = world.beats.interval_of(("heartbeat", old_condition.node))
+    pending.first -= shared * interval  # the time of the batch's first beat
+    pending.counting = counting  # the number of beats in the batch
+    pending.due = pending.first + counting * interval
     return True
 
 
-def _detect_early(world: World, flight: PendingEffect, path: SymbolicPath) -> None:
-    """Let the count start from any number. The listeners must regroup together, whichever of them has kept a count."""
-    cluster, name = world.cluster, ("heartbeat", flight.running.subject)
-    listeners = (cluster.nodes[node] for node in cluster.listeners(flight.running.subject))
+def _allow_early_detection(world: World, pending: PendingEffect, path: SymbolicPath) -> None:
+    """Let a `Detection` end at any time up to its full length, as if an earlier silence had left any count.
+
+    That covers every run only if all listeners would regroup together, whichever of them has kept a count.
+    Otherwise, raise InexactTimeError.
+    """
+    cluster = world.cluster
+    name = "heartbeat", pending.running.subject
+    listeners = (cluster.nodes[node] for node in cluster.listeners(pending.running.subject))
     if len({(each.view, each.stage) for each in listeners}) > 1:
         raise InexactTimeError("the nodes may have counted different numbers of heartbeats")
     old = world.beats._series[name]
-    due: int = path.ends(path.draw("detection", 1, (flight.counting + 1) * old.interval))  # type: ignore[assignment]
-    flight.first, flight.due = due - flight.counting * old.interval, due
-    world.beats._series[name] = BeatSeries(due, old.interval, old.rank)
+    due: int = path.ends(path.draw("detection", 1, (pending.counting + 1) * old.interval))  # type: ignore[assignment]
+    pending.first = due - pending.counting * old.interval
+    pending.due = due
+    world.beats._series[name] = BeatSeries(due, old.interval, old.rank)  # later beats count from that time
 
 
-def _restart(
-    world: World, flight: PendingEffect, kind: type[HearNode], condition: type[HeartbeatMatters], missed: Missed
+def _replace_detector(
+    world: World, pending: PendingEffect, kind: type[HearNode], condition: type[HeartbeatMatters], missed: Missed
 ) -> None:
-    """Replace the waiting operation by one that has these counts."""
-    running, counted = flight.running, flight.condition
-    assert isinstance(counted, HeartbeatMatters)
+    """Replace a waiting detector in place by one of this kind, with the counts `missed`. Its due time stays.
+
+    The world indexes the effect and the operation, so both are removed before the change and added again after it.
+    """
+    running = pending.running
+    old_condition = pending.condition
+    assert isinstance(old_condition, HeartbeatMatters)
     world.clock.flights.remove(running.number)
     del world.operations.numbers[running.operation]
 
-    running.operation, running.live = kind(None, counted.node, missed), None
-    flight.condition = condition(counted.node, missed, counted.most)
-    flight.effect = replace(flight.effect, condition=flight.condition)
+    running.operation = kind(None, old_condition.node, missed)
+    running.live = None  # the generator is rebuilt from the new operation when it resumes
+    pending.condition = condition(old_condition.node, missed, old_condition.most)
+    pending.effect = replace(pending.effect, condition=pending.condition)
     world.operations.numbers[running.operation] = running.number
-    world.clock.flights.add(flight)
+    world.clock.flights.add(pending)
