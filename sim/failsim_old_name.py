@@ -8,23 +8,24 @@ from __future__ import annotations
 
 import sys
 
-TYPE_CHECKING = False  # that of `typing`, without its import
+TYPE_CHECKING = False  # type checkers treat this like `typing.TYPE_CHECKING`, whose import would slow startup
 if TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
     from types import CodeType, ModuleType
     from typing import Any
 
 
-def _today(name: str) -> str:
+def _to_current_name(name: str) -> str:
+    """Map `sim.registry` to `failsim.registry`, for example."""
     return f"failsim{name.removeprefix('sim')}"
 
 
 class Last:
-    """The last finder in `sys.meta_path`, so it is asked only if no other `sim` exists."""
+    """The finder for `sim` itself. It is appended to `sys.meta_path`, so it is asked only if no other `sim` exists."""
 
     @staticmethod
     def find_spec(name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
-        """Ours, for that one name."""
+        """Return a spec that loads `failsim` if the name is `sim`, and otherwise None."""
         if name != "sim":
             return None
         from importlib.util import spec_from_loader
@@ -37,13 +38,13 @@ class Old:
 
     @staticmethod
     def find_spec(name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
-        """The module of today's name."""
+        """Return a spec for `sim.X` if `failsim.X` exists and `sim` is failsim, and otherwise None."""
         if not name.startswith("sim.") or sys.modules.get("sim") is not sys.modules.get("failsim"):
             return None
         from importlib.util import find_spec, spec_from_loader
 
         try:
-            found = find_spec(_today(name))
+            found = find_spec(_to_current_name(name))
         except ModuleNotFoundError:
             return None
         package = found is not None and found.submodule_search_locations is not None
@@ -51,36 +52,36 @@ class Old:
 
     @staticmethod
     def create_module(spec: ModuleSpec) -> ModuleType:
-        """Import it by today's name."""
+        """Return the `failsim` module. Save its spec, which the import system is about to overwrite."""
         from importlib import import_module
 
-        module = import_module(_today(spec.name))
+        module = import_module(_to_current_name(spec.name))
         spec.loader_state = module.__spec__
         return module
 
     @staticmethod
     def exec_module(module: ModuleType) -> None:
-        """It has been executed: give it back the name that it knows itself by."""
+        """Restore the module's own spec. Its code has already run in `create_module`."""
         spec = module.__spec__
         assert spec is not None
         module.__spec__ = spec.loader_state
-        if spec.name == "sim":
+        if spec.name == "sim":  # come before the standard finders, which would load each submodule a second time
             sys.meta_path.insert(0, Old)
 
     @staticmethod
     def get_code(name: str) -> CodeType | None:
-        """For `python -m sim`."""
+        """Return the code of the `failsim` module, for `python -m sim`."""
         from importlib.util import find_spec
 
-        loader: Any = getattr(find_spec(_today(name)), "loader", None)
-        return loader.get_code(_today(name)) if loader else None
+        loader: Any = getattr(find_spec(_to_current_name(name)), "loader", None)
+        return loader.get_code(_to_current_name(name)) if loader else None
 
     @staticmethod
     def get_filename(name: str) -> str | None:
-        """For tracebacks, and for `python -m sim`."""
+        """Return the file of the `failsim` module, for tracebacks and for `python -m sim`."""
         from importlib.util import find_spec
 
-        return getattr(find_spec(_today(name)), "origin", None)
+        return getattr(find_spec(_to_current_name(name)), "origin", None)
 
 
 sys.meta_path.append(Last)

@@ -47,7 +47,7 @@ from failsim.syntax.reason import Reason
 _STATE_COMMAND = re.compile_nocase(
     r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b"
 )
-"""Commands that set a state which may already hold, such as `Start-Service`, so skipping them is normal."""
+"""Commands such as `Start-Service`, which a script normally skips if their target is already in that state."""
 
 _UNUSED_COMMENT = (
     "the comment has no effect, because this line starts no unsupported program",
@@ -56,25 +56,25 @@ _UNUSED_COMMENT = (
 
 
 class ScriptCheckWrapper:
-    """A wrapper that runs the checks on a script. `idle`: nothing has been changed or skipped yet.
-
-    `beside`: changes made by jobs that were not awaited. `held`: the request to send after reporting a race.
-    `unused`: the lines with a `failsim: writes` comment that the script has not accounted for.
-    """
+    """A script's interpreter, with the checks applied to its requests."""
 
     def __init__(
         self, machine: ScriptMachine, left: tuple[int, str] | None, text: str, surroundings: ScriptEnvironment
     ) -> None:
-        """`left`: the number and text of the first line that would change a registry. `text`: the script."""
-        self.text = text
+        self.text = text  # the script's source
         self.surroundings = surroundings
-        self.machine = machine
+        self.machine = machine  # the wrapped interpreter
         self.disks = machine.disks
+        # The change that is left to make: the number and text of the first line that would change a registry, if any.
         self.left = left
+        # The script has such a line, but so far nothing has been changed, has failed or was left unresolved.
         self.idle = left is not None
+        # The changes that run beside the script: those of background jobs that it has not waited for.
         self.beside: tuple[Execute, ...] = ()
+        # The request that is held back until the next `resume`, because a report was returned in its place.
         self.held: ShellRequest | None = None
-        self.unused = tuple(find_declared_keys(text))
+        # The lines with a `failsim: writes` comment that no request or finding has referred to yet.
+        self.unused_comments = tuple(find_declared_keys(text))
 
     @property
     def reached(self) -> int:
@@ -86,18 +86,20 @@ class ScriptCheckWrapper:
             return self.resume(answer)
 
     def resume(self, answer: Answer | None) -> ShellRequest:
-        asked = apply_markers_and_remedy(self._next(answer), self.text, self.surroundings)
-        if self.unused and isinstance(asked, ScriptEnd):
-            self.held, line = asked, self.unused[0]
+        asked = apply_markers_and_remedy(self._next_request(answer), self.text, self.surroundings)
+        if self.unused_comments and isinstance(asked, ScriptEnd):
+            self.held = asked
+            line = self.unused_comments[0]
             asked = Note(Entry(Status.UNRESOLVED, Location(line), "failsim: writes", *_UNUSED_COMMENT))
         # A request or a finding for a line accounts for its comment. An assumption, such as "harmless", does not.
-        about = asked.entry if isinstance(asked, Note) and asked.entry.status is not Status.ASSUMED else asked
-        if self.unused and (location := getattr(about, "location", None)):
-            self.unused = tuple(line for line in self.unused if line != location.main_line)
+        subject = asked.entry if isinstance(asked, Note) and asked.entry.status is not Status.ASSUMED else asked
+        if self.unused_comments and (location := getattr(subject, "location", None)):
+            self.unused_comments = tuple(line for line in self.unused_comments if line != location.main_line)
         return asked
 
-    def _next(self, answer: Answer | None) -> ShellRequest:
-        held, self.held = self.held, None
+    def _next_request(self, answer: Answer | None) -> ShellRequest:
+        held = self.held
+        self.held = None
         if held is not None:
             return held
         self.machine.disks = self.disks
@@ -116,17 +118,18 @@ class ScriptCheckWrapper:
             return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
         if isinstance(asked, Execute) and isinstance(request := asked.command.request, ImportFile | RestoreKey):
             self.surroundings.track_read(request.file, self.disks, asked.node or self.surroundings.node)
-        return self._raced(asked) if isinstance(asked, Execute) and not is_read_only(asked.command) else asked
+        return self._check_race(asked) if isinstance(asked, Execute) and not is_read_only(asked.command) else asked
 
-    def _raced(self, asked: Execute) -> ShellRequest:
+    def _check_race(self, asked: Execute) -> ShellRequest:
         """Return the request, or first a report that it races with a background job."""
         unawaited = tuple(change for change in self.beside if change.job not in asked.awaited)
-        rival = next((each for each in unawaited if each.job != asked.job and _order_matters(each, asked)), None)
-        if rival is None:
+        racing = next((each for each in unawaited if each.job != asked.job and _order_matters(each, asked)), None)
+        if racing is None:
             self.beside = (*unawaited, asked) if asked.job and asked not in unawaited else unawaited
             return asked
-        self.beside, self.held = (), asked
-        why = Reason.of("race.background", job=rival.label)
+        self.beside = ()
+        self.held = asked
+        why = Reason.of("race.background", job=racing.label)
         remedy = "wait for that command with Wait-Job, -Wait, '| Out-Null' or 'start /wait'"
         return Skipped(self.reached, asked.command.text, needs_edit_reason(why, remedy))
 
@@ -142,17 +145,18 @@ class ScriptCheckWrapper:
         return other
 
     def key(self) -> object:
-        return self.idle, self.beside, self.held, self.unused, self.machine.key()
+        return self.idle, self.beside, self.held, self.unused_comments, self.machine.key()
 
 
 def _order_matters(one: Execute, other: Execute) -> bool:
     """Return whether the order of two commands can affect the result."""
-    first, second = one.command.request, other.command.request
+    first = one.command.request
+    second = other.command.request
     if isinstance(first, SetValue) and isinstance(second, SetValue):
         return first.name.lower() == second.name.lower() and first.value != second.value
     # Registry commands on different nodes are taken to be independent. Any other pair may interact.
-    apart = None not in (one.node, other.node) and one.node != other.node
-    return not (apart and isinstance(first, RegistryRequest) and isinstance(second, RegistryRequest))
+    are_apart = None not in (one.node, other.node) and one.node != other.node
+    return not (are_apart and isinstance(first, RegistryRequest) and isinstance(second, RegistryRequest))
 
 
 def start_script_with_checks(shell: str, text: str, surroundings: ScriptEnvironment) -> LoadedScript:
@@ -172,7 +176,7 @@ def _first_change(shell: str, text: str, surroundings: ScriptEnvironment) -> tup
     """Return the number and text of the first line that would change a registry. A check asks this for every run."""
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:
-        return None  # prose accounts for its lines one by one
+        return None  # this reader reports on each of its lines separately
     for arguments, first in tuple(_ANALYZED):
         if arguments == (shell, text, surroundings):
             return first
