@@ -2,6 +2,7 @@
 
 import pytest
 
+import failsim
 from failsim.history import events
 from tests.driver.small_cluster import do, errors, fates, fault, moves, run, select, state, times
 
@@ -102,3 +103,25 @@ def test_a_loss_without_a_quorum_log_does_not_blame_one():
 def test_removing_a_checkpoint_returns_only_when_its_update_ends():
     result = run(fault(9, "partition", 3, node="B"), do(10, r"cluster res App /removecheck:SOFTWARE\App", on="A"))
     assert times(result, events.Completed) == times(result, events.CheckpointRemoved) == [12]
+
+
+@pytest.mark.parametrize(
+    ("command", "membership"), [("cluster res R /priv A=1", "Up"), ("cluster node N3 /evict", "Down")]
+)
+def test_the_nodes_join_again_unless_they_were_evicted(command, membership):
+    """The whole cluster stops while an update waits for a node that is cut off."""
+    scenario = failsim.loads(f"""
+        cluster: {{profile: nt4, nodes: [N1, N2, N3], groups: {{G: {{resources: {{R: {{}}}}}}}}}}
+        steps:
+          - {{at: 10s, fault: stop-service, node: N3}}
+          - {{at: 40s, fault: partition, node: N1, for: 20s}}
+          - {{at: 41s, on: N1, do: {command}}}
+          - {{at: 43s, fault: quorum-offline, for: 3s}}
+          - {{at: 2min, fault: start-service, node: N3}}
+          - {{at: 3min, fault: start-service, node: N2}}
+          - {{at: 4min, fault: start-service, node: N1}}
+    """)
+    result = failsim.run(scenario)
+    assert result.monitor.members == {"N1": "Up", "N2": "Up", "N3": membership}
+    assert result.resources["R"]["state"] == "Online"
+    assert {write.fate for write in result.writes} == {"kept"}  # recovered from the quorum log

@@ -1,4 +1,4 @@
-"""The questions that the driver asks about a script, and the cases that they give (the manual's cases.md)."""
+"""The questions that the driver asks about a script, and the cases that they give (the manual's runbook.md)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""When a script's command can be late or a resource slow (the manual's runbook.md), and when a run ends (steps.md)."""
+"""When a script's command can be late or a resource slow (runbook.md), and when a run ends (scenarios.md)."""
 
 import pytest
 

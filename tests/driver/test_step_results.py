@@ -1,4 +1,4 @@
-"""When a step completes, what it records, and when it gets a warning (the manual's steps.md)."""
+"""When a step completes, what it records, and when it gets a warning (the manual's scenarios.md)."""
 
 import pytest
 

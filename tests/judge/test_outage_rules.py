@@ -1,4 +1,4 @@
-"""Each outage's cause, obstacles and whole reason, by the section Availability of the manual's expectations.md."""
+"""Each outage's cause, obstacles and whole reason, by the section Availability of the manual's scenarios.md."""
 
 from tests.judge.builder import (
     FAIL,

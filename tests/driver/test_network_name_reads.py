@@ -23,6 +23,7 @@ def list_cells(script):
     return {(node, entry) for node, entry in trail.reads if node}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("read", READS)
 def test_a_network_name_reads_the_cells_of_its_owner(read, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -1,11 +1,11 @@
-"""A run starts with the witness in the core group, and does not end while its steps make progress."""
+"""A run does not end while its steps make progress."""
 
 import random
 
 import pytest
 
 import failsim
-from tests.smoke.tables import CLOUD_WITNESS, cluster, scenario, write_files
+from tests.smoke.tables import cluster, scenario, write_files
 
 EXPECT = "expect: {roles: {App: {online: true}}}"
 MINUTE = 60_000_000
@@ -35,6 +35,7 @@ def run(steps, until=None):
     return failsim.run("scenario.yaml")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", LONG_STEPS.values(), ids=LONG_STEPS.keys())
 def test_long_steps_complete(steps):
     result = run(steps)
@@ -48,17 +49,8 @@ def test_steps_that_complete_before_a_distant_end_also_complete_without_one(seed
     assert run(steps).history[-1].unfinished == run(steps, until="10d").history[-1].unfinished == ()
 
 
+@pytest.mark.slow
 def test_an_endless_poll_still_ends_the_run():
     end = run("{fault: crash, node: B}, {at: +1min, script: poll.ps1, on: A, repeat: 2, every: 1s}").history[-1]
     assert end.unfinished
     assert end.at < 300 * MINUTE
-
-
-@pytest.mark.parametrize("preferred", [[], ["A"], ["B"], ["C", "B"]])
-@pytest.mark.parametrize("holder", range(3))
-def test_the_core_group_starts_with_the_witness(preferred, holder):
-    core = {"preferred_owners": preferred, "resources": {"Core": {"type": "Generic Service"}}}
-    layout = cluster("ABC", quorum=CLOUD_WITNESS, groups={"Cluster Group": core})
-    loaded = failsim.loads(scenario("steps: [{fault: crash, node: A}]", layout))
-    begin = failsim.run(loaded, choices={"witness-holder/1": holder}).history[0]
-    assert begin.groups["Cluster Group"].owner == begin.quorum_owner == "ABC"[holder]

@@ -9,6 +9,7 @@ NAMES = {"files": 1, "FILES.example.com": 1, "other.example.com": 2, "10.0.0.1":
 """The number of the server that each name stands for."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_collected", [False, True])
 @pytest.mark.parametrize("old", ["files", "FILES.example.com", "10.0.0.1"])
 def test_a_new_share_has_a_vote_only_on_another_server(old, is_collected):

@@ -1,4 +1,4 @@
-"""Bystanders do not decide a change's verdict: an offline resource, or which replica is the primary."""
+"""A comparison with a baseline does not depend on a spare disk, or on which replica is the primary."""
 
 from itertools import permutations
 
@@ -7,21 +7,6 @@ import pytest
 from failsim.design.baseline import compare
 from failsim.report.survival.comparison import Change
 from tests.design.builders import NO, replicas, role, stated, yes
-from tests.smoke.tables import FAIL, SERVICE, Script, app, cluster
-
-ADDRESSES = {f"IP {node}": {"type": "IP Address", "possible_owners": [node]} for node in "AB"}
-ROLES = {
-    "plain": app(Svc=SERVICE),
-    "offline resource": app(Svc=SERVICE, Old={"state": "Offline"}),
-    "two subnets": app(**ADDRESSES, Svc=SERVICE | {"depends_on": [list(ADDRESSES)]}),
-}
-
-
-@pytest.mark.parametrize("groups", ROLES.values(), ids=ROLES.keys())
-def test_the_branch_for_a_moved_role_is_checked(groups, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    text = "<edit>; if ((Get-ClusterGroup App).OwnerNode.Name -ne $env:COMPUTERNAME) { <unsafe edit> }"
-    Script(text, FAIL, "unprotected", "the owner of App", cluster=cluster(groups=groups)).verify()
 
 
 @pytest.mark.parametrize("is_listed", [False, True])

@@ -36,5 +36,6 @@ def test_the_final_state_of_a_role_is_inconclusive(expectation):
     assert (failsim.run(scenario).passed, failsim.check(scenario).passed) == (None, None)
 
 
+@pytest.mark.slow
 def test_an_earlier_failover_still_fails():
     assert failsim.run(expecting("roles: {Billing: {max_failovers: 0}}")).passed is False

@@ -20,6 +20,7 @@ def run(commands, described=CLUSTER):
     return failsim.run(failsim.loads(scenario(cluster=described) + f"steps: {steps}\nexpect: {{changes: survive}}\n"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["Svc", "Svc2"])
 @pytest.mark.parametrize("moves", [[], [MOVE]], ids=["on the owner node", "on the outdated node"])
 def test_a_new_resource_gets_the_settings_of_its_node(name, moves):
@@ -34,6 +35,7 @@ def test_a_new_resource_gets_the_settings_of_its_node(name, moves):
     assert result.passed is (not moves)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "service", "is_lost"), [("Svc", "AppSvc", True), ("Svc2", "appsvc", True), ("Svc2", "Unrelated", False)]
 )
@@ -48,10 +50,12 @@ def test_a_new_resource_for_the_same_service_needs_the_checkpoint(name, service,
     assert result.passed is (not is_lost)
 
 
+@pytest.mark.slow
 def test_a_resource_that_is_only_deleted_needs_no_settings():
     assert run([*DELETE, MOVE]).passed is True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("adds_checkpoint", "passed"), [(True, True), (False, False)])
 def test_a_key_that_is_deleted_on_every_node_may_be_filled_again_on_the_owner(adds_checkpoint, passed):
     key = r"HKLM\SOFTWARE\App"
@@ -65,6 +69,7 @@ def test_a_key_that_is_deleted_on_every_node_may_be_filled_again_on_the_owner(ad
     assert run([*DELETE, *reinstall, MOVE]).passed is passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "service", "count"), [("Svc", "AppSvc", 1), ("Svc2", "AppSvc", 1), ("Svc2", "Other", 0)]
 )
@@ -79,6 +84,7 @@ def test_a_forgotten_checkpoint_is_a_warning_if_the_cluster_file_shows_no_differ
     assert (result.passed, len(result.unverified_copies)) == (True, count)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("service", "is_lost"), [("Svc", True), ("Unrelated", False)])
 def test_a_deleted_resource_without_a_service_name_ran_the_service_of_its_own_name(service, is_lost):
     groups = app(Svc={"checkpoints": [r"SOFTWARE\App"]}, IP={"type": "IP Address"})
@@ -92,6 +98,7 @@ def test_a_deleted_resource_without_a_service_name_ran_the_service_of_its_own_na
     assert [lost.text for lost in result.lost_settings] == ["Workers = 4 reverts to 1"] * is_lost
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("on_b", "passed"), [(1, False), (4, True)])
 def test_an_undo_without_the_checkpoint_must_not_put_back_outdated_data(on_b, passed):
     edits = (("A", 4), ("B", 9), ("A", 9), ("A", 4), ("B", on_b))

@@ -18,6 +18,7 @@ def run_role(steps, replication="synchronous", **settings):
     return failsim.run({"cluster": cluster | settings, "steps": steps, "until": "9000s"}).availability.roles["App"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("settings", [{}, {"site_aware": False}, {"release": "2012 R2"}], ids=str)
 @pytest.mark.parametrize(("lost_at", "is_current"), [("900s", False), ("1500s", True)])
 def test_a_copy_falls_behind_without_its_nodes_even_if_sites_are_not_fault_domains(settings, lost_at, is_current):
@@ -29,6 +30,7 @@ def test_a_copy_falls_behind_without_its_nodes_even_if_sites_are_not_fault_domai
     assert run_role(steps, **settings).online is is_current
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replication", ["synchronous", "asynchronous"])
 def test_a_move_to_a_failed_copy_leaves_the_source_usable(replication):
     steps = [

@@ -27,17 +27,20 @@ LAYOUTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("layout", LAYOUTS.values(), ids=LAYOUTS.keys())
 @pytest.mark.parametrize("on_b", ["On", "Off"])
 def test_separate_commands_must_write_the_same_data(layout, on_b):
     assert passes(layout([set_mode("A", "On"), set_mode("B", on_b)])) is (on_b == "On")
 
 
+@pytest.mark.slow
 def test_one_script_may_give_each_node_its_own_data():
     script = r"Set-ItemProperty HKLM:\SOFTWARE\Agent Log D:\$env:COMPUTERNAME.log"
     assert passes([{"on": node, "script": script} for node in "AB"]) is True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("edited", [nodes for size in (1, 2) for nodes in combinations("AB", size)], ids="".join)
 def test_an_evicted_node_counts_as_little_as_one_that_never_existed(edited):
     edits = [{"do": set_mode(node, "On")} for node in edited]

@@ -24,6 +24,7 @@ def list_outages(result):
     return [(each["start"], each["end"]) for each in result.to_json()["availability"]["roles"]["App"]["outages"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seconds", [5, 30, 100, 200])
 def test_a_virtual_machine_is_down_exactly_while_its_node_is_frozen(seconds):
     freeze = {"at": "10s", "fault": "freeze", "node": "A"}
@@ -34,12 +35,14 @@ def test_a_virtual_machine_is_down_exactly_while_its_node_is_frozen(seconds):
     assert list_outages(run(MACHINE, freeze, again, thaw)) == [(10, 10 + seconds)]
 
 
+@pytest.mark.slow
 def test_a_lasting_freeze_costs_a_virtual_machine_as_much_as_a_crash():
     frozen, crashed = (run(MACHINE, {"at": "10s", "fault": fault, "node": "A"}) for fault in ("freeze", "crash"))
 
     assert list_outages(frozen) == list_outages(crashed) == [(10, 271)]
 
 
+@pytest.mark.slow
 def test_the_order_in_which_timed_steps_are_listed_does_not_decide_whether_a_service_restarts():
     partition = {"at": "10s", "fault": "partition", "between": [["A"], ["B", "C"]], "for": "1min"}
     later = [
@@ -52,6 +55,7 @@ def test_the_order_in_which_timed_steps_are_listed_does_not_decide_whether_a_ser
         assert [start for start, _ in list_outages(run(SERVICE, partition, *steps))] == [30, 300, 600]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lost", [["A"], ["A", "B"], ["A", "B", "C"]])
 def test_an_operator_attends_only_the_crash_that_asks_for_one(lost):
     attended = {"at": "10s", "fault": "crash", "nodes": lost, "manual_failover": True, "for": "1min"}
@@ -60,6 +64,7 @@ def test_an_operator_attends_only_the_crash_that_asks_for_one(lost):
     assert list_outages(run(replicas(automatic=False), attended, unattended))[-1] == (600, None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "stop",
     [
@@ -79,6 +84,7 @@ def test_a_disabled_instance_is_no_failover_target_until_it_is_enabled_and_start
     assert list_outages(run(cluster, DISABLE, *stop, enable, start, crash)) == [(600, 628)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("then", "is_up"), [({"fault": "reboot", "node": "C"}, True), ({"do": "Stop-ClusterNode C"}, False)]
 )

@@ -21,6 +21,7 @@ CASES = {
 """The resource's type and parameters, the arguments of each command, a later fault, and whether the role survives."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("spell", [str, str.lower, str.upper])
 @pytest.mark.parametrize("case", CASES)
 def test_the_spelling_of_the_first_command_does_not_matter(case, spell):

@@ -28,6 +28,7 @@ def passes(commands, expect, *, in_step=False):
     return failsim.run(failsim.loads(json.dumps(document))).passed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("in_step", [False, True])
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_role_is_as_expected_exactly_if_its_current_resources_are(change, in_step):
@@ -41,10 +42,12 @@ def test_a_role_is_as_expected_exactly_if_its_current_resources_are(change, in_s
     assert verdicts == {True, False}
 
 
+@pytest.mark.slow
 def test_a_role_that_has_lost_all_resources_is_not_online():
     assert passes(CHANGES["move in"][0], {"roles": {"Web": {"state": "Online"}}}) is False
 
 
+@pytest.mark.slow
 def test_a_removed_resource_still_fails_its_own_expectation():
     expect = {"roles": {"App": {"state": "Online"}}, "resources": {"Old": "Online"}}
     assert passes(CHANGES["remove"][0], expect) is False

@@ -22,6 +22,7 @@ def run(*steps, **settings):
     return result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("commands", [*product([STOP, RESTART], [STOP, START, RESTART]), (STOP, START, STOP)])
 def test_a_pause_only_delays_the_return_of_a_primary_replica(commands):
     steps = [{"on": "N1", "do": command} for command in commands]
@@ -30,6 +31,7 @@ def test_a_pause_only_delays_the_return_of_a_primary_replica(commands):
         assert place(run(*variant, sql_server=MANUAL, groups={}), "AG") == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("step", "node"),
     [
@@ -44,6 +46,7 @@ def test_a_barred_role_takes_the_first_node_that_has_no_rival(step, node):
     assert place(run(crash, {"at": "5min", **step}, **TWO_NODES, **RIVALS)) == (node, "Online")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("priority", [1000, 2000, 3000])
 def test_a_role_does_not_wait_for_a_rival_that_no_member_can_take(priority):
     far = ["N3", "N4", "N5"]
