@@ -14,7 +14,7 @@ from failsim.design.search import review
 from failsim.explore import list_order
 from failsim.explore.check import check
 from failsim.report.console import progress
-from tests.design.builders import MAJORITY, NO, document, stated, yes
+from tests.design.small_designs import MAJORITY, NO, document, stated, yes
 
 
 @pytest.fixture(autouse=True)

@@ -3,7 +3,8 @@
 import pytest
 
 from failsim.history import events
-from tests.driver.small_cluster import errors, fault, run, select
+from tests.driver.small_cluster import errors, run, select
+from tests.support.builder import fault
 
 MAJORITY = {"model": "NodeMajority"}
 DISK = {"model": "NodeAndDiskMajority"}
@@ -19,7 +20,7 @@ DISK = {"model": "NodeAndDiskMajority"}
 )
 def test_a_quorum_feature_of_a_later_release_changes_no_vote(release, quorum, name, value):
     def list_votes(settings):
-        result = run(fault(10, "crash", node="C", **{"for": "60s"}), release=release, quorum=settings)
+        result = run(fault("crash", "C", at="10s", for_="60s"), release=release, quorum=settings)
         return [(each.nodes, each.witness) for each in select(result, events.Votes)]
 
     assert list_votes(quorum | {name: value}) == list_votes(quorum)

@@ -4,7 +4,8 @@ import pytest
 
 from failsim.cluster.plan import guid
 from failsim.history import events
-from tests.driver.small_cluster import EDIT, SECOND, answers, do, errors, fates, fault, run, select, state
+from tests.driver.small_cluster import EDIT, SECOND, answers, errors, fates, run, select, state
+from tests.support.builder import do, fault
 
 SET = "cluster res Web /priv Color=red"
 DISK = {"model": "NodeAndDiskMajority", "witness": "Vote"}
@@ -27,12 +28,12 @@ QUERIES = [
 )
 def test_a_forced_node_restores_the_configuration_that_it_knew(missed):
     result = run(
-        do(0, QUERIES),
+        do(QUERIES, at="0s"),
         "Stop-ClusterNode C",
         *missed,
-        fault(20, "crash", node=["A", "B"]),
-        do(30, "Start-ClusterNode C -ForceQuorum", on="C"),
-        do(90, QUERIES, on="C"),
+        fault("crash", ["A", "B"], at="20s"),
+        do("Start-ClusterNode C -ForceQuorum", at="30s", on="C"),
+        do(QUERIES, at="90s", on="C"),
         quorum={**SHARE, "dynamic": False, "without_vote": ["B"], "lower_priority": "C"},
         web={"type": "Generic Script", "possible_owners": ["A", "C"], "properties": {"RestartThreshold": 7}},
         role={"preferred_owners": ["C", "A"], "properties": {"FailoverThreshold": 7}},
@@ -46,7 +47,7 @@ def test_a_forced_node_restores_the_configuration_that_it_knew(missed):
 @pytest.mark.parametrize("change", [SET, EDIT])
 @pytest.mark.parametrize("loss", ["crash", "disk-loss"])
 def test_a_disk_witness_passes_a_change_to_a_node_that_missed_it(change, loss):
-    steps = "Stop-ClusterNode B", change, fault(20, loss, node="A"), do(30, "Start-ClusterNode B", on="B")
+    steps = "Stop-ClusterNode B", change, fault(loss, "A", at="20s"), do("Start-ClusterNode B", at="30s", on="B")
     result = run(*steps, nodes=["A", "B"], quorum={**DISK, "dynamic": False})
     assert (fates(result), state(result, "App")) == (["kept"], "Online on B")
 
@@ -56,17 +57,17 @@ def test_a_disk_witness_passes_a_change_to_a_node_that_missed_it(change, loss):
     [(DISK, ["A", "B"], "kept"), (SHARE, ["A", "B"], "lost (checkpoint-damaged)"), (SHARE, ["A"], "kept")],
 )
 def test_a_checkpoint_needs_one_disk_that_has_it(quorum, lost, fate):
-    assert fates(run(EDIT, fault(20, "disk-loss", node=lost), nodes=["A", "B"], quorum=quorum)) == [fate]
+    assert fates(run(EDIT, fault("disk-loss", lost, at="20s"), nodes=["A", "B"], quorum=quorum)) == [fate]
 
 
 @pytest.mark.parametrize(
     ("steps", "expected"),
     [
-        ([do(10, SET)], [(100, "interval")]),
-        ([do(10, SET), do(110, f"{SET}dish")], [(100, "interval"), (200, "interval")]),
-        ([do(10, SET), fault(90, "quorum-write-error", 20)], [(200, "interval")]),
-        ([do(10, SET), do(20, "cluster node C /stop")], [(20, "node-down")]),
-        ([do(20, "cluster node C /stop")], []),
+        ([do(SET, at="10s")], [(100, "interval")]),
+        ([do(SET, at="10s"), do(f"{SET}dish", at="110s")], [(100, "interval"), (200, "interval")]),
+        ([do(SET, at="10s"), fault("quorum-write-error", at="90s", for_="20s")], [(200, "interval")]),
+        ([do(SET, at="10s"), do("cluster node C /stop", at="20s")], [(20, "node-down")]),
+        ([do("cluster node C /stop", at="20s")], []),
     ],
 )
 def test_when_the_database_is_saved_on_the_quorum_disk(steps, expected):
@@ -87,7 +88,12 @@ def test_when_the_database_is_saved_on_the_quorum_disk(steps, expected):
 )
 def test_a_cluster_that_forms_ignores_an_invalid_direct_edit(edit):
     def list_states(command):
-        steps = command, do(10, "Stop-Cluster -Force"), do(60, "Start-Cluster"), fault(120, "crash", node="C")
+        steps = (
+            command,
+            do("Stop-Cluster -Force", at="10s"),
+            do("Start-Cluster", at="60s"),
+            fault("crash", "C", at="120s"),
+        )
         return [(each.at, each.resource, each.node, each.state) for each in select(run(*steps), events.ResourceState)]
 
     assert list_states(rf"reg add HKLM\Cluster{edit} /f") == list_states(r"reg add HKLM\Cluster /v Note /d 1 /f")

@@ -3,12 +3,13 @@
 import pytest
 
 from failsim.history import events
-from tests.driver.small_cluster import SECOND, do, errors, fault, moves, outages, run, select, state, times
+from tests.driver.small_cluster import SECOND, errors, moves, outages, run, select, state, times
+from tests.support.builder import do, fault
 
 AUTOMATIC, ASYNCHRONOUS = {"failover": "automatic"}, {"commit": "asynchronous"}
 PARTNERS, REMOTE = {"A": AUTOMATIC, "B": AUTOMATIC}, {"B": ASYNCHRONOUS, "C": ASYNCHRONOUS}
 STOP, START = "Stop-Service MSSQLSERVER -Force", "Start-Service MSSQLSERVER"
-CRASH = fault(10.5, "crash", node="A")  # noticed at 30 s
+CRASH = fault("crash", "A", at="10.5s")  # noticed at 30 s
 
 
 def run_group(replicas, *steps, **settings):
@@ -24,16 +25,16 @@ def list_interventions(result):
 @pytest.mark.parametrize(
     ("replicas", "steps", "expected", "down"),
     [
-        (PARTNERS, [do(10, STOP)], "Online on B", [(10, 11)]),
-        (PARTNERS, [do(10, STOP, on="B")], "Online on A", []),
-        (PARTNERS, [do(10, START)], "Online on A", []),
-        (PARTNERS, [do(10, "Stop-Service SQLSERVERAGENT")], "Online on A", []),
-        (PARTNERS, [do(5, STOP, on="B"), do(10, STOP)], "Failed on A", [(10, None)]),
-        (PARTNERS, ["cluster res Sales /prop RestartAction=1", do(10, STOP)], "Failed on A", [(10, None)]),
-        ({}, [do(10, STOP)], "Failed on A", [(10, None)]),
-        ({}, [do(10, STOP), do(20, START)], "Online on A", [(10, 21)]),
-        ({}, [do(10, STOP), "Stop-ClusterGroup Sales", do(20, START)], "Offline on A", [(10, None)]),
-        ({}, [do(10, "Restart-Service MSSQLSERVER -Force")], "Online on A", [(10, 11)]),
+        (PARTNERS, [do(STOP, at="10s")], "Online on B", [(10, 11)]),
+        (PARTNERS, [do(STOP, at="10s", on="B")], "Online on A", []),
+        (PARTNERS, [do(START, at="10s")], "Online on A", []),
+        (PARTNERS, [do("Stop-Service SQLSERVERAGENT", at="10s")], "Online on A", []),
+        (PARTNERS, [do(STOP, at="5s", on="B"), do(STOP, at="10s")], "Failed on A", [(10, None)]),
+        (PARTNERS, ["cluster res Sales /prop RestartAction=1", do(STOP, at="10s")], "Failed on A", [(10, None)]),
+        ({}, [do(STOP, at="10s")], "Failed on A", [(10, None)]),
+        ({}, [do(STOP, at="10s"), do(START, at="20s")], "Online on A", [(10, 21)]),
+        ({}, [do(STOP, at="10s"), "Stop-ClusterGroup Sales", do(START, at="20s")], "Offline on A", [(10, None)]),
+        ({}, [do("Restart-Service MSSQLSERVER -Force", at="10s")], "Online on A", [(10, 11)]),
     ],
 )
 def test_stopping_sql_server(replicas, steps, expected, down):
@@ -48,7 +49,7 @@ def test_sql_server_stops_only_after_its_agent():
 
 @pytest.mark.parametrize(("stop", "synchronized", "expected"), [(39, [], "Failed on A"), (41, [40], "Online on B")])
 def test_a_replica_takes_over_only_after_it_has_caught_up(stop, synchronized, expected):
-    steps = do(5, STOP, on="B"), do(10, START, on="B"), do(stop, STOP)
+    steps = do(STOP, at="5s", on="B"), do(START, at="10s", on="B"), do(STOP, at=f"{stop}s")
     result = run_group(PARTNERS, *steps, timing={"replica_synchronization": "30s"})
     assert times(result, events.ReplicaState, node="B", synchronized=True) == synchronized
     assert state(result, "Sales") == expected
@@ -67,15 +68,15 @@ def test_a_manual_failover_prefers_a_synchronized_replica(replicas, owner, loses
     ("replicas", "steps", "expected"),
     [
         ({}, [CRASH], [(70.5, "B", "FAILOVER")]),
-        ({}, [do(10, STOP)], [(70, "B", "FAILOVER")]),
-        ({}, [do(10, STOP), do(60, START)], []),
+        ({}, [do(STOP, at="10s")], [(70, "B", "FAILOVER")]),
+        ({}, [do(STOP, at="10s"), do(START, at="60s")], []),
         ({}, ["Stop-ClusterGroup Sales", CRASH], []),
         ({}, ["Suspend-ClusterNode B", CRASH], [(70.5, "C", "FAILOVER")]),
-        ({}, [CRASH, do(50, STOP, on="B")], [(70.5, "C", "FAILOVER")]),
-        ({}, [fault(0, "unavailable", resource="Sales", node="B"), CRASH], [(70.5, "C", "FAILOVER")]),
+        ({}, [CRASH, do(STOP, at="50s", on="B")], [(70.5, "C", "FAILOVER")]),
+        ({}, [fault("unavailable", "B", at="0s", resource="Sales"), CRASH], [(70.5, "C", "FAILOVER")]),
         (PARTNERS, [CRASH], []),
         (REMOTE, [CRASH], []),
-        ({}, [fault(10.5, "crash", node=["B", "C"])], []),
+        ({}, [fault("crash", ["B", "C"], at="10.5s")], []),
     ],
 )
 def test_the_operator_makes_a_planned_failover(replicas, steps, expected):
@@ -108,7 +109,7 @@ def test_the_operator_forces_only_what_is_allowed_and_needed(replicas, lost, may
 @pytest.mark.parametrize(("replication", "expected"), [("synchronous", []), ("asynchronous", [70.5])])
 def test_the_operator_switches_only_asynchronous_storage(replication, expected):
     result = run(
-        fault(10.5, "crash", site="East"),
+        fault("crash", at="10.5s", site="East"),
         web={"type": "Physical Disk"},
         sites={"East": ["A"], "West": ["B", "C"]},
         storage={"SAN": {"holds": ["Web"], "sites": ["East", "West"], "replication": replication}},
@@ -119,7 +120,7 @@ def test_the_operator_switches_only_asynchronous_storage(replication, expected):
 
 
 def test_a_manual_failover_applies_only_to_its_own_crash():
-    result = run_group({}, fault(1, "crash", node="C", manual_failover=True), do(30, STOP))
+    result = run_group({}, fault("crash", "C", at="1s", manual_failover=True), do(STOP, at="30s"))
     assert state(result, "Sales") == "Failed on A"
 
 

@@ -3,7 +3,8 @@
 import pytest
 
 from failsim.history import events
-from tests.driver.small_cluster import SECOND, answers, do, fault, moves, outages, run, select
+from tests.driver.small_cluster import SECOND, answers, moves, outages, run, select
+from tests.support.builder import do, fault
 
 FAIL_X = "cluster res X /fail"
 NO_RESTART = "cluster res X /prop RestartAction=0"
@@ -46,10 +47,10 @@ def describe_states(result, resource):
         (BOTH, [FAIL_X], "0 failed, 1.5 starting, 2.5 online", "0 stopping, 1 offline, 1.5 starting, 3.5 online"),
         (EITHER, [FAIL_X], "0 failed, 0.5 starting, 1.5 online", ""),
         (BOTH, [NO_RESTART, FAIL_X], "0 failed", "0 stopping, 1 offline"),
-        (BOTH, [FAIL_X, do(1.2, "Stop-ClusterResource X")], "0 failed, 1.2 offline", "0 stopping, 1 offline"),
+        (BOTH, [FAIL_X, do("Stop-ClusterResource X", at="1.2s")], "0 failed, 1.2 offline", "0 stopping, 1 offline"),
         (
             BOTH,
-            [FAIL_X, do(0.5, "Start-ClusterResource X")],
+            [FAIL_X, do("Start-ClusterResource X", at="0.5s")],
             "0 failed, 0.5 starting, 1.5 online",
             "0 stopping, 1 offline, 1 starting, 2.5 online",
         ),
@@ -66,7 +67,7 @@ def describe_states(result, resource):
                 "cluster group H /prop FailoverThreshold=0",
                 FAIL_X,
                 "Suspend-ClusterNode A",
-                do(9, "Resume-ClusterNode A"),
+                do("Resume-ClusterNode A", at="9s"),
             ],
             "0 failed, 9 starting, 10 online",
             "",
@@ -77,7 +78,7 @@ def describe_states(result, resource):
                 "cluster res X /prop RestartAction=1 RetryPeriodOnFailure=4294967295",
                 "Suspend-ClusterNode A",
                 FAIL_X,
-                do(9, "Resume-ClusterNode A"),
+                do("Resume-ClusterNode A", at="9s"),
             ],
             "0 failed, 9 starting, 10 online",
             "",
@@ -122,7 +123,7 @@ def test_a_new_dependency_keeps_the_others():
 def test_a_failback_window_includes_its_start_but_not_its_end(joins, moved):
     properties = {"AutoFailbackType": 1, "FailbackWindowStart": 1, "FailbackWindowEnd": 2}
     role = {"preferred_owners": ["C"], "properties": properties}
-    result = run("Stop-ClusterNode C", do(joins - 5, "Start-ClusterNode C"), role=role, until="2d")
+    result = run("Stop-ClusterNode C", do("Start-ClusterNode C", at=f"{joins - 5}s"), role=role, until="2d")
     assert moves(result, "H") == [(moved, "C")]
 
 
@@ -138,7 +139,7 @@ def test_anti_affined_roles_choose_their_node_by_priority(priority, choice, firs
         }
         for name, rank in (("X", 2000), ("Y", priority))
     }
-    result = run(fault(10.5, "crash", node="A"), groups=groups, choices={"placed-first/1": choice})
+    result = run(fault("crash", "A", at="10.5s"), groups=groups, choices={"placed-first/1": choice})
     assert [moves(result, name) for name in groups] == [[(30, "B" if name == first else "C")] for name in groups]
 
 
@@ -147,7 +148,7 @@ def test_anti_affined_roles_choose_their_node_by_priority(priority, choice, firs
     [("RestartDelay=500", [(7.5, "A")]), ("RestartAction=0", []), ("RestartDelay=20000", [(23, "A")])],
 )
 def test_a_dependent_waits_for_both_failed_providers(setting, expected):
-    result = run_role(BOTH, f"cluster res X /prop {setting}", FAIL_X, do(4, "cluster res Y /fail"))
+    result = run_role(BOTH, f"cluster res X /prop {setting}", FAIL_X, do("cluster res Y /fail", at="4s"))
     online = select(result, events.ResourceState, resource="Web", state="Online")
     assert [(each.at / SECOND, each.node) for each in online[-1:]] == expected
 
@@ -158,4 +159,4 @@ def test_a_dependent_waits_for_both_failed_providers(setting, expected):
 )
 def test_a_role_is_not_stopped_for_an_impossible_failback(obstacle, down):
     role = {"preferred_owners": ["C"], "properties": {"AutoFailbackType": 1}}
-    assert outages(run(*obstacle, "Stop-ClusterNode C", do(10, "Start-ClusterNode C"), role=role), "H") == down
+    assert outages(run(*obstacle, "Stop-ClusterNode C", do("Start-ClusterNode C", at="10s"), role=role), "H") == down

@@ -4,10 +4,10 @@ import pytest
 
 import failsim
 from failsim.history import events
-from tests.driver.small_cluster import EDIT, SECOND, build, do, fault, moves, outages, run, select, state, times
-from tests.support.builder import nodes
+from tests.driver.small_cluster import EDIT, SECOND, build, moves, outages, run, select, state, times
+from tests.support.builder import do, fault, nodes
 
-SPLIT = fault(10.5, "partition", between=[["A"], ["B"]])
+SPLIT = fault("partition", at="10.5s", between=[["A"], ["B"]])
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Vote"}
 
 
@@ -39,8 +39,8 @@ def test_the_owner_of_the_core_group_wins_an_even_split(core, steps, holder, win
         (SPLIT, {"release": 2003}, "A"),
         (SPLIT, {"quorum": {"model": "NodeMajority"}}, "A"),
         (SPLIT, {"quorum": {"witness_owner": "B"}}, "B"),
-        (fault(1, "crash", node="A"), {}, "A"),
-        (fault(1, "crash", node="A"), {"expect": {"quorum": "kept", "changes": "survive"}}, "AB"),
+        (fault("crash", "A", at="1s"), {}, "A"),
+        (fault("crash", "A", at="1s"), {"expect": {"quorum": "kept", "changes": "survive"}}, "AB"),
         ("Stop-ClusterNode B", {"expect": {"quorum": "kept"}}, "AB"),
         (EDIT, {"expect": {"quorum": "kept"}}, "A"),
     ],
@@ -53,9 +53,9 @@ def test_seeds_vary_the_first_holder_only_if_it_can_decide_the_result(step, sett
 @pytest.mark.parametrize(
     ("step", "expected"),
     [
-        (fault(10.5, "crash", node="A"), [(10.5, None), (37, "B")]),
-        (fault(10.5, "crash", node="B"), []),
-        (do(10, "Stop-ClusterNode B"), []),
+        (fault("crash", "A", at="10.5s"), [(10.5, None), (37, "B")]),
+        (fault("crash", "B", at="10.5s"), []),
+        (do("Stop-ClusterNode B", at="10s"), []),
     ],
 )
 def test_the_witness_changes_hands_after_arbitration(step, expected):
@@ -65,7 +65,7 @@ def test_the_witness_changes_hands_after_arbitration(step, expected):
 
 @pytest.mark.parametrize(("lasts", "restarts"), [(3, []), (60, [915]), (1000, [1815])])
 def test_a_failed_witness_is_retried_every_15_minutes(lasts, restarts):
-    result = run(fault(11, "witness-offline", lasts), nodes=["A", "B"], quorum=SHARE, until="1h")
+    result = run(fault("witness-offline", at="11s", for_=f"{lasts}s"), nodes=["A", "B"], quorum=SHARE, until="1h")
     assert times(result, events.WitnessRestarted) == restarts
 
 
@@ -73,7 +73,7 @@ def test_a_failed_witness_is_retried_every_15_minutes(lasts, restarts):
     ("cut", "choice", "members"), [("BC", 0, "AB"), ("BC", 1, "AC"), ("AB", 0, "AC"), ("AB", 1, "BC")]
 )
 def test_either_end_of_a_broken_link_can_be_removed(cut, choice, members):
-    result = run(fault(10.5, "partition", between=[[node] for node in cut]), choices={"pruning/1": choice})
+    result = run(fault("partition", at="10.5s", between=[[node] for node in cut]), choices={"pruning/1": choice})
     assert list_members(result) == members
 
 
@@ -89,13 +89,13 @@ def test_either_end_of_a_broken_link_can_be_removed(cut, choice, members):
     ],
 )
 def test_the_heartbeat_threshold_between_sites(settings, removed):
-    result = run(fault(10.5, "crash", node="C"), sites={"East": ["A", "B"], "West": ["C"]}, **settings)
+    result = run(fault("crash", "C", at="10.5s"), sites={"East": ["A", "B"], "West": ["C"]}, **settings)
     assert times(result, events.View) == [removed]
 
 
 @pytest.mark.parametrize(("quorum", "logged"), [({}, 1038), (SHARE, 1177)])
 def test_a_thawed_holder_logs_why_it_was_removed(quorum, logged):
-    result = run(fault(10, "freeze", 60, node="A"), nodes=["A", "B"], quorum=quorum)
+    result = run(fault("freeze", "A", at="10s", for_="60s"), nodes=["A", "B"], quorum=quorum)
     assert [each.event_id for each in select(result, events.EventLog, node="A", at=70 * SECOND)] == [logged]
 
 
@@ -110,12 +110,12 @@ def test_a_thawed_holder_logs_why_it_was_removed(quorum, logged):
     ],
 )
 def test_a_virtual_machine_runs_on_an_isolated_node_for_its_resiliency_period(lasts, settings, down):
-    cut = fault(10.5, "partition", lasts, between=[["A"], ["B", "C"]])
+    cut = fault("partition", at="10.5s", for_=lasts and f"{lasts}s", between=[["A"], ["B", "C"]])
     assert outages(run(cut, web={"type": "Virtual Machine"}, **settings), "H") == down
 
 
 def test_a_stopped_service_does_not_delay_the_boot_of_another_node():
-    steps = fault(0, "stop-service", 200, node="C"), fault(9, "crash", 1, node="B")
+    steps = fault("stop-service", "C", at="0s", for_="200s"), fault("crash", "B", at="9s", for_="1s")
     result = run(*steps, nodes=["A", "B", "C", "D", "E"])
     assert times(result, events.NodeState, node="B", state="Up") == [75]
 

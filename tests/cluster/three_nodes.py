@@ -2,6 +2,7 @@
 
 import failsim
 from failsim.history import events
+from tests.support.builder import Draft
 
 WEB = {"resources": {"App": {}}}
 PINNED = {"resources": {"App": {"possible_owners": ["N1"]}}}
@@ -17,8 +18,7 @@ RIVALS = {
 
 def build(*steps, web=WEB, until="3h", **cluster):
     cluster = {"release": 2022, "nodes": ["N1", "N2", "N3"], "groups": {"Web": web}} | cluster
-    steps = [{"do": step} if isinstance(step, str) else step for step in steps]
-    return {"cluster": cluster, "steps": steps, "until": until}
+    return Draft().cluster(**cluster).steps(*steps).having(until=until)
 
 
 def run(*steps, **settings):

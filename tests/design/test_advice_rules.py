@@ -9,7 +9,7 @@ from failsim.design.conclusion import conclude
 from failsim.design.suggestions import Effects, Suggestion, suggest
 from failsim.design.table import build_table
 from failsim.judge.outages import Obstacle, ObstacleKind
-from tests.design.builders import (
+from tests.design.small_designs import (
     CHANCE,
     DISK_ONLY,
     LAN,

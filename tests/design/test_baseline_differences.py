@@ -6,7 +6,7 @@ import pytest
 
 from failsim.design.baseline import compare
 from failsim.report.survival.comparison import Change
-from tests.design.builders import NO, replicas, role, stated, yes
+from tests.design.small_designs import NO, replicas, role, stated, yes
 
 
 @pytest.mark.parametrize("is_listed", [False, True])

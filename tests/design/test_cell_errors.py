@@ -10,8 +10,8 @@ import failsim
 from failsim.cli import main
 from failsim.design import search, searches
 from failsim.design.failures import Failure, Kind
-from tests.design.builders import LAN, MAJORITY, MEASURED, document
 from tests.design.command import run_survive
+from tests.design.small_designs import LAN, MAJORITY, MEASURED, document
 from tests.smoke.tables import collected, write_files
 
 CLUSTER = document(timing=MEASURED)

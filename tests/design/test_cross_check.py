@@ -15,8 +15,8 @@ from failsim.design.examples import run_example
 from failsim.design.failures import list_combinations
 from failsim.design.recovery import find_longest_recovery
 from failsim.design.requirements import list_unmet
-from tests.design.builders import NO, SITES, document, role, searched, stated, yes
 from tests.design.command import run_survive
+from tests.design.small_designs import NO, SITES, document, role, searched, stated, yes
 
 
 @pytest.fixture

@@ -11,8 +11,8 @@ from failsim.design.edits import build_restart, describe_edits, simulate_edits
 from failsim.design.risks import with_risks
 from failsim.design.table import build_table
 from failsim.explore.runs.deadline import use_deadline
-from tests.design.builders import KEY, MAJORITY, NT4, app, design, document, replicas, role, stated
 from tests.design.command import run_survive
+from tests.design.small_designs import KEY, MAJORITY, NT4, app, design, document, replicas, role, stated
 
 CHECKPOINTED = app(checkpoints=[KEY])
 USUAL = {"owner": "kept", "passive": "lost", "offline": "lost", "move": "lost", "crash": "lost"}

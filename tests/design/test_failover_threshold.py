@@ -7,7 +7,7 @@ from failsim.design.diagram import build_diagram
 from failsim.design.examples import build_example, build_scenario
 from failsim.design.results import Survives
 from failsim.history.service_state import ServiceState
-from tests.design.builders import LAN, TWO_NETWORKS, WITNESS_APART, design, failure, on_san, role, searched
+from tests.design.small_designs import LAN, TWO_NETWORKS, WITNESS_APART, design, failure, on_san, role, searched
 
 
 def bouncing(threshold, **storage):

@@ -12,7 +12,7 @@ from failsim.design.failures import Order, list_combinations
 from failsim.design.lost import find_lost_roles, loses_quorum
 from failsim.design.results import Survives
 from failsim.design.searches import confirm_loss
-from tests.design.builders import (
+from tests.design.small_designs import (
     CHANCE,
     DISK_ONLY,
     DISK_WITNESS,

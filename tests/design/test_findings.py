@@ -6,8 +6,8 @@ import pytest
 
 from failsim import api
 from failsim.history.risks import Risk, Urgency, accept_risks
-from tests.design.builders import DISK_WITNESS, MAJORITY, NT4, WITNESS_IN_EAST, design, document, on_san
 from tests.design.command import run_survive
+from tests.design.small_designs import DISK_WITNESS, MAJORITY, NT4, WITNESS_IN_EAST, design, document, on_san
 
 NO_QUORUM = "App stays down without quorum"
 KEEPS_DISK = "If A loses all its networks, App stays down: the node is assumed to keep the quorum disk"

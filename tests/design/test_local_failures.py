@@ -10,7 +10,7 @@ from failsim.design.failures import list_combinations
 from failsim.design.requirements import list_unmet
 from failsim.design.risks.failures import list_failure_risks
 from failsim.design.table import build_table
-from tests.design.builders import (
+from tests.design.small_designs import (
     LAN,
     NO,
     SITES,

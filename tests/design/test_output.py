@@ -4,7 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.design.builders import (
+from tests.design.command import run_survive
+from tests.design.small_designs import (
     LAN,
     MAJORITY,
     SITES,
@@ -12,7 +13,6 @@ from tests.design.builders import (
     document,
     on_san,
 )
-from tests.design.command import run_survive
 
 FOLDER = Path(__file__).parent / "output"
 CASES = {

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.design.builders import WITNESS_APART, document, role, searched
+from tests.design.small_designs import WITNESS_APART, document, role, searched
 
 
 @pytest.mark.sampled(one_in=3)

@@ -12,8 +12,8 @@ from failsim.design import search
 from failsim.design.failures import list_combinations
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS
 from failsim.explore.runs.rerun import run_scenario
-from tests.design.builders import SITES, TWO_DISKS, WITNESS_APART, design, failure, role, searched
 from tests.design.random_designs import random_unequal_design
+from tests.design.small_designs import SITES, TWO_DISKS, WITNESS_APART, design, failure, role, searched
 
 AT_MOST = 300
 

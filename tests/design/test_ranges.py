@@ -12,9 +12,9 @@ from failsim.api import load_designs
 from failsim.design.search import review
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.unmeasured import with_slow_durations
-from tests.design.builders import MEASURED, app, document, role, stated, yes
 from tests.design.command import run_survive
 from tests.design.random_designs import random_design
+from tests.design.small_designs import MEASURED, app, document, role, stated, yes
 
 GATE = "--require one-node --jobs 1 --max-downtime"
 ACCEPTING = document() | {"accept_warnings": ["unmeasured-duration"]}

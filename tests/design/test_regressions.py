@@ -16,7 +16,7 @@ from failsim.design.failures import list_combinations
 from failsim.design.results import Answer, Cell, Survival, Survives
 from failsim.design.search import review
 from failsim.report.survival.comparison import Change
-from tests.design import builders
+from tests.design import small_designs
 
 KEY = r"SOFTWARE\Contoso"
 NO, CHANCE = Answer(Survives.NO, can_fail=True), Answer(Survives.CHANCE, can_fail=True)
@@ -103,11 +103,13 @@ def test_a_local_failure_is_compared_but_excuses_no_pair():
 
 
 def group(nodes, asynchronous=""):
-    return {"nodes": nodes} | builders.replicas(replicas={node: {"commit": "asynchronous"} for node in asynchronous})
+    return {"nodes": nodes} | small_designs.replicas(
+        replicas={node: {"commit": "asynchronous"} for node in asynchronous}
+    )
 
 
 def mirror(replication):
-    return {"sites": builders.SITES} | builders.on_san(sites=["East", "West"], replication=replication)
+    return {"sites": small_designs.SITES} | small_designs.on_san(sites=["East", "West"], replication=replication)
 
 
 @pytest.mark.parametrize(
@@ -121,11 +123,11 @@ def mirror(replication):
         (group("AB", "B"), group("AB", "B"), False),
         (mirror("synchronous"), mirror("asynchronous"), True),
         (mirror("asynchronous"), mirror("synchronous"), False),
-        ({"sites": builders.SITES} | builders.on_san(sites=["East"]), mirror("asynchronous"), False),
+        ({"sites": small_designs.SITES} | small_designs.on_san(sites=["East"]), mirror("asynchronous"), False),
     ],
 )
 def test_a_failover_that_can_now_lose_data_is_a_regression(old, new, loses_data):
-    found = changes(*(builders.stated({}, others=yes(30), **each) for each in (new, old)))
+    found = changes(*(small_designs.stated({}, others=yes(30), **each) for each in (new, old)))
     assert found == ([(Change.DATA_LOSS, ["App"], [])] if loses_data else [])
 
 

@@ -13,7 +13,7 @@ from failsim.design.requirements import list_unmet
 from failsim.design.search import _Reviewer, review
 from failsim.explore.checker.availability import AvailabilitySearch
 from failsim.judge.outages import Obstacle, ObstacleKind
-from tests.design.builders import (
+from tests.design.small_designs import (
     CHANCE,
     DISK_ONLY,
     DISK_WITNESS,

@@ -3,7 +3,7 @@
 import pytest
 
 from failsim.design.parts import _depends_on_node_ids, _follows_node_list, can_be_proxy, split_design
-from tests.design.builders import (
+from tests.design.small_designs import (
     KEY,
     MAJORITY,
     NT4,

@@ -10,7 +10,7 @@ from failsim.design.failures import list_combinations
 from failsim.design.parts import find_quorum_part
 from failsim.design.remedies import list_remedies
 from failsim.design.table import list_left_out
-from tests.design.builders import DISK_WITNESS, SHARE, SITES, WITNESS_IN_EAST, design, document, failure, searched
+from tests.design.small_designs import DISK_WITNESS, SHARE, SITES, WITNESS_IN_EAST, design, document, failure, searched
 
 SUBNETS = {
     "One": {"role": "mixed", "subnet": "10.0.1.0/24", "nodes": ["A"]},

@@ -14,7 +14,7 @@ from failsim.cli import main
 from failsim.design.results import Survival
 from failsim.design.suggestions import suggest
 from failsim.syntax.yaml_writer import write
-from tests.design.builders import (
+from tests.design.small_designs import (
     DISK_ONLY,
     DISK_WITNESS,
     MAJORITY,

@@ -7,7 +7,7 @@ from failsim.design.names import name_designs
 from failsim.design.settings import describe_setting_changes
 from failsim.design.table import build_table, list_assumptions, list_csv_rows, list_left_out
 from failsim.registry.placeholders import NOT_COLLECTED
-from tests.design.builders import (
+from tests.design.small_designs import (
     CHANCE,
     KEY,
     LAN,

@@ -11,7 +11,7 @@ from failsim.design.counterparts import find_baseline
 from failsim.design.requirements import CLASSES, is_in_class, list_unmet
 from failsim.design.results import Answer, Survives
 from failsim.syntax.yaml_document import parse_to_data
-from tests.design.builders import (
+from tests.design.small_designs import (
     CHANCE,
     LAN,
     MAJORITY,

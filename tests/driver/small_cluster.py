@@ -6,6 +6,7 @@ A start or stop takes 1 s, a script's command takes 10 ms, and a silent node is 
 
 import failsim
 from failsim.history import events
+from tests.support.builder import Draft
 
 KEY, PS_KEY = r"HKLM\SOFTWARE\App", r"HKLM:\SOFTWARE\App"
 EDIT = f"Set-ItemProperty {PS_KEY} Port 81"
@@ -24,14 +25,9 @@ def build(*steps, app=None, web=None, role=None, timing=None, **settings):
         "H": {"owner": "A", "resources": {"Web": web or {}}, **(role or {})},
     }
     timing = {"heartbeats_missed": 20, **(timing or {})}
-    scenario = {
-        "cluster": {"release": 2022, "nodes": ["A", "B", "C"], "groups": groups, "timing": timing},
-        "registry": {"all": {KEY: {"Port": 80}}},
-        "steps": [{"do": step} if isinstance(step, str) else step for step in steps],
-    }
-    for key, value in settings.items():
-        (scenario if key in SCENARIO_KEYS else scenario["cluster"])[key] = value
-    return scenario
+    sections = {key: settings.pop(key) for key in SCENARIO_KEYS if key in settings}
+    cluster = {"release": 2022, "nodes": ["A", "B", "C"], "groups": groups, "timing": timing} | settings
+    return Draft().cluster(**cluster).having(**{"registry": {"all": {KEY: {"Port": 80}}}} | sections).steps(*steps)
 
 
 def run(*steps, choices=None, **settings):
@@ -45,14 +41,6 @@ def run_procedure(*lines, **settings):
 
 def script(*lines, **keys):
     return {"script": "\n".join(lines), "on": "A", **keys}
-
-
-def do(at, command, **keys):
-    return {"at": f"{at}s", "do": command, **keys}
-
-
-def fault(at, kind, lasts=None, **keys):
-    return {"at": f"{at}s", "fault": kind, **({"for": f"{lasts}s"} if lasts else {}), **keys}
 
 
 def select(result, kind, **fields):

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.driver.small_cluster import KEY, answers, do, errors, fault, moves, outages, run, state
+from tests.driver.small_cluster import KEY, answers, errors, moves, outages, run, state
+from tests.support.builder import do, fault
 
 PAUSE_B, STOP_C, EVICT_C = "Suspend-ClusterNode B", "Stop-ClusterNode C", "Remove-ClusterNode C -Force"
 STOP_WEB, STOP_APP = "Stop-ClusterResource Web", "Stop-ClusterResource App"
@@ -65,7 +66,7 @@ DRAIN = "Suspend-ClusterNode A -Drain -TargetNode B -Wait"
         (["net stop Web", "net stop Web"], "SERVICE_NOT_ACTIVE"),
         (["net stop Web", "Stop-Service Web"], None),
         ([STOP_WEB, DISABLE_WEB, "net start Web"], "SERVICE_DISABLED"),
-        ([fault(0, "hang", resource="Web"), "Restart-Service Web"], "SERVICE_REQUEST_TIMEOUT"),
+        ([fault("hang", at="0s", resource="Web"), "Restart-Service Web"], "SERVICE_REQUEST_TIMEOUT"),
     ],
 )
 def test_only_the_last_command_can_fail(commands, error):
@@ -121,4 +122,4 @@ def test_a_remote_drain_fails_if_a_role_stays(owners, error):
 
 @pytest.mark.parametrize(("at", "error"), [(2, "CANT_EVICT_ACTIVE_NODE"), (60, None)])
 def test_server_2003_evicts_only_a_node_that_is_known_to_be_down(at, error):
-    assert errors(run(fault(1, "crash", node="C"), do(at, "cluster node C /evict"), release=2003)) == [error]
+    assert errors(run(fault("crash", "C", at="1s"), do("cluster node C /evict", at=f"{at}s"), release=2003)) == [error]

@@ -12,7 +12,8 @@ from failsim.driver.execution.initial_state import FORCED_QUORUM
 from failsim.history import events
 from failsim.scenario.ambiguities import ONCE_ZERO
 from failsim.simulated.run import start_run
-from tests.driver.small_cluster import EDIT, KEY, build, do, errors, fault, run, script, times
+from tests.driver.small_cluster import EDIT, KEY, build, errors, run, script, times
+from tests.support.builder import do, fault
 
 SET_SHARE = r"Set-ClusterQuorum -FileShareWitness \\Other\w"
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\Files\w"}
@@ -30,40 +31,46 @@ def world_at(seconds, *steps, **settings):
 @pytest.mark.parametrize(
     ("other", "returns_at"),
     [
-        (fault(20, "unavailable", 300, storage="SAN", site="East"), 70),
-        (fault(20, "freeze", 300, site="East"), 320),
-        (fault(20, "crash", 300, site="West"), 70),
-        (fault(20, "thaw", site="East"), 70),
-        (fault(20, "boot", node="A"), 70),
-        (fault(20, "stop-service", 300, site="East"), 70),
+        (fault("unavailable", at="20s", for_="300s", storage="SAN", site="East"), 70),
+        (fault("freeze", at="20s", for_="300s", site="East"), 320),
+        (fault("crash", at="20s", for_="300s", site="West"), 70),
+        (fault("thaw", at="20s", site="East"), 70),
+        (fault("boot", "A", at="20s"), 70),
+        (fault("stop-service", at="20s", for_="300s", site="East"), 70),
     ],
 )
 def test_storage_returns_with_its_site(other, returns_at):
     storage = {"SAN": {"holds": ["Web"], "sites": list(SITES), "replication": "synchronous"}}
     for seconds in (returns_at - 1, returns_at + 1):
-        world = world_at(seconds, fault(10, "crash", 60, site="East"), other, sites=SITES, web=DISK, storage=storage)
+        world = world_at(
+            seconds, fault("crash", at="10s", for_="60s", site="East"), other, sites=SITES, web=DISK, storage=storage
+        )
         assert ("East" in world.cluster.failed_sites) is (seconds < returns_at)
 
 
 def test_a_waiting_repair_does_not_end_a_later_crash():
-    steps = fault(1, "stop-service", 50, node="C"), fault(2, "crash", 1, node="C"), fault(9, "crash", node="C")
+    steps = (
+        fault("stop-service", "C", at="1s", for_="50s"),
+        fault("crash", "C", at="2s", for_="1s"),
+        fault("crash", "C", at="9s"),
+    )
     assert not world_at(300, *steps).has_power("C")
 
 
 def test_each_share_returns_when_its_own_fault_ends():
-    steps = fault(1, "share-offline"), do(2, SET_SHARE), fault(3, "share-offline", 2)
+    steps = fault("share-offline", at="1s"), do(SET_SHARE, at="2s"), fault("share-offline", at="3s", for_="2s")
     assert world_at(4, *steps, quorum=SHARE).cluster.gone_shares == {"files", "other"}
     assert world_at(6, *steps, quorum=SHARE).cluster.gone_shares == {"files"}
 
 
 def test_a_site_outage_ends_for_a_witness_that_was_replaced():
-    steps = fault(1, "crash", 5, site="Far"), do(2, "Set-ClusterQuorum -NodeMajority")
+    steps = fault("crash", at="1s", for_="5s", site="Far"), do("Set-ClusterQuorum -NodeMajority", at="2s")
     assert not world_at(9, *steps, quorum=SHARE, sites=SITES | {"Far": ["witness"]}).cluster.share_gone
 
 
 @pytest.mark.parametrize("array", ["Old", "New"])
 def test_a_moved_witness_fails_only_with_its_new_array(array):
-    steps = do(1, "Set-ClusterQuorum -DiskWitness Web"), fault(2, "unavailable", storage=array)
+    steps = do("Set-ClusterQuorum -DiskWitness Web", at="1s"), fault("unavailable", at="2s", storage=array)
     storage = {"Old": {"holds": ["witness"]}, "New": {"holds": ["Web"]}}
     world = world_at(3, *steps, nodes=["A", "B"], web=DISK, storage=storage)
     assert world.cluster.reaches_witness("A") is (array == "Old")
@@ -72,7 +79,7 @@ def test_a_moved_witness_fails_only_with_its_new_array(array):
 @pytest.mark.parametrize("kind", ["Network Name", "Distributed Network Name"])
 def test_a_share_stops_with_the_role_that_serves_it(kind):
     name = {"type": kind, "parameters": {"Name": "Files"}}
-    assert not world_at(9, do(1, "Stop-ClusterGroup H"), web=name, quorum=SHARE).cluster.reaches_witness("A")
+    assert not world_at(9, do("Stop-ClusterGroup H", at="1s"), web=name, quorum=SHARE).cluster.reaches_witness("A")
 
 
 @pytest.mark.slow
@@ -80,16 +87,16 @@ def test_a_share_stops_with_the_role_that_serves_it(kind):
 @pytest.mark.parametrize("owner", ["A", "B", None])
 def test_any_node_can_hold_a_witness_that_a_step_adds(step, owner):
     quorum = {"model": "NodeMajority"} | ({"witness_owner": owner} if owner else {})
-    split, expect = fault(60, "partition", between=[["A"], ["B"]]), {"roles": {"H": {"max_failovers": 0}}}
+    split, expect = fault("partition", at="60s", between=[["A"], ["B"]]), {"roles": {"H": {"max_failovers": 0}}}
     assert failsim.check(build(step, split, nodes=["A", "B"], quorum=quorum, expect=expect)).passed is (owner == "A")
 
 
 @pytest.mark.parametrize("crash_at", [20, 500])
 def test_forced_quorum_needs_an_outage_that_is_earlier_in_time(crash_at):
     steps = (
-        do(5, EDIT),
-        do(120, "Start-ClusterNode -ForceQuorum", on="A"),
-        fault(crash_at, "crash", 200, node=["B", "C"]),
+        do(EDIT, at="5s"),
+        do("Start-ClusterNode -ForceQuorum", at="120s", on="A"),
+        fault("crash", ["B", "C"], at=f"{crash_at}s", for_="200s"),
     )
     for listed in permutations(steps):
         result = run(*listed, expect={"changes": "survive"})
@@ -98,13 +105,13 @@ def test_forced_quorum_needs_an_outage_that_is_earlier_in_time(crash_at):
 
 @pytest.mark.parametrize("kind", ["quorum-slow", "network-delay"])
 def test_a_search_accepts_a_range_of_delays(kind):
-    step = fault(5, kind, by={"between": ["0s", "2s"]})
+    step = fault(kind, at="5s", by={"between": ["0s", "2s"]})
     assert failsim.check(build(step, release=2003, expect={"quorum": "kept"}), at_most=5).passed is None
 
 
 @pytest.mark.parametrize("timer", TIMERS)
 def test_a_timer_of_zero_works_or_is_rejected(timer):
-    steps = EDIT, fault(10, "witness-offline", 300)
+    steps = EDIT, fault("witness-offline", at="10s", for_="300s")
     for release in (2003, 2022):
         scenario = build(*steps, release=release, nodes=["A", "B"], timing={timer: "0s"})
         if timer in PERIODS and timer not in ONCE_ZERO:
@@ -124,12 +131,12 @@ def test_a_timer_of_zero_works_or_is_rejected(timer):
 )
 @pytest.mark.parametrize(("delay", "noticed_at"), [(500, 20), (2000, 50)])
 def test_a_step_changes_a_heartbeat_delay(name, settings, delay, noticed_at):
-    result = run(do(2, f"(Get-Cluster).{name} = {delay}"), fault(10.1, "crash", node="A"), **settings)
+    result = run(do(f"(Get-Cluster).{name} = {delay}", at="2s"), fault("crash", "A", at="10.1s"), **settings)
     assert times(result, events.Regroup)[0] == noticed_at
 
 
 def test_missed_heartbeats_still_count_after_the_delay_changes():
-    result = run(fault(0.5, "crash", node="C"), do(10.5, "(Get-Cluster).SameSubnetDelay = 2000"))
+    result = run(fault("crash", "C", at="0.5s"), do("(Get-Cluster).SameSubnetDelay = 2000", at="10.5s"))
     assert times(result, events.Regroup)[0] == 30.5
 
 
@@ -143,30 +150,30 @@ def test_a_delay_outside_its_documented_range_is_refused(setting):
 
 @pytest.mark.parametrize("nodes", list(permutations("ABC")))
 def test_no_heartbeat_is_scheduled_while_a_spare_network_stays_down(nodes):
-    world = world_at(60, fault(5, "unavailable", network="Backup", node="B"), nodes=list(nodes), networks=NETWORKS)
+    world = world_at(60, fault("unavailable", "B", at="5s", network="Backup"), nodes=list(nodes), networks=NETWORKS)
     assert [each.parked for each in world.clock.flights if isinstance(each.running.operation, HearNode)] == [True] * 3
 
 
 @pytest.mark.parametrize(
     "restart",
     [
-        [fault(10, "crash", node="A"), fault(400, "boot", node="A")],
-        [do(10, "Stop-Computer -Force", on="A"), fault(400, "boot", node="A")],
-        [fault(10, "reboot", node="A")],
+        [fault("crash", "A", at="10s"), fault("boot", "A", at="400s")],
+        [do("Stop-Computer -Force", at="10s", on="A"), fault("boot", "A", at="400s")],
+        [fault("reboot", "A", at="10s")],
     ],
 )
 def test_a_restart_ends_hangs_and_handles(restart):
-    steps = fault(1, "open-key", 2000, node="A", key=KEY), fault(1, "hang", 2000, resource="Web")
-    world = world_at(900, *steps, *restart, do(800, "Move-ClusterGroup H -Node A"))
+    steps = fault("open-key", "A", at="1s", for_="2000s", key=KEY), fault("hang", at="1s", for_="2000s", resource="Web")
+    world = world_at(900, *steps, *restart, do("Move-ClusterGroup H -Node A", at="800s"))
     assert not world.machines["A"].opened
     assert (world.cluster.owner("Web"), world.cluster.resources["Web"].hung) == ("A", False)
 
 
 def test_a_service_stays_stopped_across_a_restart_until_its_fault_ends():
-    result = run(fault(1, "stop-service", 499, node="C"), fault(10, "reboot", node="C"))
+    result = run(fault("stop-service", "C", at="1s", for_="499s"), fault("reboot", "C", at="10s"))
     assert times(result, events.NodeState, node="C", state="Up") == [505]
 
 
 def test_a_share_that_is_added_while_an_adapter_is_down_is_unreachable():
-    world = world_at(9, fault(1, "unavailable", network="Main", node="B"), do(2, SET_SHARE), networks=NETWORKS)
+    world = world_at(9, fault("unavailable", "B", at="1s", network="Main"), do(SET_SHARE, at="2s"), networks=NETWORKS)
     assert not world.cluster.reaches_witness("B")

@@ -4,7 +4,8 @@ import pytest
 
 from failsim.history import events
 from failsim.registry import Value
-from tests.driver.small_cluster import KEY, PS_KEY, answers, errors, fault, run, script, select
+from tests.driver.small_cluster import KEY, PS_KEY, answers, errors, run, script, select
+from tests.support.builder import fault
 
 REGISTRY = {"all": {KEY: {"Port": 80, "Name": "q"}, rf"{KEY}\Sub": {"Size": 1}, rf"{KEY}\Sub\Deep": {}}}
 SAVE, EXPORT, RESTORE = f"reg save {KEY} backup", f"reg export {KEY} backup", f"reg restore {KEY} backup"
@@ -128,7 +129,7 @@ def test_a_comparison_marks_the_side_that_has_an_entry(change, options, marks, s
 
 @pytest.mark.parametrize(("lasts", "error"), [(1, None), (9, "ACCESS_DENIED")])
 def test_an_open_subkey_blocks_a_restore(lasts, error):
-    opened = fault(0, "open-key", lasts, node="B", key=rf"{KEY}\Sub")
+    opened = fault("open-key", "B", at="0s", for_=f"{lasts}s", key=rf"{KEY}\Sub")
     assert errors(run(opened, {"at": "5s", "do": [SAVE, RESTORE], "on": "B"}, registry=REGISTRY)) == [None, error]
 
 

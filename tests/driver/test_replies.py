@@ -4,7 +4,8 @@ import pytest
 
 import failsim
 from failsim.history import events
-from tests.driver.small_cluster import do, errors, fault, outages, run, state, times
+from tests.driver.small_cluster import errors, outages, run, state, times
+from tests.support.builder import do, fault
 
 SLOW = {"resource_online": "3s", "resource_offline": "3s"}
 MOVE = "Move-ClusterGroup H -Node B"
@@ -12,7 +13,7 @@ MOVE = "Move-ClusterGroup H -Node B"
 
 @pytest.mark.parametrize("command", [MOVE, "Suspend-ClusterNode A -Drain -Wait"])
 def test_the_start_of_a_failover_is_not_the_result_of_a_command(command):
-    steps = do(10, command, on="C"), fault(11.5, "partition", node="A")
+    steps = do(command, at="10s", on="C"), fault("partition", "A", at="11.5s")
     result = run(
         *steps,
         nodes=["C", "A", "B"],
@@ -22,11 +23,11 @@ def test_the_start_of_a_failover_is_not_the_result_of_a_command(command):
     assert errors(result) == ["IO_PENDING"]
 
 
-@pytest.mark.parametrize(("faults", "owner"), [([], "B"), ([fault(9.5, "freeze", site="West")], "A")])
+@pytest.mark.parametrize(("faults", "owner"), [([], "B"), ([fault("freeze", at="9.5s", site="West")], "A")])
 def test_replication_is_reversed_only_if_a_move_reaches_its_target(faults, owner):
     result = run(
         *faults,
-        do(10, MOVE, on="A"),
+        do(MOVE, at="10s", on="A"),
         sites={"East": ["A", "C"], "West": ["B"]},
         web={"type": "Physical Disk"},
         storage={"SAN": {"holds": ["Web"], "sites": ["East", "West"], "replication": "asynchronous"}},
@@ -37,7 +38,7 @@ def test_replication_is_reversed_only_if_a_move_reaches_its_target(faults, owner
 
 
 def test_a_shutdown_has_no_later_reply_but_its_step_waits():
-    result = run(do(10, "Stop-Computer A -Force", on="C"), "Suspend-ClusterNode C", timing=SLOW)
+    result = run(do("Stop-Computer A -Force", at="10s", on="C"), "Suspend-ClusterNode C", timing=SLOW)
     assert times(result, events.Power) == [16]
     assert times(result, events.Command) == [10, 16.01]
     assert times(result, events.Completed) == []
@@ -47,7 +48,7 @@ def test_stopping_a_primary_has_no_later_reply_but_its_step_waits():
     replicas = {node: {"failover": "automatic"} for node in "AB"}
     sql_server = {"version": 2019, "availability_group": "App", "replicas": replicas}
     cluster = {"release": 2022, "nodes": ["A", "B", "C"], "timing": SLOW, "sql_server": sql_server}
-    step = do(10, ["Stop-Service MSSQLSERVER -Force", "Get-ClusterNode"], on="A")
+    step = do(["Stop-Service MSSQLSERVER -Force", "Get-ClusterNode"], at="10s", on="A")
     result = failsim.run({"cluster": cluster, "steps": [step]})
     assert times(result, events.Command) == [10, 13]
     assert times(result, events.Completed) == []

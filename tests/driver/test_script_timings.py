@@ -4,7 +4,8 @@ import pytest
 
 import failsim
 from failsim.history import events
-from tests.driver.small_cluster import EDIT, SECOND, build, fault, moves, run, script, times
+from tests.driver.small_cluster import EDIT, SECOND, build, moves, run, script, times
+from tests.support.builder import fault
 
 STOP = "Stop-ClusterResource Base"
 MARK = r"reg add HKLM\SOFTWARE\Mark /v Done /f"
@@ -73,8 +74,8 @@ def test_a_script_extends_the_run_unless_it_polls_forever(wait, written):
     ("steps", "end"),
     [
         ([{"wait": "10s"}], 70),
-        ([fault(10, "quorum-write-error"), EDIT], 70),
-        ([fault(10, "network-loss", share="1%")], 70),
+        ([fault("quorum-write-error", at="10s"), EDIT], 70),
+        ([fault("network-loss", at="10s", share="1%")], 70),
     ],
 )
 def test_endless_retries_and_heartbeats_do_not_extend_the_run(steps, end):
@@ -84,10 +85,10 @@ def test_endless_retries_and_heartbeats_do_not_extend_the_run(steps, end):
 @pytest.mark.parametrize(
     ("step", "until", "passed"),
     [
-        (fault(10.5, "crash", node="B"), "29s", None),
-        (fault(10.5, "crash", node="B"), "31s", True),
-        (fault(10.5, "witness-offline"), "11s", None),
-        (fault(10.5, "witness-offline"), "16s", True),
+        (fault("crash", "B", at="10.5s"), "29s", None),
+        (fault("crash", "B", at="10.5s"), "31s", True),
+        (fault("witness-offline", at="10.5s"), "11s", None),
+        (fault("witness-offline", at="10.5s"), "16s", True),
     ],
 )
 def test_quorum_is_kept_only_once_the_fault_is_noticed(step, until, passed):
@@ -96,9 +97,9 @@ def test_quorum_is_kept_only_once_the_fault_is_noticed(step, until, passed):
 
 def test_skipping_lossy_heartbeats_preserves_the_history():
     steps = (
-        fault(600, "network-loss", share="30%"),
-        fault(650.5, "fail", resource="Web"),
-        fault(760.5, "freeze", 2, node="B"),
+        fault("network-loss", at="600s", share="30%"),
+        fault("fail", at="650.5s", resource="Web"),
+        fault("freeze", "B", at="760.5s", for_="2s"),
     )
     scenario = build(*steps, nodes=["A", "B"], timing={"heartbeats_missed": 4}, until="15min")
     fast, naive = (failsim.run(scenario, seed=1, naive=naive) for naive in (False, True))

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 import failsim
-from tests.judge.builder import FREE, KEY, case
+from tests.judge.two_nodes import FREE, KEY, case
 
 CLUSTER = r"""cluster:
   release: 2022

@@ -5,7 +5,8 @@ import pytest
 from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.fate_database import is_local
 from failsim.judge.verdict import Verdict
-from tests.judge.builder import (
+from tests.judge.tables import assert_text, table
+from tests.judge.two_nodes import (
     ADD,
     DAMAGE,
     FAIL,
@@ -26,7 +27,6 @@ from tests.judge.builder import (
     delete,
     describe_fates,
     edit,
-    fault,
     force_quorum,
     on,
     procedure,
@@ -34,7 +34,7 @@ from tests.judge.builder import (
     sharing,
     split,
 )
-from tests.judge.tables import assert_text, table
+from tests.support.builder import fault
 
 SUB = rf"{KEY}\Sub"
 LOCKED = fault("open-key", "B", key=KEY)
@@ -143,7 +143,7 @@ CAUSES = {
         case(fault("quorum-write-error"), crash("C"), at(30, edit("A")), TO_B, release=2003, nodes="ABC"),
         "stranded (save-failed)",
     ),
-    "save is retried": (case(fault("quorum-write-error", seconds=3), edit("A"), release=2003), "kept"),
+    "save is retried": (case(fault("quorum-write-error", for_="3s"), edit("A"), release=2003), "kept"),
     "checkpoint damaged": (case(edit("A"), at(9, DAMAGE), crash("A")), "stranded (checkpoint-damaged)"),
     "other key deleted": (
         case(
@@ -339,7 +339,7 @@ ANOMALIES = {
     "both values saved": (case(TWO_VALUES, at(5, crash("A")), timing=SLOW_WRITES), []),
     "half of a step restored": (case(TWO_VALUES, crash("A"), timing=SLOW_WRITES), ["stale-read", "torn-save"]),
     "half of a step saved at the end": (case(TWO_VALUES, crash("AB"), timing=SLOW_WRITES), ["torn-save"]),
-    "half of a step not covered": (case([edit("A")["do"], edit("A", key=FREE)["do"]]), ["diverged"]),
+    "half of a step not covered": (case({"do": [edit("A")["do"], edit("A", key=FREE)["do"]]}), ["diverged"]),
     "hive edit": (case(edit_database("B")), []),
     "two clusters": (case(CUT_OFF, at(60, force_quorum("C")), nodes="ABC"), ["split-brain"]),
 }

@@ -7,7 +7,8 @@ from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.what_if import EDIT_DURATION, postpone_events
 from failsim.judge.wording import MAX_LISTED
 from failsim.registry import KeyPath
-from tests.judge.builder import (
+from tests.judge.tables import assert_text, table
+from tests.judge.two_nodes import (
     ADD,
     DAMAGE,
     FREE,
@@ -26,7 +27,6 @@ from tests.judge.builder import (
     crash,
     delete,
     edit,
-    fault,
     force_quorum,
     on,
     procedure,
@@ -34,7 +34,7 @@ from tests.judge.builder import (
     sharing,
     split,
 )
-from tests.judge.tables import assert_text, table
+from tests.support.builder import fault
 
 SUB = rf"{KEY}\Sub"
 SERVICE = rf"{SERVICES}\App"
@@ -136,7 +136,7 @@ LOSSES = {
     "cluster stopped, rejected removal": (case(STOP_CLUSTER, edit("A"), REMOVE), ""),
     "cluster stopped, rejected start": (case(STOP_CLUSTER, edit("A"), START), "Start Start reg"),
     "disk fails": (case(fault(DISK_ERRORS), edit("B"), release=2003), ""),
-    "disk recovers": (case(STOP, fault(DISK_ERRORS, seconds=9), edit("A"), release=2003), "cluster reg"),
+    "disk recovers": (case(STOP, fault(DISK_ERRORS, for_="9s"), edit("A"), release=2003), "cluster reg"),
     "disk has recovered": (
         case(STOP, fault(DISK_ERRORS), fault("quorum-online"), edit("A"), release=2003),
         "cluster reg cluster",
@@ -343,7 +343,7 @@ def test_implicit_deletes_that_survive_a_failover(node, deleted):
 
 
 def test_a_fix_delays_later_commands_and_faults_but_not_what_is_in_progress():
-    verdict = run(case(fault("quorum-slow", seconds=3, by="1s"), STOPPING, edit("B"), at(9, crash("B")), until="10s"))
+    verdict = run(case(fault("quorum-slow", for_="3s", by="1s"), STOPPING, edit("B"), at(9, crash("B")), until="10s"))
     index, _ = verdict.reading.writes[1]
     delays = {event.at // 1_000_000: time - event.at for time, event in postpone_events(verdict.reading, index)}
     assert delays == {0: 0, 1: 0, 3: 0, 5: 0, 9: EDIT_DURATION, 10: EDIT_DURATION}

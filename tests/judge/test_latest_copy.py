@@ -1,7 +1,7 @@
 """Which node has the data that the service last used, and whether the checkpoint has it too."""
 
-from tests.judge.builder import ADD, REMOVE, STOP, TO_A, TO_B, at, crash, edit, procedure, run, script
 from tests.judge.tables import table
+from tests.judge.two_nodes import ADD, REMOVE, STOP, TO_A, TO_B, at, crash, edit, procedure, run, script
 
 REINSTALL_IN_H = (
     STOP,

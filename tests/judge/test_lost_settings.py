@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.api import as_scenario
 from failsim.explore.check import check
-from tests.judge.builder import (
+from tests.judge.two_nodes import (
     ADD,
     DAMAGE,
     KEY,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.judge.builder import FREE, TO_B, case, crash, edit, procedure, run
+from tests.judge.two_nodes import FREE, TO_B, case, crash, edit, procedure, run
 
 ON_A, ON_B = edit("A", key=FREE), edit("B", key=FREE)
 

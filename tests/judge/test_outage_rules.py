@@ -1,6 +1,7 @@
 """Each outage's cause, obstacles and whole reason, by the section Availability of the manual's scenarios.md."""
 
-from tests.judge.builder import (
+from tests.judge.tables import assert_text, table
+from tests.judge.two_nodes import (
     FAIL,
     NEEDS_PORT,
     START,
@@ -13,7 +14,6 @@ from tests.judge.builder import (
     crash,
     delete,
     edit,
-    fault,
     force_quorum,
     on,
     procedure,
@@ -21,7 +21,7 @@ from tests.judge.builder import (
     sharing,
     split,
 )
-from tests.judge.tables import assert_text, table
+from tests.support.builder import fault
 
 ONLY_A = {"possible_owners": ["A"]}
 NO_AUTO_START = {"properties": {"Priority": 0}}
@@ -128,11 +128,11 @@ FAILURES = {
     "hang on the passive node": (case(HANG | {"node": "B"}), ""),
     "unavailable on the owner": (case(fault("unavailable", "A", resource="App")), "restart-limit"),
     "unavailable until the retry": (
-        case(fault("unavailable", seconds=60, resource="App"), until="15min"),
+        case(fault("unavailable", for_="60s", resource="App"), until="15min"),
         "restart-limit A:failover-limit",
     ),
     "retry after a failover": (
-        case(crash("A"), fault("unavailable", seconds=60, resource="App"), until="15min"),
+        case(crash("A"), fault("unavailable", for_="60s", resource="App"), until="15min"),
         "restart-limit",
     ),
     "missing value": (case(delete("A", "Port"), at(1, FAIL), app=NEEDS_PORT, nodes="A", until="1min"), "restart-limit"),
@@ -146,7 +146,7 @@ OWNERS = {
     "owner crashes": (case(CRASH), "node-down"),
     "passive node crashes": (case(crash("B")), ""),
     "earlier crash of a third node": (case(crash("C"), at(60, crash("A")), nodes="ABCD"), "node-down"),
-    "owner freezes briefly": (case(fault("freeze", "A", 2)), "node-down"),
+    "owner freezes briefly": (case(fault("freeze", "A", for_="2s")), "node-down"),
     "owner freezes": (case(fault("freeze", "A")), "node-down"),
     "owner is cut off": (case(split("A", "BC"), nodes="ABC"), "node-down"),
     "owner is cut off in 2003": (case(split("A", "B"), role={"owner": "B"}, release=2003), "node-down"),
@@ -207,7 +207,7 @@ QUORUM = {
     ),
     "disk witness offline": (case(fault("witness-offline"), CRASH), "quorum-lost"),
     "witness is back": (
-        case(fault("witness-offline", seconds=1), at(9, crash("ABC")), nodes="ABCD", quorum=SHARE),
+        case(fault("witness-offline", for_="1s"), at(9, crash("ABC")), nodes="ABCD", quorum=SHARE),
         "quorum-lost",
     ),
     "other side has the witness": (case(split("A", "B"), role={"owner": "B"}), "node-down"),
@@ -254,7 +254,7 @@ SQL_SERVER = {
     "short hang at level 2": (instance(HANG | {"for": "2s"}, 2), "resource-failed"),
     "failure at level 0": (instance(FAIL, 0), "resource-failed"),
     "failure at level 1": (instance(FAIL, 1), "resource-failed"),
-    "lease expires": (replicas(fault("hang", seconds=15, resource="G")), "resource-failed"),
+    "lease expires": (replicas(fault("hang", for_="15s", resource="G")), "resource-failed"),
     "automatic failover": (replicas(CRASH), "node-down"),
     "group fails once": (replicas(fault("fail", resource="G", resource_only=True), automatic=False), "resource-failed"),
     "instance fails over": (

@@ -1,7 +1,8 @@
 """A state key separates runs that can still get different verdicts, and merges those that cannot."""
 
 from failsim.judge.state_key import ANY_FUTURE, FutureEvents, state_key
-from tests.judge.builder import (
+from tests.judge.tables import table
+from tests.judge.two_nodes import (
     ADD,
     FAIL,
     FREE,
@@ -19,7 +20,6 @@ from tests.judge.builder import (
     run,
     script,
 )
-from tests.judge.tables import table
 
 NOTHING_AHEAD = FutureEvents(checkpoints=False, steps=frozenset())
 QUERY = "cluster res App /status"

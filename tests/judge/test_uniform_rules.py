@@ -1,8 +1,8 @@
 """A value without a checkpoint is kept if every possible owner has it: which nodes count, and which data is equal."""
 
 import failsim
-from tests.judge.builder import FREE, SERVICES, case, delete, describe_fates, edit, on, procedure, run, script
 from tests.judge.tables import table
+from tests.judge.two_nodes import FREE, SERVICES, case, delete, describe_fates, edit, on, procedure, run, script
 
 LSA = r"HKLM:\SYSTEM\CurrentControlSet\Control\Lsa\Audit"
 INSTANCE = r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER"

@@ -11,7 +11,8 @@ from failsim.history.jsonl import from_lines, to_lines
 from failsim.history.ledger import HistoryError
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED
-from tests.judge.builder import (
+from tests.judge.tables import assert_text, table
+from tests.judge.two_nodes import (
     ADD,
     FAIL,
     FREE,
@@ -25,13 +26,12 @@ from tests.judge.builder import (
     crash,
     delete,
     edit,
-    fault,
     on,
     procedure,
     run,
     script,
 )
-from tests.judge.tables import assert_text, table
+from tests.support.builder import fault
 
 LABEL = {"as": "edit"}
 FREEZE = at(59, fault("freeze", "A"))
@@ -101,7 +101,7 @@ def on_a(values):
         ),
         "offline on a frozen owner": ([STOP, FREEZE], {"resources": {"App": "Offline"}}, ""),
         "frozen node": ([FREEZE], {"nodes": {"all": "Up"}}, "nodes: A: expected Up, found frozen"),
-        "thawed node": ([fault("freeze", "A", 1)], {"nodes": {"A": "Up"}}, ""),
+        "thawed node": ([fault("freeze", "A", for_="1s")], {"nodes": {"A": "Up"}}, ""),
         "frozen node crashes": ([FREEZE, crash("A")], {"nodes": {"A": "Down"}}, ""),
         "equal values": ([edit("A", "x", "Mode")], on_a({"Port": 80, "Mode": "x", "Size": None}), ""),
         "other number": ([], on_a({"Port": 81}), rf"registry: A: {KEY}\Port: expected 81, found 80"),
@@ -115,7 +115,7 @@ def on_a(values):
             rf"anomalies: unexpected resurrected: {KEY}\Port reappeared after being deleted",
         ),
         "downtime over the limit": (
-            [fault("freeze", "A", 1.001)],
+            [fault("freeze", "A", for_="1.001s")],
             {"roles": {"G": {"max_downtime": "1s"}}},
             "roles: G: expected at most 1 s of downtime, found 1.001 s",
         ),

@@ -2,7 +2,8 @@
 
 from failsim.judge.warnings import find_offline_before_failover, find_stopping_commands, warn_of_wrong_cluster
 from failsim.registry import KeyPath
-from tests.judge.builder import (
+from tests.judge.tables import table
+from tests.judge.two_nodes import (
     ADD,
     FAIL,
     FREE,
@@ -17,10 +18,9 @@ from tests.judge.builder import (
     crash,
     delete,
     edit,
-    fault,
     run,
 )
-from tests.judge.tables import table
+from tests.support.builder import fault
 
 NOT_ADDED_BACK = f"The checkpoint of App on {KEY} is never added back, so later changes are unprotected."
 LOST_UPDATE = "Lost update: an operator changed"

@@ -7,8 +7,8 @@ from failsim.judge.outages.parts import separate_faults
 from failsim.judge.rule_ids import entry_rule_id
 from failsim.judge.uncertainty import CERTAIN, Fact, Finding, Summary, compare, find_deciding_facts
 from failsim.judge.wording import describe_choice, format_count, format_line_ranges, inflect
-from tests.judge.builder import case, crash, run
 from tests.judge.tables import assert_text, table
+from tests.judge.two_nodes import case, crash, run
 
 
 @table(

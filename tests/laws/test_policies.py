@@ -23,7 +23,7 @@ from failsim.registry import EMPTY, Change, ChangeKind, KeyPath, KeyTree, Value,
 from failsim.registry.reg_text import RegFile
 from failsim.scenario.model import After, At, Do, Scenario, Step
 from tests import sizes
-from tests.judge import builder
+from tests.judge import two_nodes
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml
 from tests.registry.strategies import plain_trees
@@ -315,18 +315,18 @@ def check_seed(seed: int) -> Counter[str]:
 @pytest.mark.parametrize("second", range(24, 38, 2))
 def test_a_merge_builds_on_the_image_that_was_read_even_if_that_is_damaged_since(release: int, second: int) -> None:
     """An edit during the backup of a conflict needs a second merge. The history must replay in every timing."""
-    at, edit = builder.at, builder.edit
+    at, edit = two_nodes.at, two_nodes.edit
     steps = (
         at(5, edit("A", 90)),
         at(10, edit("B", 70)),
         at(11, edit("B", 1, "X")),
         at(20, "Move-ClusterGroup G -Wait 0"),
     )
-    late = at(second, builder.DAMAGE), at(second, edit("B", 2, "Y"))
+    late = at(second, two_nodes.DAMAGE), at(second, edit("B", 2, "Y"))
     timing = {"checkpoint_save": "4s", "checkpoint_restore": "1s"}
-    result = failsim.run(builder.case(*steps, *late, policy="merge", release=release, timing=timing))
+    result = failsim.run(two_nodes.case(*steps, *late, policy="merge", release=release, timing=timing))
 
     replayed = Verdict(from_lines(to_lines(result.history)))
-    assert builder.describe_fates(replayed) == builder.describe_fates(result)
+    assert two_nodes.describe_fates(replayed) == two_nodes.describe_fates(result)
     if release == 2003:
-        assert result.to_json()["registry"]["B"][builder.KEY] == {"Port": 90, "X": 1, "Y": 2}
+        assert result.to_json()["registry"]["B"][two_nodes.KEY] == {"Port": 90, "X": 1, "Y": 2}

@@ -13,7 +13,7 @@ from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.scenario.cases import list_possible_owners
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.suite.records import _name_limiting
-from tests.judge.builder import KEY, SERVICES, at, case, crash, describe_fates, edit, procedure, run
+from tests.judge.two_nodes import KEY, SERVICES, at, case, crash, describe_fates, edit, procedure, run
 
 NODES = "ABC"
 SERVICE_KEY = rf"{SERVICES}\App"

@@ -16,7 +16,7 @@ from failsim.history.fates import Cause
 from failsim.scenario.script_protocol import Execute, ScriptEnd
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.repair.batch_exits import SET_FLAG, exit_if_failed, may_lose_flag
-from tests.judge.builder import case
+from tests.judge.two_nodes import case
 
 COPY = "copy a b"
 OFF, ON = f"cluster res App /offline\n{COPY}", "cluster res App /online"

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.judge.builder import case
+from tests.judge.two_nodes import case
 
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 81"
 BACKUP = r"Copy-Item O:\data O:\data.bak -Recurse"

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.scripts.runbook.fix import START_IN_CLUSTER
-from tests.judge.builder import KEY, case
+from tests.judge.two_nodes import KEY, case
 from tests.runbook.small_checks import try_only
 
 CLUSTER = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}, "B": {KEY: {"Database": "OLD"}}})

@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.judge.outdated_backups import BACK_UP_ON_OWNER
-from tests.judge.builder import KEY, case
+from tests.judge.two_nodes import KEY, case
 
 SAME = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}})
 OUTDATED = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}, "B": {KEY: {"Database": "OLD"}}})

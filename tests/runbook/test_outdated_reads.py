@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.judge.builder import ADD, KEY, REMOVE, TO_A, TO_B, case
+from tests.judge.two_nodes import ADD, KEY, REMOVE, TO_A, TO_B, case
 
 PATH = r"HKLM:\SOFTWARE\App"
 MOVE = "Move-ClusterGroup G -Node B"

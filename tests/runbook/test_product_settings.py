@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.judge.builder import case
+from tests.judge.two_nodes import case
 
 NFS = r"SOFTWARE\Microsoft\Server for NFS\CurrentVersion\Mapping"
 SERVICES = r"SYSTEM\CurrentControlSet\Services"

@@ -3,7 +3,8 @@
 import pytest
 
 from failsim.syntax.yaml_document import ScenarioError
-from tests.driver.small_cluster import KEY, do, errors, run
+from tests.driver.small_cluster import KEY, errors, run
+from tests.support.builder import do
 
 
 @pytest.mark.parametrize(
@@ -16,6 +17,6 @@ from tests.driver.small_cluster import KEY, do, errors, run
     ids=["group", "resource", "file"],
 )
 def test_a_step_that_is_listed_later_must_run_earlier(creates, uses):
-    assert errors(run(do(20, uses), do(10, creates))) == [None, None]
+    assert errors(run(do(uses, at="20s"), do(creates, at="10s"))) == [None, None]
     with pytest.raises(ScenarioError, match="Spare"):
-        run(do(20, uses), do(30, creates))
+        run(do(uses, at="20s"), do(creates, at="30s"))

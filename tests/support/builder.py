@@ -5,7 +5,6 @@ Keyword arguments are the keys of a scenario file. Write `for_` and `as_` for `f
 
 from __future__ import annotations
 
-from copy import deepcopy
 from typing import Any
 
 import failsim
@@ -22,7 +21,7 @@ class Draft(Data):
 
     def having(self, **sections: Any) -> Draft:
         """Add top-level keys, such as `until` or `may`. Dictionaries are merged, and other values are replaced."""
-        return Draft(deepcopy(merged(self, _to_keys(sections))))
+        return Draft(_copy(merged(self, _to_keys(sections))))
 
     def cluster(self, **settings: Any) -> Draft:
         return self.having(cluster=_to_keys(settings))
@@ -81,6 +80,13 @@ def merged(one: Data, other: Data) -> Data:
     """Merge dictionaries recursively. In a conflict, `other` wins."""
     nested = [key for key in other if isinstance(one.get(key), dict) and isinstance(other[key], dict)]
     return one | other | {key: merged(one[key], other[key]) for key in nested}
+
+
+def _copy(value: Any) -> Any:
+    """Copy nested dictionaries and lists. `deepcopy` takes several times as long."""
+    if isinstance(value, dict):
+        return {key: _copy(each) for key, each in value.items()}
+    return [_copy(each) for each in value] if isinstance(value, list) else value
 
 
 def _to_keys(arguments: Data) -> Data:

@@ -1,4 +1,4 @@
-"""Builds the small scenarios of the rule tables.
+"""The cluster of the rule tables, and short forms of their steps and results.
 
 By default, the cluster has the nodes A and B. The role G runs on A, and its resource App checkpoints `KEY`.
 No checkpoint covers `FREE`. Both keys start with Port = 80. A step is a command, or a mapping as in a scenario file.
@@ -6,6 +6,7 @@ No checkpoint covers `FREE`. Both keys start with Port = 80. A step is a command
 
 import failsim
 from failsim.judge.verdict import Verdict
+from tests.support.builder import Draft, do, fault
 
 KEY, FREE = r"HKLM\SOFTWARE\App", r"HKLM\SOFTWARE\Free"
 SERVICES = r"HKLM\SYSTEM\CurrentControlSet\Services"
@@ -21,16 +22,12 @@ FAIL = {"fault": "fail", "resource": "App"}
 DAMAGE = {"fault": "quorum-damage", "file": r"App\00000001.CPT"}
 
 
-def _as_step(step):
-    return step if isinstance(step, dict) else {"do": step}
-
-
 def at(seconds, step):
-    return _as_step(step) | {"at": f"{seconds}s"}
+    return (step if isinstance(step, dict) else do(step)) | {"at": f"{seconds}s"}
 
 
 def on(node, command):
-    return {"on": node, "do": command}
+    return do(command, on=node)
 
 
 def edit(node, data=81, name="Port", key=KEY):
@@ -43,24 +40,23 @@ def delete(node, name=None, key=KEY):
 
 
 def by_app(step, resource="App"):
-    return {"app": resource, "do": step["do"]}
+    return do(step["do"], app=resource)
 
 
 def script(*lines, node="A"):
     return {"on": node, "script": "\n".join(lines)}
 
 
-def fault(kind, node=None, seconds=None, **parameters):
-    step = {"fault": kind, "node": node, "for": seconds and f"{seconds}s", **parameters}
-    return {name: value for name, value in step.items() if value}
+def _duration(seconds):
+    return f"{seconds}s" if seconds else None
 
 
 def crash(nodes, seconds=None):
-    return fault("crash", list(nodes) if len(nodes) > 1 else nodes, seconds)
+    return fault("crash", list(nodes) if len(nodes) > 1 else nodes, for_=_duration(seconds))
 
 
 def split(*sides, seconds=None):
-    return fault("partition", seconds=seconds, between=[list(side) for side in sides])
+    return fault("partition", for_=_duration(seconds), between=[list(side) for side in sides])
 
 
 def force_quorum(node):
@@ -81,7 +77,7 @@ def case(*steps, nodes="AB", app=(), beside=(), role=(), roles=(), registry=(), 
     cluster = {"release": 2022, "nodes": list(nodes), "groups": groups, **settings}
     if str(cluster["release"]) >= "2019":  # the times in the tables do not depend on the default of a release
         cluster["timing"] = {"heartbeats_missed": 10} | cluster.get("timing", {})
-    return {"cluster": cluster, "registry": registry, "steps": list(map(_as_step, steps)), **top}
+    return Draft().cluster(**cluster).having(registry=registry).steps(*steps).having(**top)
 
 
 def procedure(*steps, **settings):

@@ -6,6 +6,7 @@ from failsim.api import load_designs
 from failsim.design.failures import list_combinations
 from failsim.design.results import Answer, Cell, Survival, Survives
 from failsim.design.search import review
+from tests.support.builder import Draft
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 MAJORITY, DISK_WITNESS, DISK_ONLY = {"model": "NodeMajority"}, {"model": "NodeAndDiskMajority"}, {"model": "DiskOnly"}
@@ -51,8 +52,7 @@ TWO_DISKS = {"groups": {"App": role("Data", type="Physical Disk"), "Jobs": role(
 def document(nodes="AB", registry=None, **settings):
     """Each letter is a node. None removes a default setting."""
     cluster = {"release": 2022, "nodes": list(nodes), "quorum": SHARE} | app() | settings
-    cluster = {key: value for key, value in cluster.items() if value is not None}
-    return {"cluster": cluster, "registry": registry or {"all": {KEY: {"Installed": 1}}}}
+    return Draft().cluster(**cluster).having(registry=registry or {"all": {KEY: {"Installed": 1}}})
 
 
 def design(**settings):
