@@ -18,6 +18,7 @@ from hypothesis import HealthCheck, settings
 from failsim.explore.runs.executors import cpu_count
 from failsim.pytest_plugin.items import NOTED
 from tests.sizes import EXAMPLES, IS_LONG
+from tests.support.compilation import compile_share
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -36,7 +37,8 @@ if sys.platform == "win32":  # these import the live backend's file locks, which
 
 
 MARKS = (
-    "slow: takes seconds, or needs another program; runs if its folder is named",
+    "slow: takes too long for the README's command, or needs another program; runs if its folder is named",
+    "quick(one_in): only the first case and every n-th after it run in the README's command; the others are `slow`",
     "extra: runs in `.ci/run long` instead of `.ci/run`, and if its folder is named",
     "sampled(one_in): only the first case and every n-th after it run in `.ci/run`; the others are `extra`",
     "long: runs only in `.ci/run long`, or if the test is named",
@@ -46,6 +48,30 @@ MARKS = (
 
 SLOW_FIXTURES = {"browser", "template"}
 """Chromium and a Wine prefix."""
+
+SLOW_SCENARIOS = {
+    "11-site-split.yaml",
+    "12-forced-quorum.yaml",
+    "array-with-quorum-disk.yaml",
+    "disk-ignores-reservations.yaml",
+    "fast-crash.yaml",
+    "heard-by-nobody.yaml",
+    "helpful-tool.yaml",
+    "killed-service.yaml",
+    "minority-gives-way.yaml",
+    "node-by-node.yaml",
+    "node-that-wakes.yaml",
+    "patch-night-too-fast.yaml",
+    "ping-pong.yaml",
+    "quarantined-edit.yaml",
+    "quorum-disk-gone.yaml",
+    "sql-certificate.yaml",
+    "sql-disaster-recovery.yaml",
+    "sql-port-change.yaml",
+    "stale-node-forms.yaml",
+    "wrong-side.yaml",
+}
+"""The scenarios of the library whose golden verdict takes long, mostly because it includes a search for a fix."""
 
 BROWSER_TESTS_IN_EVERY_RUN = {
     # playground/
@@ -115,7 +141,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     cases_so_far: Counter[str] = Counter()
     for item in items:
         fixtures = getattr(item, "fixturenames", ())
-        if SLOW_FIXTURES.intersection(fixtures):
+        if SLOW_FIXTURES.intersection(fixtures) or item.path.name in SLOW_SCENARIOS:
             item.add_marker("slow")
         if "browser" in fixtures and item.name.partition("[")[0] not in BROWSER_TESTS_IN_EVERY_RUN:
             item.add_marker("extra")
@@ -126,6 +152,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker("long")
         if (sample := item.get_closest_marker("sampled")) and cases_so_far[function] % sample.kwargs["one_in"]:
             item.add_marker("extra")
+        if (quick := item.get_closest_marker("quick")) and cases_so_far[function] % quick.kwargs["one_in"]:
+            item.add_marker("slow")
         cases_so_far[function] += 1
 
     if IS_LONG or any("::" in each for each in config.args):
@@ -138,10 +166,14 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_collection() -> Generator[None, object, object]:
+def pytest_collection(session: pytest.Session) -> Generator[None, object, object]:
     """Exempt the tests and their modules from garbage collection, because they live until exit."""
     gc.disable()
     try:
+        config = session.config
+        if hasattr(config, "workerinput") and config.args_source is pytest.Config.ArgsSource.TESTPATHS:
+            worker = int(config.workerinput["workerid"].removeprefix("gw"))
+            compile_share(config.rootpath, config.args, worker, config.workerinput["workercount"])
         return (yield)
     finally:
         gc.freeze()

@@ -21,6 +21,7 @@ def scenario(*steps, nodes="AB", **more):
     return {"cluster": cluster | more, "steps": list(steps), "until": "10min", "expect": expect}
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("fault", [UNPLUG, ADAPTER], ids=["unplug", "adapter"])
 @pytest.mark.parametrize(("lasts", "seconds"), [("12s", 15), ("19s", 22), ("5min", 30)])
 def test_a_failover_waits_until_the_owner_is_reconnected_or_removed(fault, lasts, seconds):

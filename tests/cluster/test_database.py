@@ -22,6 +22,7 @@ def test_database_story_produces_expected_events(name: str) -> None:
     assert from_lines(to_lines(history)) == history
 
 
+@pytest.mark.slow
 def test_start_from_outdated_database_is_explained() -> None:
     (write,) = failsim.run(STORIES["outdated start"].scenario()).writes
     assert write.why[1:] == (
@@ -39,6 +40,7 @@ def test_start_from_outdated_database_is_explained() -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "message"),
     {

@@ -43,6 +43,7 @@ STARTS = [
 ]
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("steps", [REBOOT, BOOT])
 @pytest.mark.parametrize(("start", "expected"), [(2, "Up"), (3, "Down"), (4, "Down")])
 def test_only_an_automatic_service_starts_at_boot(steps, start, expected):
@@ -91,6 +92,7 @@ def test_a_node_that_is_cut_off_stays_joining_until_the_repair(step, nodes, othe
 CUT = "{fault: partition, between: [[N1, N2], [N3]]}"
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize("step", [*STARTS[1:], *REBOOT, BOOT[-1]])
 def test_the_advice_for_a_node_that_never_joins_works(step):
     steps = [STOP, CUT, step]
@@ -100,6 +102,7 @@ def test_the_advice_for_a_node_that_never_joins_works(step):
         assert not codes(method(load(steps, more="accept_warnings: [rejected]")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("when", ["", "at: 10min, "])
 def test_forcing_quorum_after_a_boot_has_no_warning(when):
     force = f"{{{when}on: N3, do: Start-ClusterNode N3 -ForceQuorum}}"
@@ -109,6 +112,7 @@ def test_forcing_quorum_after_a_boot_has_no_warning(when):
         assert "rejected" not in codes(result)
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("step", STARTS[1:3])
 @pytest.mark.parametrize(("timing", "expected"), [("", "Joining"), ("1min", "Joining"), ("24h", "Up")])
 def test_starting_the_service_succeeds_without_a_join(step, timing, expected):
@@ -125,6 +129,7 @@ def test_nodes_that_are_started_in_turn_form_a_cluster():
     assert "rejected" not in codes(verdict)
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize(
     "steps",
     [
@@ -173,6 +178,7 @@ def check_strictly(folder, name, text, cluster=GROUP):
     return CliRunner().invoke(main, arguments, catch_exceptions=False)
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize(
     ("name", "text", "warns"),
     [
@@ -244,6 +250,7 @@ cluster:
 """
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize(
     ("instance", "servers", "warns"),
     [
@@ -272,6 +279,7 @@ def test_the_warning_names_the_instance_if_the_statement_reaches_its_node(tmp_pa
 DISABLED = f"{GROUP}\nregistry: {{B: {{'{KEY}': {{Start: 4}}}}}}"
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize(
     ("text", "cluster", "rules"),
     [
@@ -290,6 +298,7 @@ def test_the_upgrade_note_gives_a_comment_that_works(tmp_path, text, cluster, ru
     assert (result.exit_code, "Changed in" in result.output) == (0, False), result.output
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("other", ["Stop-ClusterGroup Pay", r"reg add HKLM\SOFTWARE\Shop /v Port /d 1 /f"])
 def test_another_failure_has_no_upgrade_note(tmp_path, other):
     result = check_strictly(tmp_path, "a.ps1", on("A", LOGIN) + other)

@@ -180,6 +180,7 @@ def test_dependency_that_a_dependent_has_started_is_restarted():
 EITHER = "App: {depends_on: [[North, South]]}"
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("policy", ["", "RestartAction: 0", "RestartThreshold: 0"])
 @pytest.mark.parametrize("seconds", [1, 10])
 def test_failed_start_of_an_alternative_does_not_stop_the_dependent(policy, seconds):
@@ -202,6 +203,7 @@ def test_start_during_the_stop_of_a_dependency_waits_for_it():
     assert (times(result, "Offline", "Base"), times(result, "Online")) == ([31], [33])
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("seconds", range(15, 26))
 def test_move_ends_whenever_it_interrupts_a_recovery(seconds):
     resources = (
@@ -267,6 +269,7 @@ def test_command_starts_the_only_valid_alternative_in_any_order(command):
         assert times(result, "Online") == [62], resources
 
 
+@pytest.mark.slow
 def test_role_moves_without_a_stopped_alternative_in_any_order():
     steps = "at: 5s, do: Stop-ClusterResource South", "at: 20s, do: Move-ClusterGroup Role N2"
     for resources in list_orders("North: {}", "South: {}", EITHER):

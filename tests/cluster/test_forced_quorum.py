@@ -171,6 +171,7 @@ def test_forcing_an_isolated_node_again_leaves_the_second_cluster_running() -> N
     assert up(verdict) == ["E1", "E2", "W1"]
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("fault", ["crash", "freeze"])
 def test_a_run_is_inconclusive_if_only_the_second_cluster_remains(fault: str) -> None:
     edit = f"at: 150s, on: W1, as: west, do: 'reg add {KEY} /v Other /d x /f'"

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 import failsim
@@ -10,7 +12,7 @@ from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run
 from tests import sizes
-from tests.library import NAMES, scenario
+from tests.library import FILES, NAMES, scenario
 from tests.reference.timeline import generate, to_yaml, with_policies
 
 OTHERWISE = {
@@ -62,9 +64,12 @@ def test_the_library_runs_under_both_generations(name: str, profile: Profile) ->
     assert verdict.begin.profile == profile
 
 
-WITH_MAJORITY = sorted({*NAMES[::5], *(name for name in NAMES if scenario(name).cluster.profile == "wsfc")})
+MAJORITY_SETTING = re.compile(rb"profile: wsfc|release: (?!2003|2000|NT)|sql_server:")
+WITH_MAJORITY = sorted({*NAMES[::5], *(path.stem for path in FILES if MAJORITY_SETTING.search(path.read_bytes()))})
+"""Chosen by their text, because loading the library would slow down the collection of every test run."""
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.bulk(first=15)
 @pytest.mark.parametrize("name", WITH_MAJORITY)
 def test_skipping_heartbeats_preserves_history_under_majority_quorum(name: str) -> None:
@@ -73,6 +78,7 @@ def test_skipping_heartbeats_preserves_history_under_majority_quorum(name: str) 
         assert to_lines(run(found, seed=seed)[0]) == to_lines(run(found, seed=seed, naive=True)[0])
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("number", range(sizes.GENERATIONS))
 def test_skipping_heartbeats_preserves_random_histories(number: int) -> None:
     text = to_yaml((generate, with_policies)[number % 2](10_000 + number))

@@ -18,6 +18,7 @@ def stall(cluster, milliseconds):
     return cluster.steps(freeze).expect(roles={"App": {"max_failovers": 0}}).load()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("properties", "margin"),
     [
@@ -33,6 +34,7 @@ def test_a_stall_is_noticed_from_one_delay_before_the_threshold(properties, marg
     assert [failsim.check(stall(cluster, margin + more), details=False).passed for more in (-1, 1)] == [True, False]
 
 
+@pytest.mark.slow
 def test_a_sweep_tries_the_early_heartbeat_and_its_token_repeats_it():
     scenario = stall(SITES.cluster(properties={"CrossSiteDelay": 2000, "CrossSiteThreshold": 5}), 8999)
     (share,) = failsim.sweep(scenario, seeds=8, jobs=1).failing.values()

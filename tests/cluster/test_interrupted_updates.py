@@ -11,6 +11,7 @@ SET = "cluster res Web /priv Color=red"
 SLOW = {"global_update": "1s"}
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("release", [2003, 2022])
 @pytest.mark.parametrize(
     ("node", "at", "fate", "copies"),
@@ -53,6 +54,7 @@ def test_an_update_waits_for_a_member_that_is_briefly_silent(release, kind):
     assert not select(result, events.NodeState)
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("release", [2003, 2022])
 @pytest.mark.parametrize("kind", ["partition", "freeze"])
 def test_an_update_ends_when_a_regroup_removes_the_silent_member(release, kind):
@@ -94,6 +96,7 @@ def test_a_paused_owner_hands_over_only_when_the_link_returns():
     assert moves(result, "H")[-1] == (105, "C")
 
 
+@pytest.mark.slow
 def test_a_loss_without_a_quorum_log_does_not_blame_one():
     losses = [fault("disk-loss", node, at=f"{20 + index}s") for index, node in enumerate("ABC")]
     (write,) = run(do(SET, at="10s"), *losses, *(fault("boot", node, at="60s") for node in "ABC")).writes

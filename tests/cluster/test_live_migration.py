@@ -78,6 +78,7 @@ def test_a_drain_waits_for_the_migration():
     assert moved in jsonl.from_lines(jsonl.to_lines(history))
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("before", [(), ({"do": "Suspend-ClusterNode A -Drain"},)])
 @pytest.mark.parametrize(
     ("step", "settings", "stops"),
@@ -211,6 +212,7 @@ def test_an_unprotected_machine_stays(settings):
     assert (run.resources["Machine"]["node"], run.availability.roles["VM"].online) == ("A", False)
 
 
+@pytest.mark.slow
 def test_check_finds_a_fault_during_the_migration():
     expect = {"online": True, "max_downtime": "0s"}
     for times, passes in (["11s", "20s"], True), (["9s", "20s"], False):

@@ -8,6 +8,7 @@ from tests.driver.small_cluster import build, select
 from tests.support.builder import fault
 
 
+@pytest.mark.quick(one_in=7)
 @pytest.mark.parametrize("release", [2003, 2022])
 @pytest.mark.parametrize("nodes", ["AB", "ABC"])
 @pytest.mark.parametrize(("lasts", "removes"), [(15, False), (60, True)])

@@ -156,6 +156,7 @@ def test_the_higher_priority_gets_the_last_node():
     assert hosts(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) == [None, "Y"]
 
 
+@pytest.mark.slow
 def test_priority_decides_in_every_order():
     roles = {"A": role("X", **FRONT), "B": role("X", Priority=3000, **FRONT)}
     expect = {"expect": {"resources": {"B App": {"state": "Online", "node": "Y"}}}}
@@ -212,6 +213,7 @@ def test_heartbeats_follow_a_change_at_run_time(name, value, seconds):
     assert [each.at // 1_000_000 for each in history if isinstance(each, events.View) and each.at] == [10 + seconds]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("properties", [{"PreferredSite": "South"}, ENFORCED])
 def test_reductions_do_not_change_the_result(properties):
     roles = {"A": role("S1", **FRONT), "B": role("S2", **FRONT), "C": role("S1", Priority=0)}

@@ -75,6 +75,7 @@ def test_when_the_database_is_saved_on_the_quorum_disk(steps, expected):
     assert [(each.at / SECOND, each.trigger) for each in select(result, events.DatabaseSaved)] == expected
 
 
+@pytest.mark.quick(one_in=5)
 @pytest.mark.parametrize(
     "edit",
     [

@@ -13,6 +13,7 @@ def move_to(server):
     return {"do": rf"Set-ClusterQuorum -FileShareWitness \\{server}\new", "on": "A"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("actions", "is_kept"),
     [

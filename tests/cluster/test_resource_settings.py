@@ -143,6 +143,7 @@ def test_resource_has_its_own_start_and_stop_times():
     assert availability("Disk: {}, App: {depends_on: [Disk]}", move).downtime == 4 * SECOND
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "passes"), [("91s", True), ("90s", False)])
 def test_check_explores_the_range_of_a_resource(limit, passes):
     app = "App: {timing: {resource_online: {between: [1s, 90s]}}}"
@@ -206,6 +207,7 @@ def test_unmonitored_virtual_machine_stops_with_its_host_or_the_cluster(nodes):
     assert role.outages[0].start == 60 * SECOND
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("isolation", [CUT % "2min", "{at: 10s, fault: stop-service, node: A}"])
 @pytest.mark.parametrize(
     "step",

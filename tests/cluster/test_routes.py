@@ -128,6 +128,7 @@ def test_the_reductions_tell_subnets_apart(step):
     assert bool(reduced.failing) == bool(full.failing) == (step == lose("West"))
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize("step", [lose("East"), lose("East", site="One"), {"fault": "unplug", "site": "One"}])
 @pytest.mark.parametrize("site", ["One", "Two", "Three"])
 def test_a_share_witness_is_lost_with_the_network_of_its_site(step, site):

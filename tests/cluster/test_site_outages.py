@@ -21,6 +21,7 @@ def output(tmp_path, command, document, *options):
     return " ".join(CliRunner().invoke(main, [command, str(path), *options]).output.split())
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("owner", SITES["East"])
 @pytest.mark.parametrize("properties", [{}, {"PreferredSite": "East"}])
 def test_a_role_leaves_a_site_after_failing_on_every_node(owner, properties):
@@ -36,6 +37,7 @@ def test_a_role_leaves_a_site_after_failing_on_every_node(owner, properties):
     assert (sim.role("Web").owner, sim.role("Web").online) == ("C", True)
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize(
     "step",
     [{"fault": "unavailable", "network": "East"}, {"fault": "crash", "site": "East"}, {"fault": "crash", "node": "A"}],
@@ -46,6 +48,7 @@ def test_an_outage_states_what_storage_does_not_depend_on(tmp_path, step):
     assert ("no storage holds VM" in text) == ("site" in step)
 
 
+@pytest.mark.slow
 def test_survive_names_undeclared_storage(tmp_path):
     cluster = CLUSTER | MACHINE | {"sites": {"East": ["A"], "West": ["C"]}}
     text = output(tmp_path, "survive", {"cluster": cluster}, "--require", "single")

@@ -83,6 +83,7 @@ def test_a_forced_storage_copy_can_lose_data():
     assert (result.passed, codes(result)) == (True, ["possible-data-loss"])
 
 
+@pytest.mark.quick(one_in=3)
 @each_kind
 def test_a_source_that_loses_quorum_commits_nothing_alone(kind):
     described = scenario(kind, [], "1s", "1h")
@@ -91,6 +92,7 @@ def test_a_source_that_loses_quorum_commits_nothing_alone(kind):
     assert failsim.check(described, jobs=1).passed
 
 
+@pytest.mark.slow
 @each_kind
 def test_searches_warn_if_any_timing_needs_a_recent_copy(kind):
     described = scenario(kind, [(1, 60)], "450s")

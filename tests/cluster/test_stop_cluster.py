@@ -22,6 +22,7 @@ def list_stops(result):
     return [(each.node, each.at // SECOND) for each in select(result, events.NodeState, state="Down")]
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize(
     "command", ["Stop-Cluster -Force", "Get-Cluster | Stop-Cluster -Force", "Stop-Cluster -Cluster . -Confirm:$false"]
 )
@@ -34,6 +35,7 @@ def test_roles_stop_on_their_owners_before_any_node(release, command):
     assert list_stops(result) == [("A", 30), ("B", 30), ("C", 30)]
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("names", ["AB", "ABC", "ABCD"])
 @pytest.mark.parametrize("quorum", [CLOUD, {"model": "NodeMajority"}], ids=["witness", "none"])
 def test_no_node_loses_its_vote_or_misses_a_change(names, quorum):

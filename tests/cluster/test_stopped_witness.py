@@ -30,6 +30,7 @@ def load(witness, state, *steps):
     return failsim.loads(json.dumps(document))
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("witness", [DISK, SHARE, CLOUD])
 @pytest.mark.parametrize(
     ("state", "commands", "is_kept"),
@@ -66,6 +67,7 @@ def test_reports_show_a_stopped_witness(witness, state, command):
     assert (first == OFFLINE, last == OFFLINE) == (command == START, command == STOP)
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("state", ["Online", "Offline", "Failed"])
 def test_a_review_advises_starting_the_witness(state):
     (found,) = failsim.survive(load(SHARE, state), classes="one-node")

@@ -137,6 +137,7 @@ def test_the_owner_of_the_quorum_disk_stops_without_a_path_to_it():
     assert host(sim) == "N2"
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("server", ["N1", "n1.contoso.com"])
 @pytest.mark.parametrize(
     ("kind", "fault", "expected"),
@@ -155,6 +156,7 @@ def test_a_witness_share_fails_with_the_node_that_serves_it(server, kind, fault,
     assert expected is None or host(sim) == expected
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("first", [[], ["net stop clussvc"]])
 @pytest.mark.parametrize(
     ("command", "returns"), [("shutdown /s /t 0", False), ("shutdown /r /t 0", True), ("Restart-Computer -Force", True)]
@@ -233,6 +235,7 @@ def test_the_repair_of_a_sites_paths_leaves_a_nodes_own_fault():
     assert host(sim) is None
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("kind", ["crash", "stop-service"])
 @pytest.mark.parametrize(("node", "expected"), [("N1", "N2"), ("N2", None)])
 def test_a_witness_share_on_a_role_fails_with_its_current_owner(kind, node, expected):
@@ -288,6 +291,7 @@ def silence(kind, *nodes):
     return {"at": "100s", "fault": "partition", "between": [others, list(nodes)], "for": "3s"}
 
 
+@pytest.mark.quick(one_in=5)
 @pytest.mark.parametrize("kind", ["freeze", "partition"])
 @pytest.mark.parametrize(
     ("absent", "silent", "awaited"),

@@ -49,6 +49,7 @@ def test_a_node_needs_one_path(steps, host):
     assert all("storage SAN was unreachable over network A and B" in outage.reason for outage in role.outages)
 
 
+@pytest.mark.quick(one_in=7)
 @pytest.mark.parametrize("release", [2003, 2016])
 @pytest.mark.parametrize("where", [{}, {"node": "N2"}])
 @pytest.mark.parametrize("network", ["A", "B"])
@@ -68,6 +69,7 @@ def test_a_storage_network_carries_no_heartbeats():
     assert not run_role(lose(network="LAN"), quorum={"model": "CloudWitness"}).online
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("what", [{"storage": "SAN"}, {"network": "A"}, {"network": "A", "node": "N1"}])
 def test_a_virtual_machine_pauses_and_resumes(what):
     settings = {"held": MACHINE, "san": {"networks": ["A"]}}
@@ -122,6 +124,7 @@ GUEST = {"held": MACHINE, "networks": NETWORKS | {"Heartbeat": {"role": "interna
 UNPLUG = lose(network="LAN", node="N1")
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize(
     ("steps", "passed"),
     [
@@ -140,6 +143,7 @@ def test_a_virtual_machine_needs_a_client_network(steps, passed):
     assert failsim.check(scenario(*steps, **unprotected) | {"until": "5min"}).passed is passed
 
 
+@pytest.mark.slow
 def test_a_review_finds_the_client_network_of_a_virtual_machine():
     (found,) = failsim.survive({"cluster": scenario(**GUEST)["cluster"]}, classes=["network", "local"])
     fatal = {name: cell.roles["App"].reason for name, (_, cell) in found.by_name.items() if cell.can_fail}
@@ -166,6 +170,7 @@ def test_a_pool_with_a_disk_witness_gets_a_warning():
     assert "disk witness" not in read_notes(san={"pool": True}, quorum={"model": "CloudWitness"})
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("model", ["CloudWitness", "NodeAndDiskMajority"])
 @pytest.mark.parametrize(
     "fault", [{"fault": "freeze", "site": "West"}, {"fault": "partition", "between": ["East", "West"]}]

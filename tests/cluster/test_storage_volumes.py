@@ -33,6 +33,7 @@ def list_outages(*steps, **settings):
     return failsim.run(scenario(*steps, **settings)).availability.roles["App"].outages
 
 
+@pytest.mark.quick(one_in=5)
 @pytest.mark.parametrize("release", [pytest.param("2008 R2", marks=pytest.mark.slow), 2016])
 @pytest.mark.parametrize(
     ("steps", "is_up"),
@@ -90,6 +91,7 @@ def test_ownership_moves_when_the_owner_loses_its_path():
     assert run.resources["Virtual Machine App"]["node"] == "N1"
 
 
+@pytest.mark.slow
 def test_an_isolated_node_pauses_its_machines():
     (outage,) = list_outages(cut("1min"))
     assert 40 * SECOND <= outage.start < 90 * SECOND <= outage.end
@@ -105,6 +107,7 @@ def test_the_pause_ends_with_the_isolation():
     assert outage.end < 300 * SECOND
 
 
+@pytest.mark.slow
 def test_a_machine_that_does_not_pause_restarts_after_the_isolation():
     story = scenario(cut("1min"), held=MACHINE | {"parameters": {"AutomaticCriticalErrorAction": "None"}})
     story["expect"] = {"roles": {"App": {"online": True}}}
@@ -150,6 +153,7 @@ def test_errors(settings, message):
         failsim.run(scenario(**settings))
 
 
+@pytest.mark.slow
 def test_a_review_finds_no_downtime_for_a_lost_path():
     (found,) = failsim.survive({"cluster": scenario()["cluster"]}, classes=["local"])
     _, cell = found.by_name["path to SAN on N1"]
@@ -217,6 +221,7 @@ def test_a_machine_that_names_no_volume_is_assumed_not_to_need_it():
     assert any("names that volume" in note.text for note in run.scenario_notes)
 
 
+@pytest.mark.slow
 def test_a_review_searches_a_machine_with_its_volume():
     story = on_volumes(volume={"resources": {"CSV1": {"properties": {"RestartAction": 0}}}})
     (found,) = failsim.survive({"cluster": story["cluster"]}, classes=["resource"])

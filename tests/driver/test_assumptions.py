@@ -66,6 +66,7 @@ def test_a_run_shows_what_it_meets(cluster, steps, shown):
     assert list_shown(failsim.run(load(cluster, steps))) == shown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cluster", "key"),
     [

@@ -91,6 +91,7 @@ def test_any_node_can_hold_a_witness_that_a_step_adds(step, owner):
     assert failsim.check(build(step, split, nodes=["A", "B"], quorum=quorum, expect=expect)).passed is (owner == "A")
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("crash_at", [20, 500])
 def test_forced_quorum_needs_an_outage_that_is_earlier_in_time(crash_at):
     steps = (
@@ -103,6 +104,7 @@ def test_forced_quorum_needs_an_outage_that_is_earlier_in_time(crash_at):
         assert any(entry.why == FORCED_QUORUM[0] for entry in result.unresolved) is (crash_at > 120)
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("kind", ["quorum-slow", "network-delay"])
 def test_a_search_accepts_a_range_of_delays(kind):
     step = fault(kind, at="5s", by={"between": ["0s", "2s"]})
@@ -121,6 +123,7 @@ def test_a_timer_of_zero_works_or_is_rejected(timer):
             assert times(failsim.run(scenario), events.Fault) == [10, 310]
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize(
     ("name", "settings"),
     [

@@ -98,6 +98,7 @@ def test_a_reply_needs_its_route(trouble, error, at):
     assert (errors(result), answers(result)[0].at / 1e6) == ([error], at)
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("kind", ["crash", "freeze", "partition"])
 @pytest.mark.parametrize("form", ["do", "script"])
 def test_remoting_needs_a_running_and_connected_caller(kind, form):

@@ -122,6 +122,7 @@ def list_dependencies(script: str, cluster: Scenario, options: ProcedureOptions 
     return shown.context.dependencies
 
 
+@pytest.mark.slow
 def test_edit_then_restart_depends_on_waiting_for_the_save() -> None:
     (line,) = list_dependencies(f"{SET}\n{RESTART}", build("", EDIT))
     assert WAITS.format(1) in line
@@ -135,6 +136,7 @@ def test_dependency_of_a_single_case_is_found() -> None:
     assert WAITS.format(1) in line
 
 
+@pytest.mark.slow
 def test_stated_setting_is_not_an_assumption() -> None:
     lines = list_dependencies(f"{SET}\n{RESTART}", build("offline_waits_for_saves", EDIT))
     assert [line.split()[1] for line in lines] == ["engine.saves_on_offline"]

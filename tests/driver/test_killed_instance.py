@@ -126,6 +126,7 @@ def test_only_an_automatic_instance_starts_at_boot(start, is_online):
     assert run(*steps, "at: 7min, fault: crash, node: A").online == is_online
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize("start", ["on: B, do: net start MSSQLSERVER", "fault: reboot, node: B"])
 @pytest.mark.parametrize("lasts", ["", ", for: 10min", ", for: 2h"])
 @pytest.mark.parametrize(

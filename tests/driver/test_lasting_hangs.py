@@ -14,6 +14,7 @@ def service(*steps, expect, **settings):
     return {"cluster": CLUSTER | {"groups": groups}, "steps": list(steps), "expect": {"roles": {"Shop": expect}}}
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("command", [failsim.run, failsim.check])
 @pytest.mark.parametrize(
     ("limit", "settings", "passed", "keys"),

@@ -30,6 +30,11 @@ def test_a_story_states_all_its_expectations(name: str) -> None:
             assert expected.causes, f"{label} is lost for a reason"
 
 
+def test_every_scenario_meets_its_expectations() -> None:
+    """This includes those whose golden verdict is a slow test."""
+    assert {name: verdict_of(name).failures for name in NAMES if verdict_of(name).failures} == {}
+
+
 def test_the_library_reaches_every_fate_and_cause() -> None:
     writes = [write for name in NAMES for write in verdict_of(name).writes]
     assert {write.fate for write in writes} == set(Fate)

@@ -60,6 +60,7 @@ def test_waiting_command_fails_with_its_node(where: dict[str, str], status: int)
     assert [event.status for event in sim.result().history if isinstance(event, Completed)][-1] == status
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("is_resource", [False, True])
 @pytest.mark.parametrize(("server", "is_outside"), [("a.contoso.com", False), ("10.0.0.5", False), ("alias", True)])
 def test_share_fails_with_its_node_or_is_said_to_be_outside(server: str, is_outside: bool, is_resource: bool) -> None:

@@ -47,6 +47,7 @@ def test_calls_are_linear_in_the_machines(steps):
     assert count_calls(100) < 5.5 * count_calls(20)
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("queues", [False, True])
 @pytest.mark.parametrize("steps", STEPS)
 def test_history_equals_that_of_a_naive_run(steps, queues):
@@ -72,6 +73,7 @@ def test_an_outage_is_explained_once_and_on_demand(monkeypatch):
     assert explained == ["Role VM2"]
 
 
+@pytest.mark.slow
 def test_a_review_draws_storage_that_holds_the_witness():
     quorum = {"model": "NodeAndDiskMajority", "witness": "Witness"}
     cluster = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)

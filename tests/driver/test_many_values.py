@@ -41,6 +41,7 @@ def tidy(tmp_path: Path) -> failsim.Run:
     return imported(tmp_path, *TIDY)
 
 
+@pytest.mark.slow
 def test_advice_repeats_the_import_instead_of_each_value(tidy: failsim.Run) -> None:
     """Nobody types 300 lines. A .reg file is read where it lies, so that the node matters (fact 109)."""
     for write in tidy.writes["edit"]:
@@ -54,6 +55,7 @@ def test_advice_repeats_the_import_instead_of_each_value(tidy: failsim.Run) -> N
         assert write.advised.fate is failsim.Fate.KEPT
 
 
+@pytest.mark.slow
 def test_advice_moves_the_import_to_the_owner_node(tmp_path: Path) -> None:
     run = imported(
         tmp_path,
@@ -64,6 +66,7 @@ def test_advice_moves_the_import_to_the_owner_node(tmp_path: Path) -> None:
     assert (advised.commands, advised.node) == (("reg import printers.reg",), "NODE1")
 
 
+@pytest.mark.slow
 def test_writes_with_the_same_fate_are_reported_once(tidy: failsim.Run) -> None:
     out = io.StringIO()
     show_scenario(tidy, console(out, width=100))

@@ -80,6 +80,7 @@ def test_value_survives_process_kill_restart_and_failover() -> None:
     assert (fate(verdict, "v6"), intent(verdict, "B")) == ("kept", "v6")
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("way", ANEW)
 def test_recreated_key_is_not_saved_and_next_node_gets_the_old_value(way: str) -> None:
     verdict = run(*ANEW[way], typed("v6"), MOVE)
@@ -157,6 +158,7 @@ RECORDED, simulate, is_close = MEASURED["load"](), MEASURED["simulate"], MEASURE
 is_in_range = MEASURED["is_in_range"]
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("name", RECORDED.failures)
 def test_recorded_failure_has_the_real_outcome_and_time(name: str) -> None:
     failure = RECORDED.failures[name]
@@ -172,6 +174,7 @@ def test_recorded_failure_has_the_real_outcome_and_time(name: str) -> None:
         assert is_close(answer.seconds, [failure.difference.seconds])
 
 
+@pytest.mark.quick(one_in=5)
 @pytest.mark.parametrize(
     ("name", "low", "high"),
     [

@@ -32,6 +32,7 @@ def cluster(profile: str, *steps: Data) -> failsim.Scenario:
     return CLUSTER.cluster(profile=profile).steps(*steps).load()
 
 
+@pytest.mark.quick(one_in=2)
 @profiles
 def test_an_edit_is_undone_by_the_next_online(profile: str) -> None:
     scenario = cluster(profile, do(EDIT, at="1min", as_="edit"), do(ONLINE, at="2min"))
@@ -71,6 +72,7 @@ def test_resource_stays_offline_across_moves_and_failovers(profile: str) -> None
         assert started == {"Web"}
 
 
+@pytest.mark.quick(one_in=2)
 @profiles
 def test_skipping_heartbeats_preserves_history(profile: str) -> None:
     edit = do(EDIT, at="1min")

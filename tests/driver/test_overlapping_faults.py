@@ -18,6 +18,7 @@ def world_at(until, *steps, profile="wsfc"):
     return run.world
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize(("first", "second"), list(product(NODE_FAULTS, repeat=2)))
 @pytest.mark.parametrize(("one", "other"), [("5h", "1h"), ("2h", "4h")])
 def test_a_node_returns_after_its_last_fault(first, second, one, other):

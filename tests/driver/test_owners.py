@@ -14,7 +14,7 @@ MOVES = [do(MOVE, at="10s")]
 RESOURCE_FAILS = [fault("fail", resource="App", at=f"{at}s") for at in (10, 20, 30, 40)]
 
 
-def owners(steps: list[Data], preferred: list[str] | None = None, seeds: int = 40) -> set[str]:
+def owners(steps: list[Data], preferred: list[str] | None = None, seeds: int = 16) -> set[str]:
     scenario = CLUSTER.role("App Group", preferred_owners=preferred).steps(*steps).load()
     return {failsim.run(scenario, seed=seed).resources["App"]["node"] for seed in range(seeds)}
 

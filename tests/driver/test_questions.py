@@ -28,6 +28,7 @@ def test_each_start_with_new_data_is_a_question_of_its_own(lines, asked):
     assert [each.name for each in list_questions(*lines, kind="start")] == asked
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize(
     "line",
     [

@@ -97,6 +97,7 @@ def test_property_changes_take_effect_at_run_time() -> None:
     ] == ("Failed")
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("command", ["cluster res Spooler /delete", "Remove-ClusterResource Spooler -Force"])
 def test_deleting_a_resource_deletes_its_checkpoints_and_their_files(command: str) -> None:
     """Fact 8; what was written for it in the cluster database is gone with it."""

@@ -91,6 +91,7 @@ def test_node_command_does_not_cross_a_partition(command: str, on: str | None) -
     assert (error is not None and "UNAVAILABLE" in error.name) == (on == "A")
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("on", ["A", {"owner_of": "Orders"}])
 @pytest.mark.parametrize("target", "BC")
 def test_remote_command_across_a_partition_is_rejected(on: Any, target: str) -> None:

@@ -121,6 +121,7 @@ def test_an_import_skips_what_is_already_created_or_deleted(section, changes, tm
     assert fates(result) == ["kept"] * len(changes)
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("wait", ["", " -Wait"])
 @pytest.mark.parametrize(("owners", "codes"), [(["A"], ["rejected"]), (["A", "B"], [])])
 def test_a_drain_that_leaves_a_role_is_a_warning(wait, owners, codes):

@@ -40,6 +40,7 @@ def test_a_stored_history_that_omits_such_a_deletion_opens():
     assert monitor_history(stored).records[1].saved
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("at", ["2s", "30s"])
 @pytest.mark.parametrize("fault", ["crash", "disk-loss"])
 def test_a_node_with_a_volatile_key_can_lose_power(fault, at):

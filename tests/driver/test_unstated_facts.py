@@ -21,6 +21,7 @@ def run(file: str, text: str, resource: str = SERVICE, release: str = "2019") ->
     return failsim.run(failsim.runbook(file, failsim.loads(cluster + registry), text=text))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "key"),
     [
@@ -44,6 +45,7 @@ def test_clustered_dtc_has_its_key() -> None:
     assert write.fate != "rejected"
 
 
+@pytest.mark.quick(one_in=6)
 @pytest.mark.parametrize(
     "report",
     [
@@ -70,6 +72,7 @@ def test_outage_is_irrelevant_if_the_ticket_first_stops_the_resource() -> None:
     assert not stays_offline(biller, [f"{stop}Agent", edit, start])
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize(
     "remark", ["The nightly export failed twice.", "Billing is slow.", "Do not take Biller offline."]
 )
@@ -77,6 +80,7 @@ def test_other_remark_is_no_outage(remark: str) -> None:
     assert run("a.txt", remark + STEPS).passed
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("start", ["Start-ClusterResource Biller", "Start-ClusterGroup Billing"])
 def test_start_without_a_stop_is_a_condition_of_the_pass(start: str) -> None:
     edit = f"reg add {KEY} /v Threads /t REG_DWORD /d 2 /f"

@@ -34,6 +34,7 @@ PROCEDURES = {
 }
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize("name", PROCEDURES)
 def test_a_saved_or_streamed_procedure_keeps_its_verdict(name):
     draft, passed = PROCEDURES[name]

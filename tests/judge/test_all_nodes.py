@@ -23,6 +23,7 @@ def edit(nodes: str, what: str) -> str:
     return f"Invoke-Command {nodes} {{ Set-ItemProperty {TRACE} {what} }}\n"
 
 
+@pytest.mark.quick(one_in=5)
 @pytest.mark.parametrize(
     ("text", "passed"),
     [
@@ -56,6 +57,7 @@ REPLICAS = nodes("A", "B", sql_server={"version": 2019, "availability_group": "S
 PARAMETERS = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER\MSSQLServer\Parameters"
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize(
     ("on_a", "on_b", "passed"),
     [

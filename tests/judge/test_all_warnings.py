@@ -66,6 +66,7 @@ def test_each_command_has_the_same_warnings(case, command):
     assert len(strict.reasons) == len(strict.as_strict().reasons) == len(codes)
 
 
+@pytest.mark.slow
 def test_a_search_finds_a_rejection_that_the_default_timing_lacks():
     steps = (
         "steps: [{at: {between: [5s, 2min]}, do: Move-ClusterGroup Mail -Node N2}, {at: 30s, fault: crash, node: N2}]"

@@ -194,6 +194,7 @@ def test_the_reason_explains_the_outage(steps, settings, cause, reason):
     assert outage.reason.endswith(reason)
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("release", ["2008 R2", "2012", "2012 R2", "2022"])
 @pytest.mark.parametrize("model", ["NodeMajority", "NodeAndDiskMajority", "DiskOnly"])
 def test_the_initial_votes_are_those_of_the_cluster_model(release, model):
@@ -225,6 +226,7 @@ def test_many_outages_are_summarized():
     assert (first, len(listed)) == ("Billing was down for 16 s in total (8 outages, 0 failovers); the 5 longest:", 5)
 
 
+@pytest.mark.slow
 def test_an_unsaved_change_names_the_fault():
     write = r"{at: 19900ms, on: A, do: 'reg add HKLM\SOFTWARE\L /v Port /d 1 /f', as: port}"
     found = run(
@@ -233,6 +235,7 @@ def test_an_unsaved_change_names_the_fault():
     assert any("because the network split at 20 s" in line for line in found.writes["port"].why)
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize(
     ("script", "line"),
     [
@@ -250,6 +253,7 @@ def test_runbook_names_only_the_outages_of_the_script(script, line, tmp_path):
     assert found == "" if line is None else line in found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "step",
     [

@@ -15,6 +15,7 @@ def check(tmp_path, file, text, cluster=TWO_NODES + REGISTRY):
     return failsim.check_procedure(file, failsim.load(path), text=text)
 
 
+@pytest.mark.quick(one_in=5)
 @pytest.mark.parametrize(("second", "passed"), [("Off", False), ("On", True)])
 @pytest.mark.parametrize(
     ("file", "text"),

@@ -54,6 +54,7 @@ def test_key_without_a_checkpoint_is_not_described_as_monitored() -> None:
     assert story[1].startswith("No checkpoint covered the key")
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("separator", [" ", "\n"], ids=["one line", "two lines"])
 @pytest.mark.parametrize(
     ("handler", "passed"),

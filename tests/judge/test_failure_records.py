@@ -83,6 +83,7 @@ def test_the_runs_in_which_a_failure_occurs_are_not_part_of_its_name(kind):
     assert find_excuse(replace(scenario, known_failures=tuple(names[1:])), lines) == ""
 
 
+@pytest.mark.slow
 def test_a_resumed_sweep_has_its_records(tmp_path):
     scenario = FAILING["fate"][0].load()
     first, resumed = (failsim.sweep(scenario, seeds=2, jobs=1, out=tmp_path) for _ in range(2))

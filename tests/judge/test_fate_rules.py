@@ -370,6 +370,7 @@ def test_a_node_that_joins_gets_a_direct_edit_from_its_sponsor():
     assert (verdict.passed, describe_fates(verdict)) == (True, "kept")
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("nodes", ["B", "AB"])
 @pytest.mark.parametrize(
     ("script", "is_recorded"),

@@ -34,6 +34,7 @@ def test_an_invisible_character_is_named():
     assert "U+200E" in describe_invalid_value(KEY, "Certificate", Value.sz(f"\u200e{THUMBPRINT}"))
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize(("data", "warnings"), [("abc", ["invalid-value"]), ("(Get-Content D:\\t.txt -Raw)", [])])
 def test_a_script_gets_the_warning_only_for_known_data(data, warnings):
     cluster = failsim.loads("cluster: {nodes: [A, B], sql_server: {version: 2019, network_name: SQL}}")

@@ -29,6 +29,7 @@ def run(*lines: str, file: str = "change.ps1", cluster: Draft = ONE_ROLE) -> Ver
     return failsim.run(failsim.runbook(file, cluster.load(), text="\n".join(lines)))
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("file", ["change.ps1", "change.txt"])
 @pytest.mark.parametrize(
     ("lines", "line"),
@@ -99,6 +100,7 @@ def shared(nodes: str, owner: str) -> Draft:
     return other.having(**ONE_ROLE).cluster(nodes=list(nodes))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", ["AB", "ABC"])
 def test_kept_requires_every_checkpoint_that_covers_the_key(nodes: str) -> None:
     assert [write.cause for write in run(port(1), cluster=shared(nodes, "B")).writes] == ["shared-key"]
@@ -110,6 +112,7 @@ def test_kept_requires_every_checkpoint_that_covers_the_key(nodes: str) -> None:
     assert run("Stop-ClusterResource S", port(1), cluster=shared(nodes, "A")).passed is False
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("file", ["change.ps1", "change.txt"])
 @pytest.mark.parametrize(
     "lines",

@@ -1,5 +1,7 @@
 """Which node has the data that the service last used, and whether the checkpoint has it too."""
 
+import pytest
+
 from tests.judge.tables import table
 from tests.judge.two_nodes import ADD, REMOVE, STOP, TO_A, TO_B, at, crash, edit, procedure, run, script
 
@@ -12,6 +14,7 @@ REINSTALL_IN_H = (
 )
 
 
+@pytest.mark.quick(one_in=3)
 @table(
     "before, after",
     {

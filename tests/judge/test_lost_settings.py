@@ -112,6 +112,7 @@ def test_missing_and_surplus_entries_are_lost_settings():
     assert texts == {"New = 1 is deleted", rf"key {KEY}\Empty is deleted", "Old = 2 comes back"}
 
 
+@pytest.mark.slow
 def test_each_interface_warns_if_nothing_expects_changes_to_survive():
     scenario = case(REMOVE, TO_B, ADD, registry=OUTDATED, expect={"resources": {"App": {"state": "Online"}}})
     for result in (failsim.run(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
@@ -119,6 +120,7 @@ def test_each_interface_warns_if_nothing_expects_changes_to_survive():
         assert [(note.code, REVERTS in note.text) for note in result.all_warnings] == [("unchecked-loss", True)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [{}, {"reductions": frozenset()}], ids=["reduced", "full"])
 def test_a_check_finds_a_move_while_the_checkpoint_is_removed(options):
     scenario = procedure(at(10, REMOVE), at(60, ADD), registry=OUTDATED, until="3min")
@@ -153,6 +155,7 @@ def test_a_command_that_removes_several_checkpoints_is_blamed_for_each():
     assert "step 1: The checkpoint of App on" in verdict.step_warnings[0].text
 
 
+@pytest.mark.quick(one_in=2)
 @pytest.mark.parametrize("options", [{}, {"reductions": frozenset()}], ids=["reduced", "full"])
 def test_a_check_finds_a_backup_that_is_taken_before_the_restore(options):
     export = at(25, on("B", rf"reg export {KEY} C:\app.reg"))

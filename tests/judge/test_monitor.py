@@ -33,6 +33,7 @@ def verdict(monitor: Monitor) -> object:
     return fates, frozenset(each.kind for each in anomalies(monitor, 0))
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("seed", range(12))
 def test_copied_monitor_continues_independently(seed: int) -> None:
     profile = (Profile.NT4, Profile.WSFC)[seed % 2]
@@ -67,6 +68,7 @@ def variants(seed: int) -> Iterator[tuple[Timeline, int]]:
         )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [2, 21, 51, 60])
 def test_equal_state_keys_give_equal_verdicts(seed: int) -> None:
     found: dict[object, object] = {}

@@ -57,6 +57,7 @@ def audit(folder, key, trees, checkpoints=()):
     return [(finding.value, bool(finding.advice)) for finding in failsim.audit(folder).findings]
 
 
+@pytest.mark.quick(one_in=3)
 @pytest.mark.parametrize("is_checkpointed", [False, True])
 @pytest.mark.parametrize(("key", "name", "data", "identity"), VALUES)
 def test_an_audit_copies_only_settings(tmp_path, key, name, data, identity, is_checkpointed):
@@ -112,6 +113,7 @@ def test_the_other_values_of_a_command_are_not_called_an_identity():
     assert [writes[number].advised.fix for number in (1, 2)] == [UNCOVER, UNCOVER]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [command for command, _ in EDITS])
 def test_a_corrected_script_does_not_copy_an_identity(command):
     assert correct("a.cmd", command).text == command
@@ -136,6 +138,7 @@ def correct(file, text):
     return find_correction(text, lambda text: failsim.runbook(file, cluster(), text=text))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "text", "fix"),
     [

@@ -134,6 +134,7 @@ def test_a_line_keeps_the_key_of_its_failure():
 SQL_KEY = r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER\MSSQLServer"
 
 
+@pytest.mark.quick(one_in=4)
 @pytest.mark.parametrize("judge", [failsim.run, failsim.check])
 @pytest.mark.parametrize(
     ("expect", "passed"),

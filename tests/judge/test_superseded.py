@@ -45,10 +45,11 @@ CASES = {
 @pytest.mark.parametrize(("steps", "fates"), CASES.values(), ids=CASES)
 def test_fates(steps: tuple[str, ...], fates: str) -> None:
     run = failsim.run(scenario(*steps))
-    assert [write["fate"] for write in run.to_json()["writes"]] == fates.split()
+    assert [write.fate for write in run.writes] == fates.split()
     assert run.passed is ("lost" not in fates)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("earliest", "passed"), [("1s", True), ("0s", False)])
 def test_check_finds_a_loss_only_before_the_save(earliest: str, passed: bool) -> None:
     crash = f"at: {{between: [{earliest}, 10s]}}, fault: crash, node: N1"

@@ -1,5 +1,7 @@
 """A value without a checkpoint is kept if every possible owner has it: which nodes count, and which data is equal."""
 
+import pytest
+
 import failsim
 from tests.judge.tables import table
 from tests.judge.two_nodes import FREE, SERVICES, case, delete, describe_fates, edit, on, procedure, run, script
@@ -10,6 +12,7 @@ ONLY_A = {"possible_owners": ["A"]}
 GROUP = {"type": "SQL Server Availability Group", "parameters": {"InstanceName": "MSSQLSERVER"}, "checkpoints": []}
 
 
+@pytest.mark.quick(one_in=3)
 @table(
     "found, later, is_kept",
     {
@@ -105,6 +108,7 @@ def test_an_undo_must_leave_one_type_on_all_nodes(steps, passed):
     assert failsim.run(procedure(edit("A", key=FREE), edit("B", key=FREE), *steps)).passed is passed
 
 
+@pytest.mark.slow
 @table("on_b, passed", {"same type": ("String", True), "another type": ("ExpandString", False)})
 def test_an_undo_of_unlisted_data_must_leave_one_type_on_all_nodes(on_b, passed):
     text = f"""

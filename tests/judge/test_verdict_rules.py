@@ -143,6 +143,7 @@ def run_script(*lines):
     return failsim.run(failsim.runbook("a.ps1", case(), text="\n".join(lines)))
 
 
+@pytest.mark.quick(one_in=4)
 @table(
     "lines, passed, flags",
     {

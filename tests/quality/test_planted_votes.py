@@ -171,7 +171,7 @@ TESTS = {
     **{
         name: each
         for name, each in laws_in(test_generations).items()
-        if not any(mark.args[0] in ("name", "number", "profile") for mark in getattr(each, "pytestmark", ()))
+        if not any({"name", "number", "profile"} & {*mark.args[:1]} for mark in getattr(each, "pytestmark", ()))
     },
 }
 

@@ -19,7 +19,10 @@ key_names = st.text(st.sampled_from(AWKWARD), min_size=1, max_size=3).filter(lam
 value_names = st.text(st.sampled_from(AWKWARD + "\\"), max_size=3)
 paths = st.lists(key_names, max_size=4).map(KeyPath)
 
-texts = st.text(st.characters(codec="utf-8"), max_size=6) | st.text(st.sampled_from(AWKWARD + "\\\r\n\0"), max_size=6)
+characters = st.characters(exclude_categories=["Cs"])
+"""All that UTF-8 can encode. With `codec="utf-8"`, which is the default of `st.text`, the first use takes 2 s more."""
+
+texts = st.text(characters, max_size=6) | st.text(st.sampled_from(AWKWARD + "\\\r\n\0"), max_size=6)
 numbers = st.integers(0, 2**32 - 1)
 
 

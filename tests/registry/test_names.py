@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from failsim.registry import KeyPath, upcase
 from failsim.registry.casing import UPPER
-from tests.registry.strategies import key_names, paths
+from tests.registry.strategies import characters, key_names, paths
 
 SPOOLER = KeyPath.parse(r"SOFTWARE\Contoso\Spooler")
 
@@ -47,7 +47,7 @@ def test_surrogates_and_characters_beyond_the_bmp_stay() -> None:
     assert "\U00010428".upper() == "\U00010400"
 
 
-@given(st.text(max_size=5))
+@given(st.text(characters, max_size=5))
 def test_upcase_keeps_the_length_and_is_idempotent(name: str) -> None:
     assert len(upcase(name)) == len(name)
     assert upcase(upcase(name)) == upcase(name)
@@ -138,6 +138,7 @@ def test_path_round_trips_through_text_pickle_and_join(path: KeyPath, name: str)
     assert path.covers(below)
 
 
+@pytest.mark.slow
 def test_order_and_digests_do_not_depend_on_the_hash_seed() -> None:
     """One process for each of two seeds says the same: nothing iterates by hash."""
     program = (

@@ -139,6 +139,7 @@ def test_keys_are_redirected_by_the_registry_view() -> None:
     assert str(in_view(imported(text), 32).entries[1].key) == "SOFTWARE\\Wow6432Node\\X"
 
 
+@pytest.mark.slow
 def test_multiline_strings_parse_in_linear_time() -> None:
     """A text that is never closed is looked for once: each later line with a quote ends the search."""
     text = KEY + '"A"="x\ny\n' * 20_000

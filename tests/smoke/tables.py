@@ -122,6 +122,11 @@ def each_row(table):
     return pytest.mark.parametrize("row", table.values(), ids=table.keys())
 
 
+def slow(row):
+    """Mark a row that takes more than a third of a second."""
+    return pytest.param(row, marks=pytest.mark.slow)
+
+
 class Script:
     """A script, its verdict, and the rule id of the finding that decides it. `options` go to `check_procedure`.
 

@@ -1,6 +1,6 @@
 """Corrected wrong passes: design reviews with `failsim survive`."""
 
-from tests.smoke.tables import CLOUD_WITNESS, Command, app, cluster, each_row, scenario, sql_cluster
+from tests.smoke.tables import CLOUD_WITNESS, Command, app, cluster, each_row, scenario, slow, sql_cluster
 
 SITES = {"East": ["A"], "West": ["B"]}
 PLAIN = app(Svc={})
@@ -15,8 +15,8 @@ def survive(options, exit_code, reason, **clusters):
 
 
 WRONG_PASSES = {
-    "--require single with one data disk": survive(
-        "--require single", 1, "down after a failure of storage Data", new=cluster(groups=DISK)
+    "--require single with one data disk": slow(
+        survive("--require single", 1, "down after a failure of storage Data", new=cluster(groups=DISK))
     ),
     "--require storage if a listed disk may not be the data disk": survive(
         "--require storage",
@@ -58,12 +58,14 @@ WRONG_PASSES = {
         old=sql_cluster(sql_server={"availability_group": "App"}),
         new=sql_cluster(sql_server={"availability_group": "App", "replicas": {"B": {"commit": "asynchronous"}}}),
     ),
-    "--baseline if a role's service is now offline": survive(
-        "--baseline old.yaml",
-        3,
-        "Svc online",
-        old=cluster(groups=app(Svc={}, Address={"type": "IP Address"})),
-        new=cluster(groups=app(Svc={"state": "Offline"}, Address={"type": "IP Address"})),
+    "--baseline if a role's service is now offline": slow(
+        survive(
+            "--baseline old.yaml",
+            3,
+            "Svc online",
+            old=cluster(groups=app(Svc={}, Address={"type": "IP Address"})),
+            new=cluster(groups=app(Svc={"state": "Offline"}, Address={"type": "IP Address"})),
+        )
     ),
     "--baseline if the former primary is now asynchronous": survive(
         "--baseline old.yaml --within 1ms",
@@ -72,16 +74,18 @@ WRONG_PASSES = {
         old=sql_cluster("ABC", {"availability_group": "App"}),
         new=sql_cluster("BAC", {"availability_group": "App", "replicas": {"A": {"commit": "asynchronous"}}}),
     ),
-    "--max-downtime if a slow poll must notice a cut link to storage": survive(
-        "--require link --max-downtime 60s",
-        1,
-        "after a failure of link East-Third",
-        new=cluster(
-            groups=app(Data={"type": "Physical Disk", "properties": SLOW_POLLS}),
-            sites=SITES | {"Third": ["witness"]},
-            storage={"SAN": {"holds": ["Data"], "sites": ["Third"]}},
-            quorum=CLOUD_WITNESS,
-        ),
+    "--max-downtime if a slow poll must notice a cut link to storage": slow(
+        survive(
+            "--require link --max-downtime 60s",
+            1,
+            "after a failure of link East-Third",
+            new=cluster(
+                groups=app(Data={"type": "Physical Disk", "properties": SLOW_POLLS}),
+                sites=SITES | {"Third": ["witness"]},
+                storage={"SAN": {"holds": ["Data"], "sites": ["Third"]}},
+                quorum=CLOUD_WITNESS,
+            ),
+        )
     ),
 }
 

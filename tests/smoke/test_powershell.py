@@ -11,6 +11,7 @@ from tests.smoke.tables import (
     each_row,
     reg_file,
     scenario,
+    slow,
     sql_cluster,
 )
 
@@ -129,8 +130,9 @@ WRONG_PASSES = {
     "an empty value name": Script(
         "Set-ItemProperty <key> -Name $unset -Value 1", INCONCLUSIVE, "unsupported-command", "nonempty -Name"
     ),
-    "an optional write that the script reads back through a network name": Script(
-        r"""
+    "an optional write that the script reads back through a network name": slow(
+        Script(
+            r"""
         $agent = 'HKLM:\SOFTWARE\Agent'
         if (Get-Process P0) { foreach ($n in 'A', 'B') { Invoke-Command $n { Set-ItemProperty $using:agent Level 5 } } }
         foreach ($n in 1..3) { if (Get-Process "P$n") { Set-ItemProperty <key> "V$n" 1 } }
@@ -138,9 +140,10 @@ WRONG_PASSES = {
         elseif ((reg query \\VS\HKLM\SOFTWARE\Agent /v Level) -match '0x1') { <unsafe edit> }
         exit 0
         """,
-        FAIL,
-        "unprotected",
-        cluster=cluster(groups=app(Svc=SERVICE, VS={"type": "Network Name", "parameters": {"Name": "VS"}})),
+            FAIL,
+            "unprotected",
+            cluster=cluster(groups=app(Svc=SERVICE, VS={"type": "Network Name", "parameters": {"Name": "VS"}})),
+        )
     ),
 }
 

@@ -1,6 +1,6 @@
 """Corrected wrong passes: witnesses, votes and split brains."""
 
-from tests.smoke.tables import CLOUD_WITNESS, FAIL, INCONCLUSIVE, NO_WITNESS, Run, app, cluster, each_row
+from tests.smoke.tables import CLOUD_WITNESS, FAIL, INCONCLUSIVE, NO_WITNESS, Run, app, cluster, each_row, slow
 
 CRASH_A = """
 steps: [{fault: crash, node: A}]
@@ -158,22 +158,24 @@ WRONG_PASSES = {
             groups={"Cluster Group": {"preferred_owners": ["B"], "resources": {"Core": {"type": "Generic Service"}}}},
         ),
     ),
-    "a second loss of the witness, which only a node without a vote still reaches": Run(
-        """
+    "a second loss of the witness, which only a node without a vote still reaches": slow(
+        Run(
+            """
         steps:
           - {at: 1min, fault: partition, between: [[East], [Third]], for: 10s}
           - {at: 2min, fault: crash, node: B}
           - {at: 5min, fault: partition, between: [[East], [Third]]}
         expect: {quorum: kept}
         """,
-        FAIL,
-        "found lost",
-        cluster(
-            "ABC",
-            quorum=CLOUD_WITNESS,
-            sites={"East": ["A"], "West": ["B", "C"], "Third": ["witness"]},
-            node_properties={"C": {"NodeWeight": 0}},
-        ),
+            FAIL,
+            "found lost",
+            cluster(
+                "ABC",
+                quorum=CLOUD_WITNESS,
+                sites={"East": ["A"], "West": ["B", "C"], "Third": ["witness"]},
+                node_properties={"C": {"NodeWeight": 0}},
+            ),
+        )
     ),
 }
 

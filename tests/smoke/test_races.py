@@ -1,6 +1,6 @@
 """Corrected wrong passes: scripts that keep their change only with lucky timing."""
 
-from tests.smoke.tables import FAIL, INCONCLUSIVE, SERVICE, Script, app, cluster, each_row, sql_cluster
+from tests.smoke.tables import FAIL, INCONCLUSIVE, SERVICE, Script, app, cluster, each_row, slow, sql_cluster
 
 WRONG_PASSES = {
     "an edit after net stop": Script("net stop AppSvc; <edit>; net start AppSvc", INCONCLUSIVE, "conditional-loss"),
@@ -10,11 +10,13 @@ WRONG_PASSES = {
     "an edit after a drain during a move": Script(
         "Move-ClusterGroup App -Node B -Wait 0; Suspend-ClusterNode A -Drain -Wait; <edit>", FAIL, "wrong-node"
     ),
-    "an edit after a wait with a time limit, which a slow disk outlasts": Script(
-        "Stop-ClusterResource Disk; <start> -Wait 60; <edit>",
-        FAIL,
-        "pending-edit",
-        cluster=cluster("A", groups=app(Disk={"type": "Physical Disk"}, Svc=SERVICE | {"depends_on": ["Disk"]})),
+    "an edit after a wait with a time limit, which a slow disk outlasts": slow(
+        Script(
+            "Stop-ClusterResource Disk; <start> -Wait 60; <edit>",
+            FAIL,
+            "pending-edit",
+            cluster=cluster("A", groups=app(Disk={"type": "Physical Disk"}, Svc=SERVICE | {"depends_on": ["Disk"]})),
+        )
     ),
     "a drain of all nodes at once": Script(
         "<edit>; icm A, B { Suspend-ClusterNode $env:COMPUTERNAME -Drain -Wait; Resume-ClusterNode $env:COMPUTERNAME }",
