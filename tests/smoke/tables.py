@@ -123,7 +123,7 @@ def each_row(table):
 
 
 def slow(row):
-    """Mark a row that takes more than a third of a second."""
+    """Mark a row that takes more than about 0.15 s."""
     return pytest.param(row, marks=pytest.mark.slow)
 
 

@@ -1,6 +1,6 @@
 """Corrected wrong passes: commands and checkpoints on computers that are off, frozen or cut off."""
 
-from tests.smoke.tables import FAIL, REGISTRY, Run, cluster, each_row
+from tests.smoke.tables import FAIL, REGISTRY, Run, cluster, each_row, slow
 
 THREE_NODES = cluster("ABC")
 
@@ -101,14 +101,16 @@ WRONG_PASSES = {
         FAIL,
         "owner node A frozen",
     ),
-    "an edit after every disk that holds it is lost": Run(
-        """
+    "an edit after every disk that holds it is lost": slow(
+        Run(
+            """
         steps: [{do: '<edit>', as: edit}, {at: 10s, fault: disk-loss, node: A}]
         expect: {writes: {edit: kept}}
         """,
-        FAIL,
-        "lost (checkpoint-damaged)",
-        cluster("A"),
+            FAIL,
+            "lost (checkpoint-damaged)",
+            cluster("A"),
+        )
     ),
     "the eviction of the last active node": Run(
         """

@@ -51,12 +51,14 @@ WRONG_PASSES = {
         "needs Server 2008",
         new=cluster(release=2003, sites={"East": ["A", "witness"], "West": ["B"]}),
     ),
-    "--baseline if a failover can now lose data": survive(
-        "--baseline old.yaml --within 1ms",
-        1,
-        "possible data loss: App",
-        old=sql_cluster(sql_server={"availability_group": "App"}),
-        new=sql_cluster(sql_server={"availability_group": "App", "replicas": {"B": {"commit": "asynchronous"}}}),
+    "--baseline if a failover can now lose data": slow(
+        survive(
+            "--baseline old.yaml --within 1ms",
+            1,
+            "possible data loss: App",
+            old=sql_cluster(sql_server={"availability_group": "App"}),
+            new=sql_cluster(sql_server={"availability_group": "App", "replicas": {"B": {"commit": "asynchronous"}}}),
+        )
     ),
     "--baseline if a role's service is now offline": slow(
         survive(
@@ -67,12 +69,14 @@ WRONG_PASSES = {
             new=cluster(groups=app(Svc={"state": "Offline"}, Address={"type": "IP Address"})),
         )
     ),
-    "--baseline if the former primary is now asynchronous": survive(
-        "--baseline old.yaml --within 1ms",
-        1,
-        "possible data loss: App",
-        old=sql_cluster("ABC", {"availability_group": "App"}),
-        new=sql_cluster("BAC", {"availability_group": "App", "replicas": {"A": {"commit": "asynchronous"}}}),
+    "--baseline if the former primary is now asynchronous": slow(
+        survive(
+            "--baseline old.yaml --within 1ms",
+            1,
+            "possible data loss: App",
+            old=sql_cluster("ABC", {"availability_group": "App"}),
+            new=sql_cluster("BAC", {"availability_group": "App", "replicas": {"A": {"commit": "asynchronous"}}}),
+        )
     ),
     "--max-downtime if a slow poll must notice a cut link to storage": slow(
         survive(

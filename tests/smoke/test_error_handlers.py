@@ -1,19 +1,23 @@
 """Corrected wrong passes: the error handlers and rollbacks of PowerShell scripts."""
 
-from tests.smoke.tables import FAIL, INCONCLUSIVE, Script, cluster, each_row
+from tests.smoke.tables import FAIL, INCONCLUSIVE, Script, cluster, each_row, slow
 
 WRONG_PASSES = {
-    "an edit on the target of a move whose failure is only logged": Script(
-        "try { Move-ClusterGroup App -Node B -ea Stop } catch { Write-Warning $_ }; icm B { <edit> }",
-        INCONCLUSIVE,
-        "conditional-loss",
-        "lost (wrong-node)",
+    "an edit on the target of a move whose failure is only logged": slow(
+        Script(
+            "try { Move-ClusterGroup App -Node B -ea Stop } catch { Write-Warning $_ }; icm B { <edit> }",
+            INCONCLUSIVE,
+            "conditional-loss",
+            "lost (wrong-node)",
+        )
     ),
-    "an edit on the target of a move whose error is silenced": Script(
-        "Move-ClusterGroup App -Node B -ErrorAction 0; icm B { <edit> }",
-        INCONCLUSIVE,
-        "conditional-loss",
-        "lost (wrong-node)",
+    "an edit on the target of a move whose error is silenced": slow(
+        Script(
+            "Move-ClusterGroup App -Node B -ErrorAction 0; icm B { <edit> }",
+            INCONCLUSIVE,
+            "conditional-loss",
+            "lost (wrong-node)",
+        )
     ),
     "an edit after a start whose failure is caught": Script(
         "<stop>; try { <start> -ea Stop } catch {}; <edit>",
@@ -82,15 +86,17 @@ WRONG_PASSES = {
         "checkpoint-removed",
         strict=True,
     ),
-    "a test of a node that leaves the checkpoint removed, with --strict": Script(
-        r"""
+    "a test of a node that leaves the checkpoint removed, with --strict": slow(
+        Script(
+            r"""
         Remove-ClusterCheckpoint -ResourceName Svc -CheckpointName SOFTWARE\App -Force
         if ((Get-ClusterNode B).State -ne 'Up') { exit 1 }
         <edit>; Add-ClusterCheckpoint -ResourceName Svc -RegistryCheckpoint SOFTWARE\App
         """,
-        FAIL,
-        "checkpoint-removed",
-        strict=True,
+            FAIL,
+            "checkpoint-removed",
+            strict=True,
+        )
     ),
     "a handler that no failure enters": Script(
         "try { <edit> -ea Continue } catch { <undo> }", INCONCLUSIVE, "script-error", "no simulated failure reaches"
@@ -98,8 +104,12 @@ WRONG_PASSES = {
     "a write that runs only after a failed query": Script(
         "<edit>; if (-not (Get-ClusterGroup App -ea Ignore)) { <unsafe edit> }", FAIL, "unprotected"
     ),
-    "a write that runs only after the role has moved": Script(
-        "<edit>; sleep 30; if ((Get-ClusterGroup App).OwnerNode.Name -ne 'A') { <unsafe edit> }", FAIL, "unprotected"
+    "a write that runs only after the role has moved": slow(
+        Script(
+            "<edit>; sleep 30; if ((Get-ClusterGroup App).OwnerNode.Name -ne 'A') { <unsafe edit> }",
+            FAIL,
+            "unprotected",
+        )
     ),
     "a write that runs only if another node is down": Script(
         "<edit>; if ((Get-ClusterNode B).State -eq 'Down') { <unsafe edit> }", FAIL, "unprotected"

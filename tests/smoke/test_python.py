@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from tests.smoke.tables import CLUSTER, FAIL, INCONCLUSIVE, each_row, expand, scenario, write_files
+from tests.smoke.tables import CLUSTER, FAIL, INCONCLUSIVE, each_row, expand, scenario, slow, write_files
 
 SERVICE = r"""
 import subprocess, sys, time, winreg
@@ -45,7 +45,7 @@ class Service:
 
 
 WRONG_PASSES = {
-    "an error that keeps the application down": Service("OSError: disk full", start="raise OSError('disk full')"),
+    "an error that keeps the application down": slow(Service("OSError: disk full", start="raise OSError('disk full')")),
     "a failed assert": Service("AssertionError: no port", start="assert sys.argv[1:], 'no port'"),
     "an exception during a stop": Service("OSError: disk full", stop="raise OSError('disk full')"),
     "sys.exit with a message during a stop": Service("during a stop: not saved", stop="sys.exit('not saved')"),

@@ -4,8 +4,8 @@ from tests.smoke.tables import FAIL, INCONCLUSIVE, SERVICE, Script, app, cluster
 
 WRONG_PASSES = {
     "an edit after net stop": Script("net stop AppSvc; <edit>; net start AppSvc", INCONCLUSIVE, "conditional-loss"),
-    "an edit after a stop that it does not wait for, with --check": Script(
-        "<stop> -Wait 0; <edit>", FAIL, "offline-edit", cluster=cluster("A"), check=True
+    "an edit after a stop that it does not wait for, with --check": slow(
+        Script("<stop> -Wait 0; <edit>", FAIL, "offline-edit", cluster=cluster("A"), check=True)
     ),
     "an edit after a drain during a move": Script(
         "Move-ClusterGroup App -Node B -Wait 0; Suspend-ClusterNode A -Drain -Wait; <edit>", FAIL, "wrong-node"
@@ -53,22 +53,26 @@ WRONG_PASSES = {
         "rejected",
         cluster=sql_cluster(),
     ),
-    "a slow start while the script waits for another resource": Script(
-        """
+    "a slow start while the script waits for another resource": slow(
+        Script(
+            """
         <edit>; <stop>; Stop-ClusterResource Cache
         <start> -Wait 0; Start-ClusterResource Cache; Start-Sleep 5
         <stop>; <start>
         """,
-        FAIL,
-        "rejected",
-        cluster=cluster("A", groups=app(Svc=SERVICE, Cache={})),
-        check=True,
+            FAIL,
+            "rejected",
+            cluster=cluster("A", groups=app(Svc=SERVICE, Cache={})),
+            check=True,
+        )
     ),
-    "a write that only a move reaches, in a role with an offline resource": Script(
-        "<edit>; if ((Get-ClusterGroup App).OwnerNode.Name -ne $env:COMPUTERNAME) { <unsafe edit> }",
-        FAIL,
-        "unprotected",
-        cluster=cluster(groups=app(Svc=SERVICE, Old={"state": "Offline"})),
+    "a write that only a move reaches, in a role with an offline resource": slow(
+        Script(
+            "<edit>; if ((Get-ClusterGroup App).OwnerNode.Name -ne $env:COMPUTERNAME) { <unsafe edit> }",
+            FAIL,
+            "unprotected",
+            cluster=cluster(groups=app(Svc=SERVICE, Old={"state": "Offline"})),
+        )
     ),
 }
 

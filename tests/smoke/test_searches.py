@@ -15,6 +15,7 @@ from tests.smoke.tables import (
     cluster,
     each_row,
     scenario,
+    slow,
 )
 
 APART = {"properties": {"AntiAffinityClassNames": ["db"]}, "preferred_owners": ["A", "B", "C", "D"]}
@@ -37,15 +38,17 @@ WRONG_PASSES = {
             properties={"CrossSiteDelay": 2000, "CrossSiteThreshold": 5},
         ),
     ),
-    "a fault after a chain of steps": Check(
-        """
+    "a fault after a chain of steps": slow(
+        Check(
+            """
         steps: [{at: 30s, do: Get-ClusterGroup}, {at: +90s, do: '<edit>', as: edit}]
         may: [{fault: crash, node: A}]
         expect: {writes: {edit: [kept, rejected]}}
         """,
-        FAIL,
-        "lost (unsaved)",
-        cluster("A"),
+            FAIL,
+            "lost (unsaved)",
+            cluster("A"),
+        )
     ),
     "an impossible name under choices:": Command(
         "check scenario.yaml --jobs 1",
@@ -53,15 +56,17 @@ WRONG_PASSES = {
         "'may/7/1' does not vary",
         files={"scenario.yaml": scenario("steps: [{do: <stop>}]\nchoices: {may/7/1: 1}")},
     ),
-    "a race after a checkpoint that the script adds": Check(
-        r"""
+    "a race after a checkpoint that the script adds": slow(
+        Check(
+            r"""
         steps:
           - {script: 'Add-ClusterCheckpoint -ResourceName Svc -RegistryCheckpoint SOFTWARE\App; <stop> -Wait 0; <edit>'}
         expect: {changes: survive}
         """,
-        FAIL,
-        "stranded (offline-edit)",
-        cluster("A", groups=app(Svc={})),
+            FAIL,
+            "stranded (offline-edit)",
+            cluster("A", groups=app(Svc={})),
+        )
     ),
     "the first node as the only holder of the witness": Check(
         """

@@ -1,6 +1,6 @@
 """Corrected wrong passes: tickets and pasted commands."""
 
-from tests.smoke.tables import FAIL, INCONCLUSIVE, Command, Ticket, each_row, scenario
+from tests.smoke.tables import FAIL, INCONCLUSIVE, Command, Ticket, each_row, scenario, slow
 
 WRONG_PASSES = {
     "a loss in the step after a code block that ends with exit": Ticket(
@@ -140,8 +140,9 @@ WRONG_PASSES = {
         FAIL,
         "wrong-node",
     ),
-    "a backout below a condition without a colon": Ticket(
-        """
+    "a backout below a condition without a colon": slow(
+        Ticket(
+            """
         1. On A, run: <edit>
         2. Restart App.
 
@@ -149,8 +150,9 @@ WRONG_PASSES = {
         - Set Port back to 80.
         - Bring App online.
         """,
-        FAIL,
-        "offline-edit",
+            FAIL,
+            "offline-edit",
+        )
     ),
     "an edit after a sentence that ends a remote session": Ticket(
         """
