@@ -13,12 +13,11 @@ from failsim.design.failures import Combination, Failure, Kind, Order, is_accept
 from failsim.design.model import Design
 from failsim.design.ranges import Ranges, SlowRow
 from failsim.explore.assumed_settings import DURATION_KEYS
-from failsim.history.client_waits import CLIENT_WAIT
+from failsim.history.client_waits import CLIENT_WAIT, note_client_wait
 from failsim.history.notes import (
     ScenarioNote,
     accept_warning,
     merge_notes,
-    note_client_wait,
     notes_to_json,
     select_assumptions,
     select_warnings,

@@ -81,8 +81,7 @@ from failsim.history.notes import (
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.estimate import NO_ESTIMATE
 from failsim.judge.estimate import Estimate as SlowEndEstimate
-from failsim.judge.failure import Failure, fail_warnings
-from failsim.judge.failure_wording import word_line
+from failsim.judge.failure import Failure, fail_warnings, word_line
 from failsim.judge.loss_window import (
     LossWindow,
     list_accepted_failures,

@@ -1,16 +1,13 @@
 """How long clients can take to find a role that is online again. This is reported, but is not downtime."""
 
-from typing import Literal, TypedDict
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from failsim.history.note_wording import Label, NoteParts
+from failsim.history.notes import ClientWait, ScenarioNote, make_assumption, make_note, summarize_names
 
 CLIENT_WAIT = "client-wait"
-
-
-class ClientWait(TypedDict):
-    """A dictionary, so that it is the same in a note and in that note's JSON."""
-
-    role: str
-    cause: Literal["old-address", "offline-address"]
-    seconds: int
 
 
 def describe_wait(wait: ClientWait, roles: str) -> str:
@@ -29,3 +26,19 @@ def describe_delay(wait: ClientWait) -> str:
         "without MultiSubnetFailover=True can try an offline address first, and wait about "
         f"{length} or time out (RegisterAllProvidersIP 1)"
     )
+
+
+def note_client_wait(wait: ClientWait) -> ScenarioNote:
+    """It has the code of an assumption, because a search collects those from all of its runs."""
+    return replace(make_assumption(CLIENT_WAIT, describe_wait(wait, wait["role"]), label=Label.NONE), client_wait=wait)
+
+
+def group_client_waits(notes: Iterable[ScenarioNote]) -> Iterator[ScenarioNote]:
+    """Yield one note for all roles whose clients have the same wait, the longest first."""
+    equal: dict[tuple[int, str], list[ClientWait]] = {}
+    for note in notes:
+        if wait := note.client_wait:
+            equal.setdefault((-wait["seconds"], wait["cause"]), []).append(wait)
+    for _, waits in sorted(equal.items()):
+        roles = summarize_names(sorted({wait["role"] for wait in waits}))
+        yield make_note(CLIENT_WAIT, CLIENT_WAIT, NoteParts(Label.NONE, describe_wait(waits[0], roles)))

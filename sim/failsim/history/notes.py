@@ -2,12 +2,11 @@
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Literal, TypedDict
 
 from msgspec import to_builtins
 from msgspec.structs import astuple, replace
 
-from failsim.history.client_waits import CLIENT_WAIT, ClientWait, describe_wait
 from failsim.history.events import AnyEvent, Command, DataMovement, ForcedFailover
 from failsim.history.note_wording import Label, NoteParts, read_stored_note
 from failsim.json_types import Frozen, JsonObject
@@ -49,6 +48,14 @@ NODES_NOT_UP = "These nodes were not up when collected, but are simulated as up"
 """The start of the entry of `cluster.assumed` that is a warning. Imported files contain this text."""
 
 _REPLICAS = "sql_server.replicas"
+
+
+class ClientWait(TypedDict):
+    """A dictionary, so that it is the same in a note and in that note's JSON."""
+
+    role: str
+    cause: Literal["old-address", "offline-address"]
+    seconds: int
 
 
 class ScenarioNote(Frozen, omit_defaults=True):
@@ -141,22 +148,6 @@ def make_step_warning(code: str, step: int, statement: str, **parts: str) -> Sce
 def make_assumption(key: str, statement: str, *, is_shown: bool = True, label: Label = Label.ASSUMED) -> ScenarioNote:
     """Return an assumption that is either shown in full or only counted."""
     return make_note(ASSUMED_SETTING, key, NoteParts(label, statement, statement if is_shown else ""))
-
-
-def note_client_wait(wait: ClientWait) -> ScenarioNote:
-    """It has the code of an assumption, because a search collects those from all of its runs."""
-    return replace(make_assumption(CLIENT_WAIT, describe_wait(wait, wait["role"]), label=Label.NONE), client_wait=wait)
-
-
-def group_client_waits(notes: Iterable[ScenarioNote]) -> Iterator[ScenarioNote]:
-    """Yield one note for all roles whose clients have the same wait, the longest first."""
-    equal: dict[tuple[int, str], list[ClientWait]] = {}
-    for note in notes:
-        if wait := note.client_wait:
-            equal.setdefault((-wait["seconds"], wait["cause"]), []).append(wait)
-    for _, waits in sorted(equal.items()):
-        roles = summarize_names(sorted({wait["role"] for wait in waits}))
-        yield make_note(CLIENT_WAIT, CLIENT_WAIT, NoteParts(Label.NONE, describe_wait(waits[0], roles)))
 
 
 def accept_warning(code: str, line: int = 0) -> ScenarioNote:

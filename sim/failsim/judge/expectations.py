@@ -12,7 +12,7 @@ from failsim.history.fates import Fate
 from failsim.history.mismatches import find_mismatches
 from failsim.history.notes import UNPROTECTED_STATE, list_accepted
 from failsim.history.questions import FINISHED
-from failsim.judge.anomalies import Anomaly
+from failsim.judge.anomaly_state import Anomaly
 from failsim.judge.application_writes import is_unavoidable_loss, list_unprotected_state
 from failsim.judge.availability import Availability, RoleAvailability
 from failsim.judge.failure import Failure, Subject
@@ -20,9 +20,9 @@ from failsim.judge.failure_wording import Found, Wanted
 from failsim.judge.lost_settings import describe_lost_settings, group_lost_settings
 from failsim.judge.monitor import Monitor
 from failsim.judge.outdated_backups import is_unwanted_copy
-from failsim.judge.rule_ids import LOST_SETTING, write_rule_id
+from failsim.judge.rule_ids import LOST_SETTING
 from failsim.judge.stored_failures import read_mismatch
-from failsim.judge.write_judgment import Judgment
+from failsim.judge.write_judgment import Judgment, write_rule_id
 from failsim.registry.unlisted import entry_identity
 
 Judge = Callable[[int], Judgment]

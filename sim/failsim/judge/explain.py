@@ -13,7 +13,6 @@ from failsim.history.events import (
     Event,
     HiveReverted,
     ImageDamaged,
-    Misfit,
     NodeState,
     ProcessEnded,
     ResourceState,
@@ -31,22 +30,11 @@ from failsim.judge.key_owners import find_service_resource, possible_owners
 from failsim.judge.monitor import Monitor
 from failsim.judge.outages.stops import Stops, describe_faults
 from failsim.judge.uniform_values import find_nodes_lacking_write
-from failsim.judge.warnings import warn_of_wrong_cluster
-from failsim.judge.wording import format_clock, format_target
+from failsim.judge.wording import format_clock, format_required_value, format_target
 from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import ONLINE, LocalState, WriteRecord
+from failsim.judge.write_warnings import warn_of_wrong_cluster
 from failsim.registry import as_typed, physical
-
-
-def describe_bad_value(found: Misfit) -> str:
-    name = found.value or "(default)"
-    there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
-    return f"{there} (must be {_format_required(found)})"
-
-
-def _format_required(misfit: Misfit) -> str:
-    """Return the required value, without the doubled backslashes that the history uses."""
-    return misfit.wanted.replace("\\\\", "\\")
 
 
 def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[str, ...]:
@@ -156,7 +144,7 @@ def _describe_crashes(resource: str, deaths: list[ProcessEnded]) -> str:
     first, last = deaths[0], deaths[-1]
     assert first.misfit is not None
     nodes = " and ".join(sorted({str(crash.node) for crash in deaths}))
-    reason = f"because this value must be {_format_required(first.misfit)}"
+    reason = f"because this value must be {format_required_value(first.misfit)}"
     if len(deaths) == 1:
         return f"At {format_clock(first.at)}, {resource} failed {reason}."
     period = f"From {format_clock(first.at)} to {format_clock(last.at)}"

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
-from failsim.judge.fate_database import is_local
 from failsim.judge.monitor import Monitor
+from failsim.judge.monitor_state import is_local
 from failsim.judge.wording import format_clock, join_with_and
 from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import QUORUM, WriteRecord

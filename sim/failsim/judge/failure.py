@@ -1,4 +1,4 @@
-"""A failed expectation as data. `failsim.judge.failure_wording` words it, and no decision reads those words."""
+"""A failed expectation as data. Its phrases are in `failure_wording`, and no decision reads them."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from failsim.history.account import Location
 from failsim.history.fates import Cause, Fate
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import Frozen
-from failsim.judge import failure_wording
-from failsim.judge.failure_wording import Found, Wanted
+from failsim.judge.failure_wording import FOUND_PHRASES, WANTED_PHRASES, Found, Wanted
+from failsim.judge.wording import format_count, format_seconds
 
 
 class Subject(StrEnum):
@@ -71,7 +71,7 @@ class Failure(Frozen, omit_defaults=True):
     def with_facts(self, **facts: object) -> Failure:
         """Return a copy with other facts, and with the words for them."""
         changed = replace(self, **facts)
-        expectation, why = failure_wording.word_reason(changed)
+        expectation, why = word_reason(changed)
         has_none = changed.subject is Subject.WRITES or changed.kind is Wanted.COMPLETION  # as released
         return replace(changed, expectation="" if has_none else expectation, why=why)
 
@@ -95,7 +95,7 @@ class Failure(Frozen, omit_defaults=True):
         """Identifies the expectation in every run that fails it, such as `writes: line 7`. It is not for display."""
         if self.name and self.subject in (Subject.WRITES, Subject.COMMANDS, Subject.SETTINGS):
             return ": ".join(self.heading)
-        return ": ".join((*self.heading, failure_wording.word_key(self) or self.expectation or self.why))
+        return ": ".join((*self.heading, word_key(self) or self.expectation or self.why))
 
     @property
     def untimed(self) -> str:
@@ -124,7 +124,7 @@ class FailureLine(str):
     def __new__(cls, failure: Failure | str) -> Self:
         if isinstance(failure, str):  # the released argument
             failure = Failure(Subject.STEPS, "", failure)
-        line = super().__new__(cls, failure_wording.word_line(failure))
+        line = super().__new__(cls, word_line(failure))
         line.failure = replace(failure, location=None, write=None)
         return line
 
@@ -158,3 +158,48 @@ def fail_warnings(notes: Iterable[ScenarioNote], *, advice: bool = True) -> tupl
         str(Failure.of(Subject.STEPS, "", Wanted.NO_WARNING, Found.MESSAGE, expected=(note.code,), detail=note.message))
         for note in notes
     )
+
+
+def word_reason(failure: Failure) -> tuple[str, str]:
+    """Return a failure's `expectation` and `why`."""
+    expectation = _word_expectation(failure)
+    return expectation, expectation + _word_finding(failure)
+
+
+def word_key(failure: Failure) -> str:
+    """Return the released end of `Failure.key`. Keys are only compared, so any distinct phrases would do."""
+    is_unstated = failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING)
+    return _word_expectation(failure) + (_word_finding(failure) if is_unstated else "")
+
+
+def _word_expectation(failure: Failure) -> str:
+    wanted = WANTED_PHRASES[failure.kind].format(
+        failure,
+        expected=" or ".join(failure.expected),
+        max_time=format_seconds(failure.limit / 1e6),
+        max_outages=format_count(failure.limit, "outage"),
+        max_failovers=format_count(failure.limit, "failover"),
+    )
+    within = f" within {format_seconds(failure.within)}" if failure.within else ""
+    return ": ".join((*failure.target, wanted + within))
+
+
+def _word_finding(failure: Failure) -> str:
+    return FOUND_PHRASES[failure.finding].format(
+        failure,
+        downtime=format_seconds(failure.amount / 1e6),
+        later_steps=format_count(failure.amount, "later step"),
+        cause=f" ({failure.cause})" if failure.cause else "",
+        separator="" if failure.kind is Wanted.OTHER else "; ",
+    )
+
+
+def word_line(failure: Failure) -> str:
+    """Return the line under which results list a failure."""
+    others = "".join(f" or on {other.found}{_word_occasion(other)}" for other in failure.other_owners)
+    return ": ".join(filter(None, (*failure.heading, failure.why))) + _word_occasion(failure) + others
+
+
+def _word_occasion(failure: Failure) -> str:
+    time = "" if failure.at is None else f" at {format_seconds(failure.at / 1e6)}"
+    return time + failure.condition

@@ -1,14 +1,6 @@
 """The words of every failure: one phrase for what was expected, and one for what was found instead."""
 
-from __future__ import annotations
-
 from enum import StrEnum
-from typing import TYPE_CHECKING
-
-from failsim.judge.wording import format_count, format_seconds
-
-if TYPE_CHECKING:
-    from failsim.judge.failure import Failure
 
 
 class Wanted(StrEnum):
@@ -56,7 +48,7 @@ class Found(StrEnum):
 
 MASKED = "superseded by a later change, but it would not have been kept otherwise"
 
-_WANTED = {
+WANTED_PHRASES = {
     Wanted.OTHER: "",
     Wanted.VALUE: "expected {expected}",
     Wanted.OWNER: "expected on {expected}",
@@ -71,7 +63,7 @@ _WANTED = {
     Wanted.NO_WARNING: "warning ({expected})",
 }
 
-_FOUND = {
+FOUND_PHRASES = {
     Found.NOTHING: "",
     Found.VALUE: ", found {0.found}",
     Found.OWNER: ", found on {0.found}",
@@ -90,48 +82,3 @@ _FOUND = {
     Found.LATER_STEPS: ", nor did {later_steps}",
     Found.MESSAGE: ": {0.detail}",
 }
-
-
-def word_reason(failure: Failure) -> tuple[str, str]:
-    """Return a failure's `expectation` and `why`."""
-    expectation = _word_expectation(failure)
-    return expectation, expectation + _word_finding(failure)
-
-
-def word_key(failure: Failure) -> str:
-    """Return the released end of `Failure.key`. Keys are only compared, so any distinct phrases would do."""
-    is_unstated = failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING)
-    return _word_expectation(failure) + (_word_finding(failure) if is_unstated else "")
-
-
-def _word_expectation(failure: Failure) -> str:
-    wanted = _WANTED[failure.kind].format(
-        failure,
-        expected=" or ".join(failure.expected),
-        max_time=format_seconds(failure.limit / 1e6),
-        max_outages=format_count(failure.limit, "outage"),
-        max_failovers=format_count(failure.limit, "failover"),
-    )
-    within = f" within {format_seconds(failure.within)}" if failure.within else ""
-    return ": ".join((*failure.target, wanted + within))
-
-
-def _word_finding(failure: Failure) -> str:
-    return _FOUND[failure.finding].format(
-        failure,
-        downtime=format_seconds(failure.amount / 1e6),
-        later_steps=format_count(failure.amount, "later step"),
-        cause=f" ({failure.cause})" if failure.cause else "",
-        separator="" if failure.kind is Wanted.OTHER else "; ",
-    )
-
-
-def word_line(failure: Failure) -> str:
-    """Return the line under which results list a failure."""
-    others = "".join(f" or on {other.found}{_word_occasion(other)}" for other in failure.other_owners)
-    return ": ".join(filter(None, (*failure.heading, failure.why))) + _word_occasion(failure) + others
-
-
-def _word_occasion(failure: Failure) -> str:
-    time = "" if failure.at is None else f" at {format_seconds(failure.at / 1e6)}"
-    return time + failure.condition

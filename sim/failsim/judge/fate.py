@@ -14,7 +14,8 @@ from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen
 from failsim.judge.fate_database import judge_database_write
-from failsim.judge.monitor import Checkpoint, Monitor
+from failsim.judge.monitor import Monitor
+from failsim.judge.monitor_state import Checkpoint
 from failsim.judge.original_data import is_complete_undo
 from failsim.judge.own_data import is_counterpart
 from failsim.judge.uniform_values import find_nodes_lacking_write, is_on_all_owners

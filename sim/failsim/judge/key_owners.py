@@ -8,23 +8,18 @@ r"""Which resource a registry key belongs to, and so which nodes need a change t
 An evicted node never counts.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING
 
 from failsim.declarations.resource_types import ResourceType, service_of
 from failsim.declarations.service_values import SERVICES
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.history.events import Write
-from failsim.judge.fate_database import effective_copies, list_nodes, read_property
+from failsim.judge.database_copies import effective_copies, list_nodes, read_property
+from failsim.judge.monitor import Monitor
 from failsim.judge.role_owners import list_hosts
 from failsim.registry import KeyPath, upcase
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 _ROOT_DEPTH = 4
 r"""The number of names in a service's key, and in an instance's: SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.X."""

@@ -7,8 +7,8 @@ from failsim.history.expect import Invariant
 from failsim.history.fates import Fate
 from failsim.judge.expectations import check_write, is_failing_change
 from failsim.judge.loss_window import LossWindow, WindowKind
-from failsim.judge.rule_ids import write_rule_id
 from failsim.judge.verdict import Verdict
+from failsim.judge.write_judgment import write_rule_id
 
 Range = tuple[int, int]
 

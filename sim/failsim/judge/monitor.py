@@ -17,7 +17,7 @@ Holds:    event times are never read, so they may be symbolic.
 """
 
 from collections import defaultdict, deque
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from operator import attrgetter
 from typing import Any, Self
 
@@ -28,19 +28,15 @@ from failsim.declarations.faults import FaultKind
 from failsim.history import events
 from failsim.history.account import (
     SECOND_CLUSTER_REMAINS,
-    STOPPED,
     UNKNOWN_VALUE,
     WRONG_KEY,
     Entry,
     Location,
-    Statement,
     Status,
-    find_suppression,
 )
 from failsim.history.events import AnyEvent, Trigger
 from failsim.history.key_copies import list_differences
-from failsim.history.ledger import DATABASE, NO_CONTEXT, HistoryError, Ledger, Place, get_context
-from failsim.history.questions import Question
+from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, Place, get_context
 from failsim.history.run_facts import (
     Addressed,
     Annotation,
@@ -52,18 +48,13 @@ from failsim.history.run_facts import (
     Noted,
     TakenDown,
 )
-from failsim.json_types import Frozen
 from failsim.judge import write_record
-from failsim.judge.anomalies import AnomalyState
-from failsim.judge.fate_database import UP, is_local
-from failsim.judge.lost_settings import find_outdated_copies
-from failsim.judge.rule_ids import entry_rule_id
-from failsim.judge.warnings import NameIndex, WriteWarning, find_write_warning
+from failsim.judge.anomaly_state import AnomalyState
+from failsim.judge.monitor_state import UP, Checkpoint, MonitorState, Registration, is_local
+from failsim.judge.outdated_copies import find_outdated_copies
 from failsim.judge.write_record import OFFLINE, QUORUM, LocalState, WriteRecord, get_written_data
+from failsim.judge.write_warnings import NameIndex, WriteWarning, find_write_warning
 from failsim.registry import KeyPath, Win32, physical
-
-Checkpoint = tuple[str, KeyPath]
-"""A resource and its key."""
 
 _COMPUTER_UNAVAILABLE = frozenset(
     error.value for error in (Win32.BAD_NETPATH, Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT, Win32.PROCESS_ABORTED)
@@ -77,93 +68,24 @@ _NODE_UNAVAILABLE = _COMPUTER_UNAVAILABLE | {
 """The errors that mean that a computer does not answer or start, and those that include its Cluster service."""
 
 
-class Registration(Frozen):
-    """A checkpoint that is or was registered. `left`: the event that removed it, or None."""
-
-    physical: KeyPath
-    left: int | None = None
-
-    def reaches(self, event: int) -> bool:
-        """Whether the checkpoint was listed when that event happened, or later."""
-        return self.left is None or self.left > event
-
-
-class Monitor(Ledger):
-    """A ledger that also records each write's outcome.
-
-    `records`: the record of each write, by its id. `around`: the current state and owner of each resource.
-    `listed`: each checkpoint that is or was registered. `lists_more`: one that was not there at the start was added.
-    `held`: the writes in the last save of each checkpoint, or under None, of the cluster database.
-    `amiss`: the state from which anomalies are found. `outdated`: likewise for lost settings, if any node differs.
-    `secured`, in a procedure only: for each edit, the resources that have secured it (see `WriteRecord`), each with the
-    node of the edit. `replaces`: for each write, the writes that would still be in effect without it.
-    `superseding`: for each write that has not reached the service, the writes that it supersedes if it does.
-    `spared`: by value or key, the writes that their node lost while a checkpoint had the same data.
-    `warnings`, only if `is_disturbed`: the likely mistakes, by write.
-    `excused`: the rejected commands that are not failures.
-    `struck`: the nodes that an optional fault has taken down, until they are back in the cluster.
-    `struck_while_stopped`: those of them whose Cluster service was already stopped.
-    `struck_commands`: the commands that were rejected because their node was `struck`. `missed_pauses`: the nodes that
-    such a command did not pause, so that they cannot be resumed either.
-    """
+class Monitor(MonitorState):
+    """Takes the events of a run, and records each write's outcome in the fields of `MonitorState`."""
 
     SHARED = Ledger.SHARED | {"resources", "around", "listed", "_names"}
 
     def __init__(self, begin: events.Begin) -> None:
         super().__init__(begin)
-        self.records: dict[int, WriteRecord] = {}
-        self.account: dict[Entry, None] = {}
-        self.questions: dict[Question, None] = {}
-        self.locations: dict[int, Location] = {}
-        self.statements: dict[int, Statement] = {}
-        self.warnings: dict[int, WriteWarning] = {}
-        self.refused: dict[int, events.ErrorCode] = {}
-        self.excused: frozenset[int] = frozenset()
-        self.struck: frozenset[str] = frozenset()
-        self.struck_while_stopped: frozenset[str] = frozenset()
-        self.struck_commands: frozenset[int] = frozenset()
-        self.missed_pauses: frozenset[str] = frozenset()
-        self._command_nodes: dict[int, CommandNodes] = {}
-        self.unmet: dict[tuple[int, events.Mismatch], events.Checked] = {}  # by step, with its first occurrence
-        self.secured: dict[write_record.WriteContent, frozenset[tuple[str, str | None]]] = {}
-        self.replaces: dict[int, tuple[int, ...]] = {}
-        self.superseding: dict[int, frozenset[int]] = {}
-        self._redundant: set[int] = set()
-        self.spared: dict[events.Cell, tuple[int, ...]] = {}
-        self.resources: Mapping[str, events.ResourceAtStart] = begin.resources
-        self.deleted: frozenset[str] = frozenset()
-        self.around: Mapping[str, write_record.StateAndOwner] = {
-            name: (resource.state, resource.node) for name, resource in begin.resources.items()
-        }
-        self.members = dict.fromkeys(begin.nodes, "Up")
-        self.last_down: str | None = None
-        self.split: dict[str | None, events.SplitBrain] = {}
-        self.quorum_owner: str | None = begin.quorum_owner
-        self.unwatched: dict[Checkpoint, events.WatchEnded] = {}
-        self.unrestored: dict[Checkpoint, events.RestoreFailed] = {}
-        self.listed: Mapping[Checkpoint, Registration] = {
-            (checkpoint.resource, checkpoint.key): Registration(physical(checkpoint.key))
-            for checkpoint in begin.checkpoints
-        }
-        self.lists_more = False
-        self.amiss = AnomalyState()
-        self.outdated = find_outdated_copies(self)
-        self.logged: frozenset[int] = frozenset()
-        self.end: events.End | None = None
-        self.is_final_state_unknown = False  # only the side of a split brain that is not simulated remains
-        self.held: dict[Checkpoint | None, frozenset[int]] = {}
+        self.amiss = AnomalyState()  # the state from which anomalies are found
+        self.outdated = find_outdated_copies(self)  # likewise for lost settings; None if all nodes agree
+        self.warnings: dict[int, WriteWarning] = {}  # only if `is_disturbed`: the likely mistakes, by write
         self.key_parts: dict[str, tuple[tuple[object, ...], object]] = {}  # see `state_key._reuse`
+        self._command_nodes: dict[int, CommandNodes] = {}  # the nodes that each command needs
+        self._redundant: set[int] = set()  # the writes that needed no save
         self._write_counts: dict[int, int] = {}  # the number of writes of each step
         self._exposed: dict[str, frozenset[int]] = {}  # by resource, the writes that its failure may leave unsaved
         self._open: set[int] = set()  # the writes whose cause can still change
         self._followed: set[tuple[int, str]] = set()  # the writes and resources that `_secure_saved` has visited
-        self._covering: dict[tuple[str, ...], tuple[Checkpoint, ...]] = {}  # a cache for `covering`
         self._names: defaultdict[object, NameIndex] = defaultdict(NameIndex)  # by node and key
-
-    @property
-    def courses(self) -> dict[int, WriteRecord]:
-        """The released name of `records`."""
-        return self.records
 
     def copy(self) -> Self:
         other = super().copy()
@@ -230,103 +152,6 @@ class Monitor(Ledger):
     def _keep_unresolved(self, command: int, why: str, remedy: str, code: str = "") -> None:
         event, location = self.commands[command], self.locations.get(command, Location(0))
         self._keep_entry(Entry(Status.UNRESOLVED, location, event.text, why, remedy, event.step, code))
-
-    # --- queries
-
-    @property
-    def has_stopped_early(self) -> bool:
-        """Whether a script has stopped with an error of its own, and may have left out work that it otherwise does."""
-        return self.facts.stopped and (
-            self.facts.has_other_answer or any(entry.code == STOPPED for entry in self.account)
-        )
-
-    @property
-    def rejected_statements(self) -> set[Statement]:
-        """The statements of a script's rejected commands, excused or not."""
-        rejected = self.excused | {rejection.command for rejection in self.facts.rejections}
-        return {location.statement for command, location in self.locations.items() if command in rejected}
-
-    # Released names.
-    rejected_locations = property(lambda self: {each.location for each in self.rejected_statements})
-    positions = property(lambda self: {number: at.position for number, at in self.statements.items() if at.position})
-
-    @property
-    def callers(self) -> dict[int, tuple[int, ...]]:
-        called = ((number, at.callers) for number, at in self.statements.items() if at.callers)
-        return {number: tuple(call.calling_line for call in calls) for number, calls in called}
-
-    def entries(self, status: Status) -> tuple[Entry, ...]:
-        """The entries with this status, except for unresolved ones that are suppressed."""
-        matching = (entry for entry in self.account if entry.status is status)
-        if status is Status.UNRESOLVED and self.run_setup.suppressions:
-            return tuple(
-                unresolved
-                for unresolved in matching
-                if not find_suppression(self.run_setup.suppressions, unresolved.location, entry_rule_id(unresolved))
-            )
-        return tuple(map(self._in_scenario_file, matching) if status is Status.ASSUMED else matching)
-
-    def _in_scenario_file(self, entry: Entry) -> Entry:
-        """Replace a line number that counts from the start of a step's script with that in the scenario file."""
-        if entry.step not in self.run_setup.script_lines or not entry.location.line:
-            return entry
-        step_line, offset = self.run_setup.script_lines[entry.step]
-        caller = Location(step_line if offset is None else offset + entry.location.main_line)
-        return structs.replace(entry, location=entry.location.within(caller))
-
-    def is_suppressed(self, command: int, rule: str) -> bool:
-        """Whether a comment accepts this command's findings with this id."""
-        return find_suppression(self.run_setup.suppressions, self.locations.get(command), rule) is not None
-
-    def rejected_changes(self) -> list[tuple[events.Command, events.ErrorCode]]:
-        """Return the procedure's changing commands that failed and are not excused. A timed-out wait is no failure."""
-        return [
-            (self.commands[number], error)
-            for number, error in self.refused.items()
-            if number not in self.excused and self.commands[number].is_change and error.number != Win32.IO_PENDING.value
-            if not self.commands[number].must_fail
-        ]
-
-    def in_database(self, key: KeyPath) -> bool:
-        return key.folded[:1] == (DATABASE,)
-
-    def covering(self, event: events.Write) -> list[Checkpoint]:
-        """The checkpoints that covered the write's key at some time from then on, in the order of the resources."""
-        folded = event.key.folded
-        if folded not in self._covering:
-            order = list(self.resources)
-            checkpoints = [place for place, listing in self.listed.items() if listing.physical.covers(event.key)]
-            self._covering[folded] = tuple(sorted(checkpoints, key=lambda place: order.index(place[0])))
-        return [place for place in self._covering[folded] if self.listed[place].reaches(event.id)]
-
-    def is_covered(self, event: events.Write) -> bool:
-        """Whether a checkpoint covers the write's key now."""
-        return any(self.listed[place].left is None for place in self.covering(event))
-
-    def is_served(self, event: events.Write) -> bool:
-        """Whether a resource that checkpoints the write's key is online on the write's node."""
-        here = write_record.ONLINE, event.node
-        return any(self.around[place[0]] == here and self.listed[place].left is None for place in self.covering(event))
-
-    def was_on_owner(self, record: WriteRecord) -> bool:
-        """Whether the write's node owned a resource that checkpoints its key, in any state."""
-        return any(record.situation(name)[1] == record.event.node for name, _ in self.covering(record.event))
-
-    def _list_agreeing(self, event: events.Write) -> Iterator[str]:
-        """Yield the resources whose checkpoints are known to have the write's data."""
-        for resource, key in self.covering(event):
-            image = self.newest.get((resource, key))
-            if image and image.is_known(event.cell) and write_record.has_written_data(image, key, event):
-                yield resource
-
-    def by_label(self) -> dict[str, list[int]]:
-        """The writes of each label, in order."""
-        labeled: dict[str, list[int]] = {}
-        for write, record in self.records.items():
-            label = self.commands[record.event.command].label
-            if label is not None:
-                labeled.setdefault(label, []).append(write)
-        return labeled
 
     # --- one method for each kind of event that matters to a verdict ----------------------------------------
 
@@ -424,11 +249,6 @@ class Monitor(Ledger):
                 is_shared = self.was_on_owner(record) or (is_checkpointed and cell in here.standing)
                 if is_shared and record.replaced is None and get_written_data(record.event) == before:
                     yield write
-
-    def was_checkpointed(self, event: events.Write) -> bool:
-        """Whether a procedure's write is to a key that had a checkpoint at the start, even if that is now removed."""
-        keys = (physical(each.key) for each in self.begin.checkpoints)
-        return self.begin.expect.changes is not None and any(key.covers(event.key) for key in keys)
 
     def _written(self, event: events.Write, replaced: tuple[int, ...]) -> None:
         step = self.commands[event.command].step

@@ -1,18 +1,12 @@
 """Decides whether a write puts back what its node had at the start, as an undo or a rollback does."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from failsim.history.events import Write
 from failsim.history.ledger import Place
+from failsim.judge.monitor import Monitor
 from failsim.judge.write_record import get_written_data
 from failsim.registry import EMPTY, Value
 from failsim.registry.placeholders import contains_unknown, is_placeholder, read_unknown, unknown_text
 from failsim.registry.unlisted import entry_identity
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 
 def get_original(monitor: Monitor, event: Write, node: str) -> object:

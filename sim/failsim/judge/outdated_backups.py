@@ -9,34 +9,18 @@ current data, and the changes on the owner node are compared.
 Never:    a fix that makes such a command take effect. The backup itself is wrong.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from failsim.history import events
+from failsim.judge.monitor import Monitor
+from failsim.judge.outdated_copies import copies_outdated_data
 from failsim.judge.rule_ids import LOST_SETTING
 from failsim.judge.write_record import get_written_data
 from failsim.registry import overlap
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 BACK_UP_ON_OWNER = (
     "take the backup on the node that owns the role at that time, and restore only that backup, because a passive "
     "node's copy of the key is usually out of date"
 )
 READ_ON_OWNER = "read the value and change it on the node that owns the role, because the passive node's is out of date"
-
-
-def copies_outdated_data(monitor: Monitor, write: events.Write) -> bool:
-    """Whether the write only repeats what was out of date in its command's source."""
-    for copy in monitor.key_copies:
-        if copy.command == write.command and not write.rejected:
-            for setting, data in copy.source.outdated:
-                is_same = write.cell == events.cell(setting.key, setting.name) and get_written_data(write) == data
-                if is_same or (write.value is None and write.key.covers(setting.key)):
-                    return True
-    return False
 
 
 def is_unwanted_copy(monitor: Monitor, write: events.Write) -> bool:

@@ -1,17 +1,11 @@
 r"""Decides whether a value differs between nodes on purpose, as `D:\Logs\$env:COMPUTERNAME.log` does."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from failsim.history.account import Statement
 from failsim.history.events import Write
+from failsim.judge.monitor import Monitor
 from failsim.judge.startup_parameters import is_startup_parameter
 from failsim.registry import Value, upcase
 from failsim.registry.placeholders import contains_unknown
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 
 def is_counterpart(monitor: Monitor, event: Write, other: Write) -> bool:

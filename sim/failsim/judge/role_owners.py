@@ -3,19 +3,14 @@
 `failsim.cluster.database` describes the layout, and `failsim.declarations.possible_owners` has the rule.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING
 
 from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
 from failsim.declarations.resource_types import ResourceType
 from failsim.history.events import Begin
-from failsim.judge.fate_database import effective_copies, list_nodes, read_property
+from failsim.judge.database_copies import effective_copies, list_nodes, read_property
+from failsim.judge.monitor import Monitor
 from failsim.judge.write_record import ONLINE
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 ReadResource = Callable[..., object]
 """Takes a resource's GUID and the path of a value below its key. Returns the data, or None if there is none."""

@@ -2,7 +2,6 @@
 
 from failsim.history import account, notes
 from failsim.history.account import Entry, Status
-from failsim.judge.write_judgment import Judgment
 
 TYPE_CHANGE, LIKELY_TYPO, INVALID_VALUE = "type-change", "likely-typo", "invalid-value"
 LEFT_OFFLINE, CHECKPOINT_REMOVED, STALE_OVERWRITE = "left-offline", "checkpoint-removed", "stale-overwrite"
@@ -66,11 +65,6 @@ RULE_OF_CODE = {
 
 NOT_REACHED_CODES = ("branch-not-taken", "jump", "never-called", "what-if")
 """The codes of commands that are known not to run. Any other reason has the code `not-reached`."""
-
-
-def write_rule_id(judged: Judgment) -> str:
-    """The id of a write that does not survive: its cause, or its fate if it has no cause."""
-    return str(judged.cause or judged.fate)
 
 
 def entry_rule_id(entry: Entry) -> str:

@@ -4,19 +4,14 @@ They are a list that is stored as the values SQLArg3, SQLArg4 and so on. Two nod
 parameters, under any numbers. SQLArg0 to SQLArg2 name the instance's files, and are ordinary values.
 """
 
-from __future__ import annotations
-
 from itertools import count, takewhile
-from typing import TYPE_CHECKING
 
 from failsim.history.events import Write
+from failsim.judge.monitor import Monitor
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.placeholders import contains_unknown
 from failsim.registry.unknown_text import show_unknown
 from failsim.syntax import lazy_re as re
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 _UNKNOWN_NUMBER = "<SQLArgN>"
 _OPTIONAL_PARAMETER = re.compile(rf"SQLArg(?:[3-9]|[1-9][0-9]+)|{_UNKNOWN_NUMBER}", re.IGNORECASE)

@@ -11,7 +11,7 @@ from functools import lru_cache
 from msgspec import Struct, structs
 
 from failsim.history.run_facts import RunFacts
-from failsim.judge.anomalies import AnomalyState
+from failsim.judge.anomaly_state import AnomalyState
 from failsim.judge.monitor import Monitor
 from failsim.judge.write_record import WriteRecord
 

@@ -47,10 +47,11 @@ from failsim.history.ledger import Image, Place
 from failsim.history.notes import select_copy_warnings
 from failsim.history.rejections import Rejection
 from failsim.json_types import Frozen
-from failsim.judge.anomalies import find_torn_steps, write_group_key
+from failsim.judge.anomalies import find_torn_steps
+from failsim.judge.anomaly_state import write_group_key
 from failsim.judge.fate import determine_cause, find_deciding_resource
-from failsim.judge.fate_database import is_local
-from failsim.judge.monitor import Checkpoint, Monitor
+from failsim.judge.monitor import Monitor
+from failsim.judge.monitor_state import Checkpoint, is_local
 from failsim.judge.own_data import get_statement
 from failsim.judge.state_fields import freeze_other_fields
 from failsim.judge.warnings import list_failed_steps

@@ -3,20 +3,15 @@
 Only the final state counts, so a run that repairs the problem has no warning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from failsim.declarations.service_values import CLUSTER_SERVICE_KEY, read_start_type
 from failsim.history.account import Location
 from failsim.history.events import cell
 from failsim.history.instance_changes import UNKNOWN
 from failsim.history.notes import CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA
-from failsim.judge.fate_database import list_nodes
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
+from failsim.judge.database_copies import list_nodes
+from failsim.judge.monitor import Monitor
 
 
 def list_uneven_nodes(monitor: Monitor) -> Iterator[tuple[Location | None, str, str]]:

@@ -4,19 +4,13 @@ Microsoft recommends this for a service's root key, which must not be checkpoint
 every node (KB 290651, KB 237541). `failsim.judge.key_owners` decides which nodes count.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from failsim.history.events import Change, Write
 from failsim.judge.key_owners import possible_owners
+from failsim.judge.monitor import Monitor
 from failsim.judge.own_data import is_counterpart
 from failsim.judge.startup_parameters import has_unknown_parameter, is_startup_parameter, lacks_parameter_change
 from failsim.judge.write_record import get_written_data
 from failsim.registry.unlisted import entry_identity
-
-if TYPE_CHECKING:
-    from failsim.judge.monitor import Monitor
 
 
 def is_on_all_owners(monitor: Monitor, event: Write) -> bool:

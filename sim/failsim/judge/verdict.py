@@ -31,7 +31,8 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import JsonObject
-from failsim.judge.anomalies import Anomaly, anomalies
+from failsim.judge.anomalies import anomalies
+from failsim.judge.anomaly_state import Anomaly
 from failsim.judge.application_writes import Overwrite, find_overwrites
 from failsim.judge.availability import Availability, derive_availability
 from failsim.judge.estimate import Estimate
@@ -53,7 +54,7 @@ from failsim.judge.lost_settings import (
 from failsim.judge.monitor import Monitor, monitor_history
 from failsim.judge.outages import Outage
 from failsim.judge.result import decide, warn_of_truth_test
-from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFIED_COPY, write_rule_id
+from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFIED_COPY
 from failsim.judge.step_checks import list_early_checks, list_unintended_errors
 from failsim.judge.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.warnings import (
@@ -66,7 +67,7 @@ from failsim.judge.warnings import (
     list_unused_answers,
 )
 from failsim.judge.wording import MAX_LISTED
-from failsim.judge.write_judgment import Judgment
+from failsim.judge.write_judgment import Judgment, write_rule_id
 from failsim.registry import KeyPath, KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
 

@@ -128,3 +128,14 @@ def format_target(event: events.Write) -> str:
 def format_release(begin: events.Begin) -> str:
     """Name the simulated release, or the profile if the history is too old to have one."""
     return f"release {begin.release}" if begin.release else f"profile {begin.profile}"
+
+
+def describe_bad_value(found: events.Misfit) -> str:
+    name = found.value or "(default)"
+    there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
+    return f"{there} (must be {format_required_value(found)})"
+
+
+def format_required_value(misfit: events.Misfit) -> str:
+    """Return the required value, without the doubled backslashes that the history uses."""
+    return misfit.wanted.replace("\\\\", "\\")

@@ -21,3 +21,8 @@ class Judgment(Frozen):
     def survives(self) -> bool:
         """Whether the write is kept, or superseded without hiding a loss."""
         return self.fate.survives and not self.masked
+
+
+def write_rule_id(judged: Judgment) -> str:
+    """The id of a write that does not survive: its cause, or its fate if it has no cause."""
+    return str(judged.cause or judged.fate)

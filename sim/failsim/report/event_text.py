@@ -7,8 +7,7 @@ from msgspec.structs import asdict
 from failsim.declarations.faults import describe_fault
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.judge.explain import describe_bad_value
-from failsim.judge.wording import inflect
+from failsim.judge.wording import describe_bad_value, inflect
 from failsim.registry import as_typed
 
 

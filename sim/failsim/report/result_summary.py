@@ -20,6 +20,7 @@ from failsim.history.account import (
     UNNOTICED_FAULT,
     Location,
 )
+from failsim.history.client_waits import group_client_waits
 from failsim.history.expect import Expect
 from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import (
@@ -27,7 +28,6 @@ from failsim.history.notes import (
     SCRIPT_ERROR,
     UNMEASURED_DURATION,
     ScenarioNote,
-    group_client_waits,
     make_assumption,
     select_assumptions,
     select_warnings,

@@ -7,7 +7,7 @@ until DNS has replicated between sites. That time is unknown, so it is named, ev
 from collections.abc import Iterator
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType, per_plan
-from failsim.history.client_waits import ClientWait
+from failsim.history.notes import ClientWait
 
 DEFAULT_TTL, TCP_TIMEOUT = 1200, 21
 _SQL_TYPES = (ResourceType.SQL_SERVER, ResourceType.SQL_SERVER_AVAILABILITY_GROUP)

@@ -16,7 +16,8 @@ from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import JsonObject
 from failsim.judge.monitor import Monitor
-from failsim.judge.warnings import WriteWarning, list_failed_steps, list_unchecked_state
+from failsim.judge.warnings import list_failed_steps, list_unchecked_state
+from failsim.judge.write_warnings import WriteWarning
 
 LocatedWarning = tuple[Location | None, WriteWarning]
 

@@ -32,7 +32,6 @@ from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fate import judge
-from failsim.judge.fate_database import is_local
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.new_checkpoints import NewCheckpoints
 from failsim.judge.fixes.node_identity import classify_write, is_misplaced_identity
@@ -42,12 +41,13 @@ from failsim.judge.fixes.what_if import EDIT_DURATION, WhatIfEdit, postpone_even
 from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
 from failsim.judge.implicit_deletes import ImplicitDeletes
 from failsim.judge.key_owners import find_service_resource, is_root_of_service
+from failsim.judge.monitor_state import is_local
 from failsim.judge.outdated_backups import find_backup_fix
 from failsim.judge.startup_parameters import has_other_parameters
 from failsim.judge.uniform_values import find_nodes_lacking_write
-from failsim.judge.warnings import find_unknown_vendor_key
 from failsim.judge.wording import MAX_LISTED, summarize_names
 from failsim.judge.write_record import ONLINE, PENDING
+from failsim.judge.write_warnings import find_unknown_vendor_key
 from failsim.registry import KeyPath, Win32, as_typed, physical
 from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key

@@ -34,11 +34,11 @@ from failsim.history.events import (
     TimeoutExpired,
     View,
 )
-from failsim.judge.explain import describe_bad_value
 from failsim.judge.outages import Obstacle, ObstacleKind, Outage, OutageCause
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase, describe_parts, list_kinds, split_faults
 from failsim.judge.outages.stops import Stops, explain_faults, find_settled_end
+from failsim.judge.wording import describe_bad_value
 from failsim.syntax.code_text import has_verb
 
 FAILOVER_LIMIT = 1254

@@ -21,12 +21,12 @@ from failsim.history.events import AnyEvent, Change
 from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.explain import describe_bad_value
 from failsim.judge.outages.stops import Stops, find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import (
     MAX_LISTED,
     convert_long_times,
+    describe_bad_value,
     format_clock,
     format_count,
     format_elapsed,

@@ -11,7 +11,7 @@ from failsim.commands.reasons import DECLARE_KEY
 from failsim.history.account import DISPUTED, MISSING_INPUT, Entry, Location
 from failsim.history.fates import Fate
 from failsim.judge.failure import Subject
-from failsim.judge.lost_settings import OUTDATED_BACKUP
+from failsim.judge.outdated_copies import OUTDATED_BACKUP
 from failsim.judge.rule_ids import LOST_SETTING, UNFINISHED, entry_rule_id
 from failsim.judge.uncertainty import Uncertainty
 from failsim.judge.verdict import Verdict

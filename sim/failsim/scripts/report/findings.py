@@ -15,12 +15,12 @@ from failsim.history.events import ProcessEnded
 from failsim.history.fates import Fate
 from failsim.judge import rule_ids, warnings
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.explain import describe_bad_value
 from failsim.judge.failure import Failure, Subject
 from failsim.judge.lost_settings import LostSetting
 from failsim.judge.uneven_nodes import list_uneven_nodes
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import inflect, join_with_and, summarize_names
+from failsim.judge.wording import describe_bad_value, inflect, join_with_and, summarize_names
+from failsim.judge.write_judgment import write_rule_id
 from failsim.judge.write_record import ONLINE
 from failsim.report import account
 from failsim.scripts.report.changes import describe_changes
@@ -103,7 +103,7 @@ def _list_failing_writes(verdict: Verdict) -> Iterator[LineFinding]:
                 message += ", and would not have survived a failover"
             if location in conditions:
                 message += f"; the line runs if {conditions[location]}"
-            rule = rule_ids.write_rule_id(verdict.judged(write.id))
+            rule = write_rule_id(verdict.judged(write.id))
             yield LineFinding(location or FIRST_LINE, str(write.fate), message, rule)
 
 

@@ -11,8 +11,8 @@ from failsim.history.account import MAYBE_REJECTED, Entry
 from failsim.history.fates import Cause, Fate
 from failsim.judge.explain import cite_setting
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.warnings import warn_of_wrong_cluster
 from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
+from failsim.judge.write_warnings import warn_of_wrong_cluster
 from failsim.registry import Win32
 
 _CHANGES = "\0"

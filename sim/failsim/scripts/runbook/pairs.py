@@ -29,10 +29,10 @@ from failsim.explore.runs.token import decode_token
 from failsim.history.account import Entry, Location, Status
 from failsim.judge.failure import Subject
 from failsim.judge.loss_window import LossWindow, WindowKind
-from failsim.judge.rule_ids import write_rule_id
 from failsim.judge.uncertainty import get_failure_subject
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MOVES, describe_disturbance
+from failsim.judge.write_judgment import write_rule_id
 from failsim.scenario.cases import OWNER
 from failsim.scenario.model import Do, Fault, FaultKind, Scenario
 from failsim.scripts.report.pair_summary import PairSummary
