@@ -31,7 +31,7 @@ SECTIONS = {
 
 ONLY_NAMED = {
     "Parts of a run's result": """judge.verdict.WriteVerdict Fate Cause AnomalyKind
-        judge.lost_settings.LostSetting history.account.Entry history.account.Location
+        judge.findings.lost_settings.LostSetting history.account.Entry history.account.Location
         judge.conditions.OwnerCondition judge.conditions.OtherOwner report.moment.Moment""",
     "Parts of a check": """explore.check.CheckedWrites explore.check.Shown
         explore.checker.availability.CheckedAvailability explore.checker.availability.Guarantee""",

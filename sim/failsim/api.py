@@ -18,6 +18,7 @@ from msgspec.structs import asdict, replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
+from failsim.declarations.risks import parse_accepted
 from failsim.driver.core.choices import PinnedSource
 from failsim.driver.run import make_choice_source
 from failsim.explore import lossmap
@@ -46,10 +47,9 @@ from failsim.files.scenario_files import list_yaml_files
 from failsim.history.account import GUESSED_OWNER
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import Ledger
-from failsim.history.risks import parse_accepted
 from failsim.inventory.model import ClusterError, is_collected
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from failsim.limits.time_limit import Limits, check_within
 from failsim.results import Check, LossMap, Run, Sweep
 from failsim.scenario import loader

@@ -127,7 +127,7 @@ chapters:
         statement: 'A restore can also overwrite an offline edit that sets a value to its current data. If the checkpoint''s contents are unknown, the edit''s fate is unknown.'
         source: ['fact 4', 'MSDN checkpointing']
         strength: documented
-        code: [failsim.judge.fate.judge]
+        code: [failsim.judge.fates.fate.judge]
         pins:
           - tests/driver/test_offline_at_start.py::test_edit_equal_to_an_unread_image_has_unknown_fate
           - scenarios/unread-checkpoint.yaml
@@ -476,7 +476,7 @@ chapters:
         statement: 'Values outside checkpointed keys are not copied to the new owner node in a failover.'
         source: ['fact 134', 'KB 245211']
         strength: observed
-        code: [failsim.judge.fate.judge]
+        code: [failsim.judge.fates.fate.judge]
         pins:
           - scenarios/key-next-door.yaml
           - scenarios/too-much-registered.yaml
@@ -484,7 +484,7 @@ chapters:
         statement: 'A value outside checkpointed keys survives a failover if it is the same on every possible owner node.'
         source: ['fact 49', 'KB 290651', 'KB 237541']
         strength: documented
-        code: [failsim.judge.uniform_values.is_on_all_owners]
+        code: [failsim.judge.fates.uniform_values.is_on_all_owners]
         pins:
           - tests/judge/test_everywhere.py::test_value_equal_on_all_possible_owners_is_kept
       - id: restore-raises-no-save
@@ -2553,7 +2553,7 @@ chapters:
         statement: 'Each node has a copy of the cluster database, and an update changes the copy on every active node.'
         source: ['fact 117', 'fact 87', 'KB 217147', 'KB 224999']
         strength: documented
-        code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fate_database.judge_database_write]
+        code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fates.fate_database.judge_database_write]
         pins:
           - scenarios/cluster-aware.yaml
           - tests/cluster/test_database.py::test_database_story_produces_expected_events
@@ -3507,7 +3507,7 @@ chapters:
         statement: 'A role with a Failed resource is down, even if that resource never started, unless it is auxiliary.'
         source: ['fact 206']
         strength: documented
-        code: [failsim.judge.availability.ServiceState]
+        code: [failsim.judge.outages.availability.ServiceState]
         pins:
           - tests/judge/test_availability.py::test_a_role_with_a_failed_resource_is_down
       - id: auxiliary-resources
@@ -3657,7 +3657,7 @@ chapters:
         statement: 'A login is missing on the replicas that a script does not reach.'
         source: ['fact 258']
         strength: documented
-        code: [failsim.judge.uneven_nodes.list_uneven_nodes]
+        code: [failsim.judge.findings.uneven_nodes.list_uneven_nodes]
         pins:
           - tests/cluster/test_failed_starts.py::test_a_login_must_reach_every_replica
       - id: sql-local-settings
@@ -3732,7 +3732,7 @@ chapters:
         statement: 'Every write has exactly one fate (its final outcome), determined by the first rule that matches.'
         source: ['our default']
         strength: assumed
-        code: [failsim.judge.fate.judge]
+        code: [failsim.judge.fates.fate.judge]
         pins:
           - tests/laws/test_saves.py::test_every_write_has_exactly_one_fate
           - tests/reference/test_reference.py::test_the_reference_agrees

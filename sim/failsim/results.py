@@ -23,10 +23,10 @@ from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
-from failsim.judge.estimate import Estimate
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.outages import Diagnosis
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.outages.estimate import Estimate
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
 from failsim.scenario.model import Fault, Scenario

@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.history import events
-from failsim.judge.availability import derive_availability
+from failsim.judge.outages.availability import derive_availability
 from tests.benchmarks import long_faults, years
 
 

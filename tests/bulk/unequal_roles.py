@@ -20,7 +20,7 @@ from failsim.explore.checker.availability import search_availability
 from failsim.explore.checker.search import ALL, Reduction, StopSearch, gc_disabled
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.rerun import run_scenario
-from failsim.judge.expectations import availability_failures
+from failsim.judge.failures.expectations import availability_failures
 from tests.design.random_designs import QUORUMS, add_networks, add_storage, random_role
 from tests.support.subnets import add_subnets, list_nodes_on
 

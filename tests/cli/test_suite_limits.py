@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.gate.scenario_tests import RunSettings, judge_scenario
-from failsim.judge.stored_failures import name_failure
+from failsim.judge.failures.stored_failures import name_failure
 from tests.laws.realistic.new_suites import create_suite
 
 CLUSTER = """cluster:

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.history import events
-from failsim.judge.monitor import monitor_history
+from failsim.judge.tracking.monitor import monitor_history
 
 KEY = r"HKLM\SOFTWARE\Fabrikam\Ledger"
 CLUSTER = r"""cluster:

@@ -11,7 +11,7 @@ from failsim.cluster.profile import Profile
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history import events
 from failsim.history.jsonl import from_lines, to_lines
-from failsim.judge.warnings import find_stopping_commands
+from failsim.judge.findings.warnings import find_stopping_commands
 
 SECOND = 1_000_000
 EITHER = "North: {type: IP Address}, South: {type: IP Address}, Name: {depends_on: [[North, South]]}"

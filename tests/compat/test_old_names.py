@@ -80,7 +80,7 @@ def test_a_pickle_with_an_old_path_loads():
 def test_names_that_never_existed_still_fail():
     with pytest.raises(ModuleNotFoundError):
         import_module("failsim.clusters.nothing")
-    assert not hasattr(import_module("failsim.judge.fate"), "nothing")
+    assert not hasattr(import_module("failsim.judge.fates.fate"), "nothing")
 
 
 @pytest.mark.slow

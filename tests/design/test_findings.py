@@ -5,7 +5,7 @@ import json
 import pytest
 
 from failsim import api
-from failsim.history.risks import Risk, Urgency, accept_risks
+from failsim.declarations.risks import Risk, Urgency, accept_risks
 from tests.design.command import run_survive
 from tests.design.small_designs import DISK_WITNESS, MAJORITY, NT4, WITNESS_IN_EAST, design, document, on_san
 

@@ -3,10 +3,10 @@
 import pytest
 
 from failsim.api import as_scenario
+from failsim.declarations.risks import Urgency
 from failsim.design.risks.standby import find_blocked_services, find_start_risks
 from failsim.explore.check import check
 from failsim.explore.runs.rerun import run_scenario
-from failsim.history.risks import Urgency
 from failsim.syntax.yaml_document import ScenarioError
 
 SERVICES, KEY = r"HKLM\SYSTEM\CurrentControlSet\Services", r"HKLM\SOFTWARE\Web"

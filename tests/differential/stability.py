@@ -11,7 +11,7 @@ import failsim
 from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED
 from failsim.history.fates import Fate
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.loading.load import load_procedure

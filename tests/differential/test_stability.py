@@ -10,7 +10,7 @@ import pytest
 
 from failsim.driver.execution import unlisted_entries
 from failsim.history.questions import Question, QuestionKind
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from tests import sizes
 from tests.differential import stability
 from tests.differential.pwsh import require_pwsh

@@ -9,8 +9,8 @@ import failsim
 from failsim.history.events import Command, Write
 from failsim.history.ledger import HistoryError
 from failsim.judge.fixes.what_if import WhatIfEdit, would_survive
-from failsim.judge.history_index import HistoryIndex
-from failsim.judge.monitor import monitor_history
+from failsim.judge.tracking.history_index import HistoryIndex
+from failsim.judge.tracking.monitor import monitor_history
 
 KEY = r"HKLM\SOFTWARE\Orders"
 OTHER = r"HKLM\SOFTWARE\Defaults"

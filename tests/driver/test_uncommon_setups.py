@@ -9,7 +9,7 @@ import failsim
 from failsim.driver.execution.initial_state import doubt_skipped_force
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.monitor import monitor_history
+from failsim.judge.tracking.monitor import monitor_history
 from failsim.scenario.wrong_file_hints import suggest_command
 
 KEY = r"HKLM\SOFTWARE\App"

@@ -8,7 +8,7 @@ from failsim.explore.checker.search import ALL, Reduction
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger import search
 from failsim.explore.danger.probes import place_faults, run_probe
-from failsim.judge.warnings import drop_repeated_advice
+from failsim.judge.findings.warnings import drop_repeated_advice
 from failsim.report.availability.explored import describe_explored
 
 MOVE = "[{do: Move-ClusterGroup Web -Node B}, {fault: reboot, node: A}]"

@@ -16,8 +16,8 @@ from failsim.explore.lossmap import loss_map
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sweep import sweep
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.monitor import Monitor
 from failsim.judge.state_key import state_key
+from failsim.judge.tracking.monitor import Monitor
 from failsim.report.console.check_result import show_check
 from failsim.scenario.model import Scenario
 

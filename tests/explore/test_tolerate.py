@@ -9,7 +9,7 @@ from failsim.explore import list_order
 from failsim.explore.check import check
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction, StopSearch
 from failsim.gate.scenario_tests import RunSettings, judge_scenario
-from failsim.judge.warnings import list_failed_steps
+from failsim.judge.findings.warnings import list_failed_steps
 from failsim.report.result_summary import summarize_run, summarize_search
 from failsim.scenario.loader import load_dictionary, loads
 

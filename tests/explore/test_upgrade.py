@@ -9,7 +9,7 @@ from failsim.cluster.profile import Profile
 from failsim.declarations.settings import effective_value
 from failsim.design.parts import Part
 from failsim.explore.assumed_settings import with_timing
-from failsim.judge.upgrade_notes import UPGRADE
+from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.report.result_summary import summarize_run
 
 BASE = {"release": 2022, "nodes": ["N1", "N2"], "quorum": {"model": "CloudWitness", "witness": "account"}}

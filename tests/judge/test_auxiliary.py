@@ -6,7 +6,7 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.history.jsonl import from_lines, to_lines
-from failsim.judge.availability import derive_availability
+from failsim.judge.outages.availability import derive_availability
 from failsim.report.availability.run import describe_availability
 from failsim.report.next_step import suggest_next_step
 

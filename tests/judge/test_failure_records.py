@@ -9,11 +9,11 @@ from msgspec.structs import replace
 import failsim
 from failsim.gate.known_failures import find_excuse
 from failsim.history.fates import Cause, Fate
-from failsim.judge.failure import Failure, FailureLine, Subject
-from failsim.judge.failure_wording import Found, Wanted
-from failsim.judge.loss_window import may_be_unavoidable
-from failsim.judge.stored_failures import get_failure, name_failure
-from failsim.judge.uncertainty import AllCases
+from failsim.judge.failures.failure import Failure, FailureLine, Subject
+from failsim.judge.failures.failure_wording import Found, Wanted
+from failsim.judge.failures.stored_failures import get_failure, name_failure
+from failsim.judge.failures.uncertainty import AllCases
+from failsim.judge.loss_windows.loss_window import may_be_unavoidable
 from failsim.report.last_line import count_expectations
 from tests.support.failure_kinds import FAILING
 
@@ -62,7 +62,7 @@ def test_plain_text_keeps_the_decision_on_a_loss(cause, expected):
 
 
 def test_lines_are_told_apart_by_their_records_also_in_a_worker(monkeypatch):
-    monkeypatch.setattr("failsim.judge.failure.word_line", lambda _: "same")
+    monkeypatch.setattr("failsim.judge.failures.failure.word_line", lambda _: "same")
     failures = lose(Cause.UNSAVED), replace(lose(Cause.UNSAVED), write=7), lose(Cause.WRONG_NODE)
     lines = pickle.loads(pickle.dumps(dict.fromkeys(map(str, failures))))
     assert [get_failure(line).cause for line in lines] == [Cause.UNSAVED, Cause.WRONG_NODE]

@@ -3,7 +3,7 @@
 import pytest
 
 from failsim.history.jsonl import from_lines, to_lines
-from failsim.judge.monitor_state import is_local
+from failsim.judge.tracking.monitor_state import is_local
 from failsim.judge.verdict import Verdict
 from tests.judge.tables import assert_text, table
 from tests.judge.two_nodes import (

@@ -6,7 +6,7 @@ import failsim
 from failsim.history.fates import Cause
 from failsim.judge.fixes.advice import Advice, fixable_causes
 from failsim.judge.fixes.what_if import WhatIfEdit, would_survive
-from failsim.judge.history_index import HistoryIndex
+from failsim.judge.tracking.history_index import HistoryIndex
 
 KEY = r"SOFTWARE\App"
 EDIT = {"on": "A", "do": rf"reg add HKLM\{KEY} /v Port /t REG_DWORD /d 8080 /f", "as": "edit"}

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from failsim.judge.invalid_values import describe_invalid_value
+from failsim.judge.tracking.invalid_values import describe_invalid_value
 from failsim.registry import KeyPath, Value
 
 KEY = KeyPath.parse(r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER\MSSQLServer\SuperSocketNetLib")

@@ -9,7 +9,7 @@ import pytest
 import failsim
 from failsim.history.account import Location
 from failsim.history.jsonl import from_lines, to_lines
-from failsim.judge.expectations import Subject
+from failsim.judge.failures.expectations import Subject
 from failsim.judge.result import decide, exit_code
 from failsim.judge.verdict import Verdict
 from tests import sizes

@@ -15,10 +15,10 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.cluster.profile import Profile
-from failsim.judge.anomalies import anomalies
-from failsim.judge.fate import judge
-from failsim.judge.monitor import Monitor, monitor_history
+from failsim.judge.fates.fate import judge
+from failsim.judge.findings.anomalies import anomalies
 from failsim.judge.state_key import FutureEvents, state_key
+from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.simulated.run import start_run
 from tests.reference.timeline import S, Timeline, generate, to_yaml
 

@@ -5,12 +5,12 @@ import pickle
 import pytest
 
 import failsim
-from failsim.judge.expectations import Failure, Subject
+from failsim.judge.failures.expectations import Failure, Subject
+from failsim.judge.failures.uncertainty import get_failure_subject
 from failsim.judge.outages import Obstacle, ObstacleKind, reasons
 from failsim.judge.outages.obstacles import explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.outages.stops import Stops
-from failsim.judge.uncertainty import get_failure_subject
 from failsim.report.availability.run import describe_availability
 
 ONLY_ON_A = {"Web": {"resources": {"Svc": {"possible_owners": ["A"]}}}}

@@ -6,9 +6,9 @@ from msgspec.structs import asdict, replace
 
 from failsim.history.context_json import encode_context
 from failsim.history.run_facts import RunContext, RunFacts
-from failsim.judge.monitor import Monitor
 from failsim.judge.state_fields import EXCEPTIONS
 from failsim.judge.state_key import state_key
+from failsim.judge.tracking.monitor import Monitor
 from tests.library import verdict_of
 
 

@@ -1,7 +1,7 @@
 """An uncertain result points to the line that it is about, if there is one."""
 
 from failsim.history.account import Location
-from failsim.judge.uncertainty import CERTAIN, Fact, Finding, Summary, compare
+from failsim.judge.failures.uncertainty import CERTAIN, Fact, Finding, Summary, compare
 
 
 def test_a_guessed_cluster_is_not_blamed_on_a_line():

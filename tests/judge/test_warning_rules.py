@@ -1,7 +1,7 @@
 """Warnings about likely mistakes, and the commands that are blamed for a resource that is left offline."""
 
-from failsim.judge.warnings import find_offline_before_failover, find_stopping_commands
-from failsim.judge.write_warnings import warn_of_wrong_cluster
+from failsim.judge.findings.warnings import find_offline_before_failover, find_stopping_commands
+from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.registry import KeyPath
 from tests.judge.tables import table
 from tests.judge.two_nodes import (

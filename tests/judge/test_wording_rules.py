@@ -1,11 +1,11 @@
 """Text that needs no run: counts and ranges, loss windows, alternative results, and parts of a reason."""
 
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.expectations import Failure, Subject, format_failure_briefly
-from failsim.judge.loss_window import LossWindow, WindowKind
+from failsim.judge.failures.expectations import Failure, Subject, format_failure_briefly
+from failsim.judge.failures.uncertainty import CERTAIN, Fact, Finding, Summary, compare, find_deciding_facts
+from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.outages.parts import separate_faults
 from failsim.judge.rule_ids import entry_rule_id
-from failsim.judge.uncertainty import CERTAIN, Fact, Finding, Summary, compare, find_deciding_facts
 from failsim.judge.wording import describe_choice, format_count, format_line_ranges, inflect
 from tests.judge.tables import assert_text, table
 from tests.judge.two_nodes import case, crash, run

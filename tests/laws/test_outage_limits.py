@@ -10,7 +10,7 @@ from failsim.explore.check import check
 from failsim.explore.checker.roles import search as by_roles
 from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, Reduction
 from failsim.history.expect import Expect, ExpectedRole
-from failsim.judge.failure_wording import Wanted
+from failsim.judge.failures.failure_wording import Wanted
 from tests import sizes
 from tests.support.builder import fault, nodes, wait
 from tests.support.patch_nights import CRASH, night, search

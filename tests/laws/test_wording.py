@@ -17,7 +17,7 @@ from click.testing import CliRunner, Result
 
 from failsim.cli import main
 from failsim.gate import known_failures
-from failsim.judge import stored_failures
+from failsim.judge.failures import stored_failures
 from tests.library import FILES
 from tests.playground.own_player import list_clusters
 from tests.support.builder import fault, nodes
@@ -50,8 +50,8 @@ def compare_wordings(decide: Callable[[], object]):
     decided = decide()
     with pytest.MonkeyPatch.context() as patch:
         scramble_notes(patch)
-        patch.setattr("failsim.judge.failure.word_reason", lambda _: ("zz", "zz"))
-        patch.setattr("failsim.judge.failure.word_line", lambda _: "zz")
+        patch.setattr("failsim.judge.failures.failure.word_reason", lambda _: ("zz", "zz"))
+        patch.setattr("failsim.judge.failures.failure.word_line", lambda _: "zz")
         patch.setattr(stored_failures, "_read_line", lambda line: pytest.fail(f"{line!r} has lost its record"))
         assert decide() == decided, "the wording has changed a result"
     return decided

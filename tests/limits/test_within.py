@@ -13,7 +13,7 @@ import failsim
 from failsim.cli import main
 from failsim.driver.execution import queries
 from failsim.explore.checker.tally import Tally
-from failsim.judge import warnings
+from failsim.judge.findings import warnings
 from failsim.limits import memory_limit, time_limit
 from failsim.registry import typos
 from tests.support.clusters import ONE_ROLE

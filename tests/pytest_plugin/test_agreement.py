@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 import failsim
-from failsim.judge.warnings import drop_advice
+from failsim.judge.findings.warnings import drop_advice
 from tests import sizes
 from tests.pytest_plugin.conftest import QUIET
 from tests.support.command_line import called

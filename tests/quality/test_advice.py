@@ -20,7 +20,7 @@ from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.fixes import advice
 from failsim.judge.fixes.suggested_writes import render_write_command, select_top_level_writes
-from failsim.judge.history_index import ONLINE_OR_STARTING
+from failsim.judge.tracking.history_index import ONLINE_OR_STARTING
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, Do, Scenario, Step
 from tests import sizes

@@ -4,8 +4,8 @@ import pytest
 
 import failsim
 from failsim.declarations.durations import LIVE_MIGRATION, SECOND, START
-from failsim.judge.estimate import DowntimeRange, Unmeasured
-from failsim.judge.estimate_wording import advise_measuring, describe_coverage, describe_ranges, format_range
+from failsim.judge.outages.estimate import DowntimeRange, Unmeasured
+from failsim.judge.outages.estimate_wording import advise_measuring, describe_coverage, describe_ranges, format_range
 from failsim.report.result_summary import summarize_run
 from tests.support.builder import do, fault, nodes
 

@@ -7,7 +7,7 @@ from msgspec.structs import asdict, replace
 
 import failsim
 from failsim.history.notes import ScenarioNote, make_assumption, make_step_warning, select_warnings
-from failsim.judge.warnings import REJECTED_STEP_ADVICE, list_unchecked_losses
+from failsim.judge.findings.warnings import REJECTED_STEP_ADVICE, list_unchecked_losses
 from failsim.report.result_summary import Summary, add_summary, get_summary, summarize_run
 from failsim.syntax.reason import with_arguments
 from tests.support.builder import fault, nodes

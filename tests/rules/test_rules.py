@@ -16,9 +16,9 @@ from click.testing import CliRunner, Result
 import failsim
 from failsim import api
 from failsim.cli import main
+from failsim.declarations.risks import RISK_RULES
 from failsim.history.account import EXPOSED
 from failsim.history.fates import Cause, Fate
-from failsim.history.risks import RISK_RULES
 from failsim.judge import rule_ids
 from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, RISKS, RULES, Example, Rule
 from failsim.scripts.report.findings import findings

@@ -5,7 +5,7 @@ from itertools import product
 import pytest
 
 import failsim
-from failsim.judge.outdated_backups import BACK_UP_ON_OWNER
+from failsim.judge.fates.outdated_backups import BACK_UP_ON_OWNER
 from tests.judge.two_nodes import KEY, case
 
 SAME = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}})

@@ -12,7 +12,7 @@ from failsim import check_procedure
 from failsim.cli import main
 from failsim.explore.check import StopSearch, check
 from failsim.gate.config import find_targets
-from failsim.judge.loss_window import WindowKind
+from failsim.judge.loss_windows.loss_window import WindowKind
 from failsim.scripts.runbook.disturbances.risk import DISTURBANCE, accept_stops, measure_windows
 from failsim.scripts.runbook.disturbances.stops import require_undoing
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions

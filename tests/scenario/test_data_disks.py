@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from failsim.judge.upgrade_notes import explain_new_warnings
+from failsim.judge.findings.upgrade_notes import explain_new_warnings
 
 DTC = {"Disk D:": {"type": "Physical Disk"}, "DTC": {"depends_on": ["Disk D:"]}}
 

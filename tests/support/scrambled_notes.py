@@ -6,8 +6,8 @@ from hashlib import sha256
 import pytest
 
 from failsim.explore import causes
-from failsim.history.note_wording import NoteParts
 from failsim.judge.outages.parts import Part
+from failsim.syntax.note_wording import NoteParts
 from failsim.syntax.reason_wording import WORDINGS
 
 

@@ -35,9 +35,9 @@ from failsim.files.csv_text import to_csv
 from failsim.gate.known_failures import doubt_excuse, find_excuse
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.result import combine_results, decide, exit_code
-from failsim.judge.stored_failures import get_failure
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.availability.document import get_availability

@@ -11,9 +11,9 @@ from failsim.cli.output import print_file, write
 from failsim.cli.output_paths import PROCEDURES, output_file
 from failsim.judge.result import exit_code
 from failsim.judge.rule_ids import ALREADY_SET, FAILING_WARNINGS, LOST_UNDO, UNSAFE_UNDO
+from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, format_line_ranges
-from failsim.judge.write_warnings import warn_of_wrong_cluster
 from failsim.scripts.report.acceptance import WARNINGS, Acceptance, is_suppressed_warning, list_suppressed
 from failsim.scripts.report.findings import LineFinding, findings, notes
 from failsim.scripts.report.ignored_sentences import drop_unresolved, ignored_as_lines

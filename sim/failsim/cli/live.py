@@ -17,9 +17,9 @@ from failsim.cli.output import echo_json, print_verdict, write_history
 from failsim.cli.output_paths import output_folder
 from failsim.explore.runs.alternatives import may_be_uncertain
 from failsim.explore.slow_end import list_own_limits
-from failsim.judge.monitor import Monitor
+from failsim.judge.failures.uncertainty import CERTAIN
 from failsim.judge.result import exit_code
-from failsim.judge.uncertainty import CERTAIN
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
 
 BACKENDS = ("files", "wine")

@@ -12,12 +12,12 @@ from failsim.checkpoint.policy import Policy
 from failsim.cli.exit_codes import EXPECTED_ERRORS, INTERNAL_ERROR, exit_on, fail, print_internal_error, print_stderr
 from failsim.cli.output_paths import output_file
 from failsim.cluster.profile import Profile
+from failsim.declarations.risks import parse_accepted
 from failsim.driver.run import RunError
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import SKIPPED, list_yaml_files, read_keys
 from failsim.gate.internal_errors import describe_internal_error
 from failsim.gate.shared_options import FLAGS, VALUES
-from failsim.history.risks import parse_accepted
 from failsim.limits.memory_limit import parse_size
 from failsim.scenario.discovery import has_events as has_events  # noqa: PLC0414 - a released name
 from failsim.scenario.discovery import load_discovered

@@ -49,7 +49,7 @@ from failsim.explore.checker.search import INTERRUPTED, StopSearch
 from failsim.explore.runs.executors import cpu_count
 from failsim.files.csv_text import to_csv
 from failsim.inventory.model import ClusterError
-from failsim.judge.estimate_wording import describe_coverage
+from failsim.judge.outages.estimate_wording import describe_coverage
 from failsim.judge.result import combine_results, exit_code
 from failsim.judge.wording import format_clock, join_with_and, summarize_names
 from failsim.limits.time_limit import Limits

@@ -5,13 +5,13 @@ from collections.abc import Sequence
 from failsim.commands.reasons import get_remedy
 from failsim.history.events import Begin
 from failsim.history.expect import ExpectedWrite
-from failsim.history.note_wording import read_stored_note
-from failsim.judge.expectations import check_write
+from failsim.judge.failures.expectations import check_write
+from failsim.judge.fates.write_judgment import Judgment
+from failsim.judge.findings.warnings import REJECTED_STEP_ADVICE
 from failsim.judge.outages import Obstacle, ObstacleKind
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Phrase
-from failsim.judge.warnings import REJECTED_STEP_ADVICE
-from failsim.judge.write_judgment import Judgment
+from failsim.syntax.note_wording import read_stored_note
 from failsim.syntax.reason import STANDARD_REMEDIES, Reason
 
 FIX_EARLIER = (

@@ -3,9 +3,9 @@
 An assumption has no short line if a search covers its alternative, or if `failsim.explore.deciding` tries it.
 """
 
-from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, make_note, summarize_names
 from failsim.json_types import Frozen
+from failsim.syntax.note_wording import Label, NoteParts
 
 
 class Assumption(Frozen):

@@ -4,7 +4,7 @@ Windows lists possible owners for each resource (fact 70). A role moves as a who
 needs is a limit on the role. Of an OR dependency, it needs only one resource (fact 219).
 
 Each layer describes its own data as `RoleLimits`: a plan in `cluster.plan.ClusterPlan.get_limits`, a history in
-`judge.role_owners.read_limits`, and a collected cluster in `inventory.model.Cluster.owners`. A new kind of limit
+`judge.nodes.role_owners.read_limits`, and a collected cluster in `inventory.model.Cluster.owners`. A new kind of limit
 belongs in `ResourceLimits.admits`. Obstacles that come and go, such as a pause, are in
 `failsim.declarations.obstacles`.
 """

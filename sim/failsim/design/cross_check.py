@@ -16,7 +16,7 @@ from failsim.design.model import Design
 from failsim.design.recovery import find_slowest_failure
 from failsim.design.results import Answer, Cell, Survival, Survives
 from failsim.explore.runs.outcome import QUORUM, describe_problems
-from failsim.judge.availability import Availability
+from failsim.judge.outages.availability import Availability
 from failsim.judge.wording import format_clock
 
 

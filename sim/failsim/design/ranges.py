@@ -20,7 +20,7 @@ from failsim.driver.core.choices import PinnedSource
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.slow_end import estimate_slow_end
 from failsim.explore.unmeasured import list_unmeasured, with_slow_durations
-from failsim.judge.estimate import DowntimeRange
+from failsim.judge.outages.estimate import DowntimeRange
 from failsim.scenario.model import Scenario
 
 ATTEMPTS, NEAR = 12, 0.9

@@ -9,7 +9,7 @@ from failsim.design.ranges import SlowRow
 from failsim.design.results import SUMMARY, Survival, Survives, format_bound
 from failsim.explore.slow_end import find_budget
 from failsim.history.notes import ScenarioNote
-from failsim.judge.missed_limits import Limit, warn_of_missed_limits
+from failsim.judge.findings.missed_limits import Limit, warn_of_missed_limits
 from failsim.judge.result import combine_results
 from failsim.report.account import describe_failing_warnings
 

@@ -7,13 +7,14 @@ from math import ceil, inf
 
 from msgspec import json
 
+from failsim.declarations.client_waits import CLIENT_WAIT, note_client_wait
+from failsim.declarations.risks import Risk
 from failsim.design.edits import KeyEdits
 from failsim.design.examples import Example, Margins, find_deciding_in, run_example
 from failsim.design.failures import Combination, Failure, Kind, Order, is_accepted, list_components
 from failsim.design.model import Design
 from failsim.design.ranges import Ranges, SlowRow
 from failsim.explore.assumed_settings import DURATION_KEYS
-from failsim.history.client_waits import CLIENT_WAIT, note_client_wait
 from failsim.history.notes import (
     ScenarioNote,
     accept_warning,
@@ -22,10 +23,9 @@ from failsim.history.notes import (
     select_assumptions,
     select_warnings,
 )
-from failsim.history.risks import Risk
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.estimate import DowntimeRange, Estimate
 from failsim.judge.outages import Obstacle
+from failsim.judge.outages.estimate import DowntimeRange, Estimate
 from failsim.judge.outages.parts import Part, Phrase, list_kinds
 from failsim.scenario.client_waits import list_failover_waits
 from failsim.syntax.yaml_writer import write

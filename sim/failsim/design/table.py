@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from failsim.cluster.profile import Profile
+from failsim.declarations.client_waits import CLIENT_WAIT
 from failsim.declarations.durations import START
 from failsim.declarations.replica_modes import Failover
 from failsim.design.components import list_hints
@@ -18,13 +19,11 @@ from failsim.design.results import Cell, Survival, Survives, format_bound, worst
 from failsim.design.settings import describe_setting_changes
 from failsim.design.suggestions import Suggestion
 from failsim.files import csv_text
-from failsim.history.client_waits import CLIENT_WAIT
-from failsim.history.note_wording import Label
 from failsim.history.notes import (
     UNMEASURED_DURATION,
     make_assumption,
 )
-from failsim.judge.estimate_wording import advise_measuring, describe_coverage
+from failsim.judge.outages.estimate_wording import advise_measuring, describe_coverage
 from failsim.judge.outages.parts import describe_parts
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.report.result_summary import Summary
@@ -42,6 +41,7 @@ from failsim.report.survival.table import (
 )
 from failsim.scenario.left_out import list_undeclared
 from failsim.scenario.starter import list_default_design
+from failsim.syntax.note_wording import Label
 
 MAX_PAIRS, MAX_SETTINGS, MAX_NAMES = 6, 3, 4
 """The limits of the short form: rows of pairs, registry values of a design, and names in one row."""

@@ -41,14 +41,14 @@ from failsim.history.events import (
 from failsim.history.mismatches import find_mismatches
 from failsim.history.notes import RISKY_SETTING, ScenarioNote
 from failsim.history.service_state import ObservedState
-from failsim.judge.failure import Failure, Subject
-from failsim.judge.failure_wording import Found, Wanted
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.failures.failure_wording import Found, Wanted
+from failsim.judge.failures.stored_failures import read_mismatch
 from failsim.judge.outages import Diagnosis, ObstacleKind
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase, describe_parts, list_kinds, walk_parts
 from failsim.judge.outages.phases import measure_phases, select_events
 from failsim.judge.outages.stops import Stops, explain_faults
-from failsim.judge.stored_failures import read_mismatch
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_elapsed, summarize_names
 from failsim.scenario.model import FaultKind, Scenario

@@ -99,10 +99,12 @@ from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.history.trail import get_trail
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.estimate import NO_ESTIMATE, Estimate
-from failsim.judge.failure import fail_warnings
-from failsim.judge.loss_picture import LossPicture
-from failsim.judge.loss_window import (
+from failsim.judge.failures.failure import fail_warnings
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
+from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached, list_unused_answers
+from failsim.judge.loss_windows.loss_picture import LossPicture
+from failsim.judge.loss_windows.loss_window import (
     LossWindow,
     WindowKind,
     list_accepted_failures,
@@ -110,12 +112,10 @@ from failsim.judge.loss_window import (
     may_be_unavoidable,
     windows_to_json,
 )
-from failsim.judge.losses import Losses
+from failsim.judge.loss_windows.losses import Losses
+from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 from failsim.judge.result import decide, warn_of_truth_test
-from failsim.judge.stored_failures import get_failure
-from failsim.judge.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import list_unchecked_losses, list_unreached, list_unused_answers
 from failsim.judge.wording import describe_example, format_count
 from failsim.scenario.model import Act, App, Do, Fault, Scenario, Script
 from failsim.simulated.run import start_run

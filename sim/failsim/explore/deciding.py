@@ -26,10 +26,10 @@ from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import EXTRA_TIME, Timing
 from failsim.explore.upgrade import explain_upgrade
 from failsim.history.notes import ScenarioNote, make_assumption
-from failsim.judge.estimate import Estimate
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import name_failure
+from failsim.judge.outages.estimate import Estimate
 from failsim.judge.shown_failures import word_failure
-from failsim.judge.stored_failures import name_failure
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 

@@ -29,10 +29,10 @@ from failsim.explore.runs.outcome import Outcome, list_fates
 from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.judge.failure import Subject
-from failsim.judge.history_index import HistoryIndex
-from failsim.judge.loss_picture import Cell, LossPicture, PictureRow
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.loss_windows.loss_picture import Cell, LossPicture, PictureRow
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_elapsed
 from failsim.registry.unknown_text import show_unknown

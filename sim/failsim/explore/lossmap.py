@@ -42,12 +42,12 @@ from failsim.explore.slow_end import list_own_limits
 from failsim.history.account import Entry
 from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions, select_warnings
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.estimate import NO_ESTIMATE
-from failsim.judge.failure import fail_warnings
-from failsim.judge.loss_picture import LossPicture
+from failsim.judge.failures.failure import fail_warnings
+from failsim.judge.failures.uncertainty import CERTAIN
+from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached
+from failsim.judge.loss_windows.loss_picture import LossPicture
+from failsim.judge.outages.estimate import NO_ESTIMATE
 from failsim.judge.result import decide, warn_of_truth_test
-from failsim.judge.uncertainty import CERTAIN
-from failsim.judge.warnings import list_unchecked_losses, list_unreached
 from failsim.scenario.model import Scenario
 
 Fates = tuple[tuple[str, str], ...]

@@ -30,8 +30,8 @@ from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.unmeasured import Use, list_unmeasured, list_uses, measure_overlap, with_slow_durations
 from failsim.history.events import AnyEvent, Checked, Fault, GroupOwner, Power, ProcessStarted
 from failsim.history.notes import ScenarioNote
-from failsim.judge.estimate import NO_ESTIMATE, DowntimeRange, Estimate, Unmeasured
-from failsim.judge.missed_limits import Budget, Limit, warn_of_missed_limits
+from failsim.judge.findings.missed_limits import Budget, Limit, warn_of_missed_limits
+from failsim.judge.outages.estimate import NO_ESTIMATE, DowntimeRange, Estimate, Unmeasured
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 

@@ -79,21 +79,21 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.estimate import NO_ESTIMATE
-from failsim.judge.estimate import Estimate as SlowEndEstimate
-from failsim.judge.failure import Failure, fail_warnings, word_line
-from failsim.judge.loss_window import (
+from failsim.judge.failures.failure import Failure, fail_warnings, word_line
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.findings.warnings import list_unchecked_losses
+from failsim.judge.loss_windows.loss_window import (
     LossWindow,
     list_accepted_failures,
     list_window_notes,
     may_be_unavoidable,
     windows_to_json,
 )
+from failsim.judge.outages.estimate import NO_ESTIMATE
+from failsim.judge.outages.estimate import Estimate as SlowEndEstimate
 from failsim.judge.outages.parts import FaultsAndEffect
 from failsim.judge.result import decide, warn_of_truth_test
 from failsim.judge.rule_ids import NOT_REACHED
-from failsim.judge.stored_failures import get_failure
-from failsim.judge.warnings import list_unchecked_losses
 from failsim.scenario.left_out import describe_rates, list_unrated
 from failsim.scenario.loader import list_digests
 from failsim.scenario.model import Scenario

@@ -13,8 +13,8 @@ from failsim.cluster.migration import find_machine
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.declarations.durations import LIVE_MIGRATION, MIGRATION, START, STOP
 from failsim.history.events import AnyEvent, GroupOwner, ProcessEnded, ProcessStarted
-from failsim.judge.estimate import Unmeasured
 from failsim.judge.outages import Outage
+from failsim.judge.outages.estimate import Unmeasured
 
 
 class Use(NamedTuple):

@@ -25,7 +25,7 @@ from failsim.explore.assumed_settings import with_parameter, with_timing
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.notes import ScenarioNote, summarize_names
-from failsim.judge.upgrade_notes import make_upgrade_note
+from failsim.judge.findings.upgrade_notes import make_upgrade_note
 from failsim.registry import Value
 from failsim.scenario.model import Act, Fault, FaultKind, Scenario
 from failsim.scenario.suite.records import compare_policies

@@ -6,12 +6,12 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from failsim.api import scenario_imported
+from failsim.declarations.risks import accept_risks, parse_accepted
 from failsim.design.edits import describe_edits
 from failsim.design.model import Design
 from failsim.design.requirements import select_classes
 from failsim.design.risks import with_risks
 from failsim.design.search import review
-from failsim.history.risks import accept_risks, parse_accepted
 from failsim.inventory.audit import Audit, audited
 from failsim.inventory.conversion import convert
 from failsim.inventory.model import Cluster, ClusterError

@@ -2,9 +2,9 @@
 
 from collections.abc import Collection, Sequence
 
-from failsim.judge.failure import FailureLine, Subject
-from failsim.judge.failure_wording import Wanted
-from failsim.judge.stored_failures import get_failure, name_failure
+from failsim.judge.failures.failure import FailureLine, Subject
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 

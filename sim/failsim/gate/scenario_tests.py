@@ -12,7 +12,7 @@ from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.runs.token import decode_token, encode_token
 from failsim.gate.known_failures import doubt_excuse, find_excuse, suggest_accepting
 from failsim.history.notes import ScenarioNote, select_assumptions
-from failsim.judge.loss_window import list_window_notes
+from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.result import decide
 from failsim.judge.wording import summarize_names
 from failsim.limits.time_limit import Limits

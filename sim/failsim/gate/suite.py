@@ -26,7 +26,7 @@ from failsim.gate.scenario_tests import (
 )
 from failsim.gate.suite_parts import SharedPart, judge_test, share_parts
 from failsim.history.notes import ScenarioNote
-from failsim.judge.upgrade_notes import UPGRADE
+from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.limits.shared_time import MAX_PARTS, Share, Turns
 from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import log_long_check

@@ -25,8 +25,8 @@ from failsim.gate.known_failures import fails_anyway
 from failsim.gate.scenario_tests import RunSettings, judge_scenario, with_shared_runs
 from failsim.gate.suite_parts import find_test_part, runs_agree
 from failsim.history.events import ResourceState
+from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.outages import Outage
-from failsim.judge.stored_failures import name_failure
 from failsim.judge.verdict import Verdict
 from failsim.results import Run
 from failsim.scenario.cases import with_owner

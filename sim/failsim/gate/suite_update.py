@@ -27,7 +27,7 @@ from failsim.gate.starter_suite import list_outdated, read_templates
 from failsim.gate.suite_limits import Measurement, Measurer
 from failsim.gate.suite_renames import find_renames, rename_rows
 from failsim.gate.suite_weaknesses import Weakness, explain_failure, find_weaknesses
-from failsim.judge.stored_failures import get_failure, name_failure
+from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.judge.wording import format_count
 from failsim.scenario.discovery import load_discovered
 from failsim.scenario.loader import expand_suite_file, load_suite_test

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from failsim.cluster.generation import MINUTE
 from failsim.gate.suite_limits import Measurement
 from failsim.history.events import EventLog
-from failsim.judge.failure import Subject
-from failsim.judge.stored_failures import get_failure, name_failure
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.judge.wording import format_elapsed, inflect, summarize_names
 from failsim.report.next_step import list_causes
 from failsim.scenario.suite.expansion import Test

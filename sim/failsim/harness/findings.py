@@ -12,7 +12,7 @@ from failsim.history.notes import (
     list_accepted,
     make_warning,
 )
-from failsim.judge.application_writes import find_overwrites, list_unprotected_state
+from failsim.judge.fates.application_writes import find_overwrites, list_unprotected_state
 from failsim.judge.verdict import Verdict
 from failsim.registry import as_typed
 

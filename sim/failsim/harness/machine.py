@@ -27,7 +27,7 @@ from failsim.harness.simulation import Simulation
 from failsim.harness.storage.folders import SharedFolder
 from failsim.history.fates import Fate
 from failsim.history.notes import RISKY_SETTING
-from failsim.judge.application_writes import is_unavoidable_loss
+from failsim.judge.fates.application_writes import is_unavoidable_loss
 from failsim.results import Run
 from failsim.syntax.yaml_document import did_you_mean
 

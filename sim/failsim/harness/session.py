@@ -27,7 +27,7 @@ from failsim.harness.storage.folders import Storage
 from failsim.history import events
 from failsim.history.account import Location
 from failsim.json_types import JsonObject
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from failsim.registry import KeyTree, Win32
 from failsim.scenario.loading.dictionaries import to_plain
 from failsim.scenario.loading.registry_calls import RegistryCall, format_call

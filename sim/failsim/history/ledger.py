@@ -12,7 +12,7 @@ Holds:    the ledger keeps its own tree for each place, so registry values carry
 A write is identified by its number, `Write.write`. It enters the `standing` of its node (`_write`). A save copies the
 part below the checkpointed key into an `Image` (`_save_started`), which becomes `newest` once it is stored (`_saved`).
 A restore removes the writes whose data it replaces, reports them as `undone`, and adds those of the image
-(`_restored`). `judge.monitor.Monitor` extends the ledger, and derives the fates from these movements.
+(`_restored`). `judge.tracking.monitor.Monitor` extends the ledger, and derives the fates from these movements.
 """
 
 from __future__ import annotations

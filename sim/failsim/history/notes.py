@@ -8,9 +8,9 @@ from msgspec import to_builtins
 from msgspec.structs import astuple, replace
 
 from failsim.history.events import AnyEvent, Command, DataMovement, ForcedFailover
-from failsim.history.note_wording import Label, NoteParts, read_stored_note
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import Win32
+from failsim.syntax.note_wording import Label, NoteParts, read_stored_note
 
 MAX_LISTED = 10
 """Lists longer than this are summarized."""

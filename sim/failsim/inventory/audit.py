@@ -20,9 +20,9 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from failsim.declarations.resource_types import service_of
+from failsim.declarations.risks import Risk
 from failsim.declarations.service_values import blocks_cluster_service
 from failsim.history import events
-from failsim.history.risks import Risk
 from failsim.inventory.archive import COLLECT_HINT
 from failsim.inventory.model import (
     Cluster,

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator
 
+from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.service_values import SERVICE_VALUES
 from failsim.history.notes import summarize_names
-from failsim.history.risks import Risk, Urgency
 from failsim.inventory.model import Cluster, format_value_path
 from failsim.inventory.replicas import list_groups
 from failsim.inventory.settings import find_witness

@@ -13,8 +13,8 @@ from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, get_context
 from failsim.history.notes import ScenarioNote
 from failsim.history.run_facts import Annotation, Noted
 from failsim.json_types import Frozen
-from failsim.judge.estimate import NO_ESTIMATE, Estimate
-from failsim.judge.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 
 
 class LaterFindings(Frozen):

@@ -5,9 +5,9 @@ from collections.abc import Iterable, Mapping
 from msgspec.structs import replace
 
 from failsim.history.expect import Expect
-from failsim.judge.failure import Failure, Subject
-from failsim.judge.failure_wording import Found
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.failures.failure_wording import Found
+from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times
 

@@ -11,9 +11,9 @@ from functools import lru_cache
 from msgspec import Struct, structs
 
 from failsim.history.run_facts import RunFacts
-from failsim.judge.anomaly_state import AnomalyState
-from failsim.judge.monitor import Monitor
-from failsim.judge.write_record import WriteRecord
+from failsim.judge.tracking.anomaly_state import AnomalyState
+from failsim.judge.tracking.monitor import Monitor
+from failsim.judge.tracking.write_record import WriteRecord
 
 EXCEPTIONS: dict[type, dict[str, str]] = {
     RunFacts: {

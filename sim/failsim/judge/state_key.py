@@ -47,15 +47,15 @@ from failsim.history.ledger import Image, Place
 from failsim.history.notes import select_copy_warnings
 from failsim.history.rejections import Rejection
 from failsim.json_types import Frozen
-from failsim.judge.anomalies import find_torn_steps
-from failsim.judge.anomaly_state import write_group_key
-from failsim.judge.fate import determine_cause, find_deciding_resource
-from failsim.judge.monitor import Monitor
-from failsim.judge.monitor_state import Checkpoint, is_local
-from failsim.judge.own_data import get_statement
+from failsim.judge.fates.fate import determine_cause, find_deciding_resource
+from failsim.judge.fates.own_data import get_statement
+from failsim.judge.findings.anomalies import find_torn_steps
+from failsim.judge.findings.warnings import list_failed_steps
 from failsim.judge.state_fields import freeze_other_fields
-from failsim.judge.warnings import list_failed_steps
-from failsim.judge.write_record import WriteRecord
+from failsim.judge.tracking.anomaly_state import write_group_key
+from failsim.judge.tracking.monitor import Monitor
+from failsim.judge.tracking.monitor_state import Checkpoint, is_local
+from failsim.judge.tracking.write_record import WriteRecord
 from failsim.registry import physical
 
 Names = Mapping[int, tuple[int, int]]
@@ -181,7 +181,7 @@ def _write_content(monitor: Monitor, record: WriteRecord) -> object:
 def _fate_state(monitor: Monitor, record: WriteRecord, *, may_be_listed: bool) -> object:
     """Return what can still affect a write's fate and cause. `may_be_listed`: a checkpoint may be added or return.
 
-    Each return keeps what `failsim.judge.fate` can still read of this record, so the more is settled, the less it has.
+    Each return keeps what `failsim.judge.fates.fate` can still read of this record, so the more is settled, the less it has.
     The cases are: rejected, in the cluster database, replaced, never covered, reverted for a final cause, and open.
     Which registries and images have the write is in `_registry_state`.
     """

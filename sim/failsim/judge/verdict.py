@@ -31,33 +31,23 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import JsonObject
-from failsim.judge.anomalies import anomalies
-from failsim.judge.anomaly_state import Anomaly
-from failsim.judge.application_writes import Overwrite, find_overwrites
-from failsim.judge.availability import Availability, derive_availability
-from failsim.judge.estimate import Estimate
-from failsim.judge.expectations import availability_failures, failures, is_failing_change
-from failsim.judge.explain import explain_write
-from failsim.judge.failure import Failure, Subject, fail_warnings
-from failsim.judge.fate import judge
-from failsim.judge.fixes.advice import Advice, FixRules, describe_next_step
-from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
-from failsim.judge.history_index import HistoryIndex
-from failsim.judge.later_findings import NO_FINDINGS, LaterFindings, attach_findings, read_findings
-from failsim.judge.lost_settings import (
+from failsim.judge.failures.expectations import availability_failures, failures, is_failing_change
+from failsim.judge.failures.failure import Failure, Subject, fail_warnings
+from failsim.judge.failures.step_checks import list_early_checks, list_unintended_errors
+from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.fates.application_writes import Overwrite, find_overwrites
+from failsim.judge.fates.explain import explain_write
+from failsim.judge.fates.fate import judge
+from failsim.judge.fates.write_judgment import Judgment, write_rule_id
+from failsim.judge.findings.anomalies import anomalies
+from failsim.judge.findings.lost_settings import (
     LostSetting,
     find_blamed_commands,
     find_causing_command,
     find_unverified_copies,
     list_lost_settings,
 )
-from failsim.judge.monitor import Monitor, monitor_history
-from failsim.judge.outages import Outage
-from failsim.judge.result import decide, warn_of_truth_test
-from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFIED_COPY
-from failsim.judge.step_checks import list_early_checks, list_unintended_errors
-from failsim.judge.uncertainty import CERTAIN, Uncertainty
-from failsim.judge.warnings import (
+from failsim.judge.findings.warnings import (
     find_removal_warnings,
     find_write_warnings,
     list_failed_steps,
@@ -66,8 +56,18 @@ from failsim.judge.warnings import (
     list_unreached,
     list_unused_answers,
 )
+from failsim.judge.fixes.advice import Advice, FixRules, describe_next_step
+from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
+from failsim.judge.later_findings import NO_FINDINGS, LaterFindings, attach_findings, read_findings
+from failsim.judge.outages import Outage
+from failsim.judge.outages.availability import Availability, derive_availability
+from failsim.judge.outages.estimate import Estimate
+from failsim.judge.result import decide, warn_of_truth_test
+from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFIED_COPY
+from failsim.judge.tracking.anomaly_state import Anomaly
+from failsim.judge.tracking.history_index import HistoryIndex
+from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.judge.wording import MAX_LISTED
-from failsim.judge.write_judgment import Judgment, write_rule_id
 from failsim.registry import KeyPath, KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
 

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 
 from failsim.history.fates import AnomalyKind
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import format_failure_briefly
 from failsim.judge.outages import Outage
-from failsim.judge.stored_failures import format_failure_briefly
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock, format_count
 from failsim.log_text import blank_unprintable

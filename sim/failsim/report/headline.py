@@ -3,9 +3,9 @@
 from collections.abc import Collection
 from typing import NamedTuple
 
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.shown_failures import merge_failures, state_failure, word_failure
-from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 from failsim.report.next_step import list_causes
 from failsim.report.picture.opening import find_opening

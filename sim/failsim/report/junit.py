@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree
 
-from failsim.judge.failure import Failure, Subject
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.shown_failures import word_failure
-from failsim.judge.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
 from failsim.report.availability.run import report_availability

@@ -30,7 +30,7 @@ from failsim.history.account import (
     Location,
 )
 from failsim.history.fates import Fate
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
 from failsim.judge.shown_failures import merge_failures, name_expectation, word_failure
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, inflect

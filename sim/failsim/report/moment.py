@@ -12,7 +12,7 @@ from failsim.history import events
 from failsim.history.events import cell
 from failsim.history.ledger import Image, Place
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.history_index import CheckpointSpan, HistoryIndex
+from failsim.judge.tracking.history_index import CheckpointSpan, HistoryIndex
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath, KeyTree, as_typed, overlap, physical

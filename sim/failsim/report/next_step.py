@@ -7,7 +7,7 @@ Holds:    a next step is a change with which a rerun passed, or a command that g
           expectation. A lost registry change has its own tested fix.
 """
 
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
 from failsim.judge.outages import Diagnosis
 from failsim.judge.verdict import Verdict
 from failsim.report.picture.opening import find_opening

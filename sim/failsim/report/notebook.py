@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from failsim.history.fates import Fate
-from failsim.judge.loss_picture import LossPicture, read_picture
+from failsim.judge.loss_windows.loss_picture import LossPicture, read_picture
 from failsim.judge.verdict import Verdict, WriteGroup, WriteVerdict
 from failsim.judge.wording import RESULT_WORDS, format_clock, format_release
 from failsim.report.availability.explored import describe_explored

@@ -13,10 +13,10 @@ from msgspec.structs import replace
 from failsim.history.expect import ExpectedRole
 from failsim.history.service_state import ObservedState
 from failsim.json_types import Frozen
-from failsim.judge.estimate import NO_ESTIMATE, Estimate
-from failsim.judge.estimate_wording import format_range
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
 from failsim.judge.outages import Outage
+from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
+from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.parts import Phrase, list_kinds
 from failsim.judge.outages.phases import list_phases
 from failsim.judge.verdict import Verdict

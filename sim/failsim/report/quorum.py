@@ -10,8 +10,8 @@ from failsim.history import events
 from failsim.history.ledger import get_context
 from failsim.history.run_facts import RunContext
 from failsim.history.service_state import ServiceState
-from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import format_count, summarize_names
 from failsim.registry import KeyPath
 

@@ -10,7 +10,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from failsim.judge.range_wording import UNBOUNDED, describe_offset, describe_range
+from failsim.judge.loss_windows.range_wording import UNBOUNDED, describe_offset, describe_range
 from failsim.judge.wording import describe_choice
 
 Point = tuple[float, float]

@@ -10,6 +10,7 @@ from typing import Any, Self
 from msgspec import convert, to_builtins
 from msgspec.structs import replace
 
+from failsim.declarations.client_waits import group_client_waits
 from failsim.history.account import (
     CONDITIONAL,
     DISPUTED,
@@ -20,9 +21,7 @@ from failsim.history.account import (
     UNNOTICED_FAULT,
     Location,
 )
-from failsim.history.client_waits import group_client_waits
 from failsim.history.expect import Expect
-from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import (
     REJECTED_COMMAND,
     SCRIPT_ERROR,
@@ -33,8 +32,14 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject, encode_text
-from failsim.judge.estimate import DowntimeRange
-from failsim.judge.estimate_wording import (
+from failsim.judge.failures.failure import fail_warnings
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.findings.upgrade_notes import explain_new_warnings
+from failsim.judge.findings.warnings import REJECTED_STEP_ADVICE, describe_losses
+from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
+from failsim.judge.outages.estimate import DowntimeRange
+from failsim.judge.outages.estimate_wording import (
     DEFAULT_COVERAGE,
     REGRESSION_LIMITS,
     advise_measuring,
@@ -42,14 +47,8 @@ from failsim.judge.estimate_wording import (
     describe_ranges,
     describe_stated,
 )
-from failsim.judge.failure import fail_warnings
-from failsim.judge.failure_wording import Wanted
-from failsim.judge.loss_picture import list_explained, read_picture
 from failsim.judge.shown_failures import merge_failures, name_misplaced_role, word_failure
-from failsim.judge.stored_failures import get_failure
-from failsim.judge.upgrade_notes import explain_new_warnings
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import REJECTED_STEP_ADVICE, describe_losses
 from failsim.judge.wording import RESULT_WORDS, format_count, inflect, join_with_and, summarize_names
 from failsim.report.account import describe_failing_warnings, note_assumptions
 from failsim.report.availability.document import get_availability, get_roles, read_ranges
@@ -59,6 +58,7 @@ from failsim.report.last_line import count_expectations, get_run_result, summari
 from failsim.report.next_step import list_causes, suggest_next_step
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
+from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.reason import get_kind
 from failsim.syntax.reason_wording import WORDINGS
 

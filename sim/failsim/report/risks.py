@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from rich.console import Console
 
-from failsim.history.risks import Risk, Urgency
+from failsim.declarations.risks import Risk, Urgency
 from failsim.report.console.terminal import print_paragraph
 from failsim.report.page.escaping import escape_html
 

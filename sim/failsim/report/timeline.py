@@ -18,8 +18,8 @@ from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import Ledger, Place
 from failsim.json_types import Frozen
-from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import find_settled_end
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.registry import EMPTY, KeyPath, Value, physical

@@ -19,7 +19,6 @@ from failsim.declarations import assumptions
 from failsim.declarations.properties import Situation
 from failsim.declarations.service_values import SERVICE_VALUES, is_unsimulated_block
 from failsim.declarations.settings import SINCE, check_private_value, default_value, effective_value, has_setting
-from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import (
     AMBIGUOUS_INPUT,
     ASSUMED_SETTING,
@@ -42,6 +41,7 @@ from failsim.scenario.loading.source import NO_SETTINGS, alike, as_item_list, en
 from failsim.scenario.placement_warnings import list_address_warnings, list_owner_warnings
 from failsim.scenario.unused_settings import list_unused_settings
 from failsim.sql_server.instance import find_instances
+from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.yaml_document import InputWarning, YamlNode
 
 _VOTES = ("quorum.dynamic", "quorum.dynamic_witness", "quorum.without_vote", "quorum.lower_priority")

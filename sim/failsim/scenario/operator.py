@@ -4,7 +4,6 @@ from collections.abc import Iterator
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Span, Window
-from failsim.history.note_wording import Label, NoteParts
 from failsim.history.notes import (
     IGNORED_SETTING,
     POSSIBLE_DATA_LOSS,
@@ -15,6 +14,7 @@ from failsim.history.notes import (
 )
 from failsim.json_types import Frozen
 from failsim.scenario.times import UNITS
+from failsim.syntax.note_wording import Label, NoteParts
 
 _UNUSED = "this command ignores 'operator'. It applies to 'run', 'check' and 'sweep'."
 UNUSED = make_note(IGNORED_SETTING, "operator", NoteParts(Label.NOTE, _UNUSED))

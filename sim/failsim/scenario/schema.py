@@ -15,11 +15,11 @@ from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.declarations.faults import WITNESS_FAULTS
 from failsim.declarations.resource_types import SHARED_VOLUME
+from failsim.declarations.risks import NAMED_RISK, RISK_RULES
 from failsim.declarations.settings import ONLY_IN_DEFAULTS
 from failsim.history.expect import Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.history.notes import WARNING_CODES
-from failsim.history.risks import NAMED_RISK, RISK_RULES
 from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import TIME_PATTERN

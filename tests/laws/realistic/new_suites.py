@@ -18,8 +18,8 @@ import failsim
 from failsim.cli.init import init
 from failsim.explore.checker.search import StopSearch
 from failsim.gate.scenario_tests import RunSettings, judge_scenario
-from failsim.judge.failure_wording import Found, Wanted
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.failure_wording import Found, Wanted
+from failsim.judge.failures.stored_failures import get_failure
 from tests.laws.realistic.clusters import draw_layout, draw_registry
 
 BRANCHES = 300

@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Iterable
 
 from msgspec.structs import replace
 
+from failsim.declarations.risks import Risk, Urgency, accept_risks
 from failsim.design.edits import simulate_edits
 from failsim.design.failures import Failure, Kind
 from failsim.design.results import Survival
@@ -13,7 +14,6 @@ from failsim.design.risks.dependencies import find_dependency_risks
 from failsim.design.risks.failures import QUORUM, list_failure_risks
 from failsim.design.risks.margins import find_margins
 from failsim.design.risks.standby import find_blocked_services, find_start_risks
-from failsim.history.risks import Risk, Urgency, accept_risks
 from failsim.scenario.model import Scenario
 
 FINDERS: tuple[Callable[[Scenario], Iterable[Risk]], ...] = (

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.votes import Model
+from failsim.declarations.risks import Risk, Urgency
 from failsim.design.failures import Combination, Failure, Kind, settle_time
 from failsim.design.parts import find_quorum_part, split_design
 from failsim.design.results import Answer, Survives
@@ -19,7 +20,6 @@ from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.expect import Expect, ExpectedRole
 from failsim.history.notes import RISKY_SETTING, select_warnings, summarize_names
-from failsim.history.risks import Risk, Urgency
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.judge.wording import inflect
 from failsim.scenario.loader import NO_FILE

@@ -7,11 +7,11 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.votes import Model
+from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.design.failures import Failure, Kind, Order
 from failsim.design.results import Answer, Survival, Survives
 from failsim.driver.core.witness_holder import CORE_GROUP
-from failsim.history.risks import Risk, Urgency
 from failsim.judge.outages.parts import THEN, Part, Phrase, list_kinds
 from failsim.judge.wording import inflect, join_with_and
 from failsim.scenario.suite.subjects import fails_over, list_resources

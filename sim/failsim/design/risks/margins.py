@@ -15,9 +15,9 @@ from failsim.cluster.profile import shortest
 from failsim.cluster.resource import RESTART_THEN_FAIL_OVER
 from failsim.cluster.state import ClusterState, initial_cluster
 from failsim.declarations.defaults import NEVER
+from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.settings import effective_value, has_setting, stored_value
 from failsim.history.notes import summarize_names
-from failsim.history.risks import Risk, Urgency
 from failsim.json_types import Frozen
 from failsim.judge.wording import format_count, format_elapsed
 from failsim.scenario.model import Scenario

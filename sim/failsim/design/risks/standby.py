@@ -14,6 +14,7 @@ from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import pending_timeout, resource_property
 from failsim.cluster.state import initial_cluster
 from failsim.commands.requests import FOREVER, Command, GroupVerb, OnGroup, Shell
+from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.service_values import SERVICE_VALUES, is_unsimulated_block, read_start_type
 from failsim.declarations.type_specs import CLIENT_ADDRESSES
 from failsim.design.failures import settle_time
@@ -25,7 +26,6 @@ from failsim.explore.parts.influence import depends_on_registry
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.events import ProcessEnded
 from failsim.history.notes import summarize_names
-from failsim.history.risks import Risk, Urgency
 from failsim.scenario.model import Act, Do, Fault, FaultKind, Scenario, Step
 
 

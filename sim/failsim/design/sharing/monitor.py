@@ -8,7 +8,7 @@ from failsim.design.sharing.queue import TRANSFERS
 from failsim.explore.checker.downtime import AvailabilityMonitor
 from failsim.explore.checker.zone import Zone
 from failsim.history import events
-from failsim.judge.availability import Availability
+from failsim.judge.outages.availability import Availability
 
 
 class Sharing(Struct):

@@ -17,10 +17,10 @@ from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.properties import crosses_subnets, list_assumed_thresholds
 from failsim.cluster.state import ClusterState, NodeStatus
 from failsim.declarations import assumptions
+from failsim.declarations.client_waits import note_client_wait
 from failsim.declarations.faults import BLOCKING, CABLES, DISK, LINKS, SHARE, Impact, kinds_of, kinds_with
 from failsim.declarations.properties import Situation
 from failsim.driver.core.world import World
-from failsim.history.client_waits import note_client_wait
 from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.scenario.client_waits import list_client_waits, read_dns_settings
 from failsim.scenario.data_disks import list_disk_notes

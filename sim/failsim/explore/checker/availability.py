@@ -48,10 +48,10 @@ from failsim.explore.runs.outcome import QUORUM, describe_problems
 from failsim.explore.runs.rerun import RunResult, make_token
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.availability import Availability
-from failsim.judge.expectations import availability_failures
-from failsim.judge.failure import Failure
-from failsim.judge.failure_wording import Wanted
+from failsim.judge.failures.expectations import availability_failures
+from failsim.judge.failures.failure import Failure
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.outages.availability import Availability
 
 
 class Guarantee(Frozen):

@@ -29,11 +29,11 @@ from failsim.history.events import AnyEvent, Begin
 from failsim.history.expect import Expect
 from failsim.history.notes import ScenarioNote
 from failsim.history.service_state import ServiceState
-from failsim.judge.availability import Availability, summarize_role
-from failsim.judge.expectations import availability_failures
-from failsim.judge.monitor import Monitor
+from failsim.judge.failures.expectations import availability_failures
 from failsim.judge.outages import Outage, OutageCause
+from failsim.judge.outages.availability import Availability, summarize_role
 from failsim.judge.state_fields import EXCEPTIONS
+from failsim.judge.tracking.monitor import Monitor
 
 Key = TypeVar("Key")
 

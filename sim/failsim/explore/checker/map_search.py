@@ -34,8 +34,8 @@ from failsim.explore.checker.state_merging import MergedState, MergingSearch, fo
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.runs.accounts import MergedAccounts
-from failsim.judge.failure_wording import Wanted
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.failures.stored_failures import get_failure
 
 REDUCTIONS = frozenset({Reduction.STATES, Reduction.TIES, Reduction.WRITES})
 """Those that lose no time of a window. `symmetry` would drop the late times of an optional fault."""

@@ -1,6 +1,6 @@
 """Bounds on the longest outage and on the number of outages, for all runs of a zone.
 
-`edges` are the times at which a role went down and came back, alternately. As in `judge.availability`, a state that
+`edges` are the times at which a role went down and came back, alternately. As in `judge.outages.availability`, a state that
 lasts no time does not count. So two outages are one in the runs in which the second starts just as the first ends.
 
 Checked:  `tests/laws/test_outage_limits.py`.
@@ -13,8 +13,8 @@ from itertools import pairwise
 from failsim.explore.checker.symbolic_time import Instant
 from failsim.explore.checker.zone import Zone
 from failsim.history.expect import Expect
-from failsim.judge.availability import Availability, RoleAvailability
-from failsim.judge.failure_wording import Wanted
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.outages.availability import Availability, RoleAvailability
 
 Figures = dict[tuple[Wanted, str], int]
 """The longest outage (`Wanted.OUTAGE`) and the number of outages (`Wanted.OUTAGES`) of each role that limits either."""

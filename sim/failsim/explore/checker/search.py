@@ -50,8 +50,8 @@ from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.history.events import AnyEvent
-from failsim.judge.anomalies import find_unsorted_anomalies
-from failsim.judge.monitor import Monitor
+from failsim.judge.findings.anomalies import find_unsorted_anomalies
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import inflect
 from failsim.registry import KeyTree

@@ -31,8 +31,8 @@ from failsim.explore.checker.search_position import STEP
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
-from failsim.judge.failure_wording import Wanted
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 
 T = TypeVar("T")

@@ -42,7 +42,7 @@ from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.pinned_scenario import build_choices_section
 from failsim.explore.runs.rerun import RunResult, collect_result, run_scenario
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from failsim.scenario.cases import get_failing_node
 from failsim.scenario.model import After, Do, Fault, May, Scenario
 from failsim.simulated.backend import SimulatedBackend

@@ -31,10 +31,10 @@ from failsim.explore.checker.symbolic_time import Instant, instant
 from failsim.explore.checker.zone import FINITE_LIMIT
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.history.fates import Cause
-from failsim.judge.fate import find_deciding_resource
-from failsim.judge.losses import Loss, Losses
+from failsim.judge.fates.fate import find_deciding_resource
+from failsim.judge.loss_windows.losses import Loss, Losses
+from failsim.judge.tracking.write_record import QUORUM, WriteRecord
 from failsim.judge.verdict import Verdict
-from failsim.judge.write_record import QUORUM, WriteRecord
 from failsim.scenario.model import After, Fault
 
 DISTURBANCE = "may/1/at/1"

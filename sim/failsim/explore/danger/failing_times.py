@@ -35,9 +35,9 @@ from failsim.explore.runs.deviations import describe_axis, describe_optional_fau
 from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
 from failsim.explore.runs.outcome import list_fates, summarize_outcome
 from failsim.explore.runs.token import decode_token
-from failsim.judge.expectations import availability_failures
-from failsim.judge.range_wording import describe_offset, describe_range
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.expectations import availability_failures
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.loss_windows.range_wording import describe_offset, describe_range
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds
 from failsim.scenario.model import Scenario

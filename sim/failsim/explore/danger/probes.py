@@ -12,7 +12,7 @@ from failsim.explore.danger.result import FaultRun, Moment
 from failsim.explore.runs.deviations import describe_optional_fault, name_step
 from failsim.explore.runs.rerun import RunResult, collect_result, make_token
 from failsim.json_types import Frozen
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Do, Period, Scenario, Script, Step
 from failsim.simulated.backend import SimulatedBackend

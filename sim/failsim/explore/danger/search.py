@@ -22,7 +22,7 @@ from failsim.explore.danger.result import Danger, WorstDowntime
 from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.pinned_scenario import ALTERNATIVES
 from failsim.explore.runs.token import decode_token
-from failsim.judge.loss_window import list_accepted_failures
+from failsim.judge.loss_windows.loss_window import list_accepted_failures
 from failsim.scenario.model import Period, Scenario
 
 EFFORT, REPEATS = 2_000, 2

@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 from failsim.history.events import Change
 from failsim.history.questions import FAILS
+from failsim.judge.findings.warnings import Removal, list_permanent_removals
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import Removal, list_permanent_removals
 from failsim.registry import KeyTree, Value, overlap, physical
 from failsim.scenario.model import Scenario
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from failsim.commands.requests import OnGroup, OnNode, OnResource, OnService
 from failsim.explore.repair.counterfactual import LossCase, find_step_index
 from failsim.history.fates import Cause, Fate
-from failsim.judge.write_record import ONLINE
+from failsim.judge.tracking.write_record import ONLINE
 from failsim.scenario.model import After, Do, Step
 
 AT_MOST = 5

@@ -18,9 +18,9 @@ from failsim.history.fates import Fate
 from failsim.judge.fixes.advice import starts_failed_resource
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
+from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
-from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import At, Do, Scenario
 
 NEAREST_TIMES = 20

@@ -17,9 +17,9 @@ from failsim.explore.runs.alternatives import judge_alternatives
 from failsim.explore.runs.deadline import require_time
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.account import NO_ELEMENTS, STOPPED
-from failsim.judge.lost_settings import find_unverified_copies
+from failsim.judge.findings.lost_settings import find_unverified_copies
+from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import Scenario
 
 Place = tuple[str, str | None]

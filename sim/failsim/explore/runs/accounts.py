@@ -15,9 +15,9 @@ from failsim.history.notes import ScenarioNote, select_assumptions, select_copy_
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import JsonObject
-from failsim.judge.monitor import Monitor
-from failsim.judge.warnings import list_failed_steps, list_unchecked_state
-from failsim.judge.write_warnings import WriteWarning
+from failsim.judge.findings.warnings import list_failed_steps, list_unchecked_state
+from failsim.judge.tracking.monitor import Monitor
+from failsim.judge.tracking.write_warnings import WriteWarning
 
 LocatedWarning = tuple[Location | None, WriteWarning]
 

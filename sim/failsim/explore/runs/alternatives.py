@@ -18,7 +18,7 @@ from failsim.driver.core.choices import PinnedSource
 from failsim.explore.runs.nothing_checked import judge_only_case
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.account import Status
-from failsim.judge.uncertainty import CERTAIN, Fact, Finding, Summary, Uncertainty, compare
+from failsim.judge.failures.uncertainty import CERTAIN, Fact, Finding, Summary, Uncertainty, compare
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, overlap, physical
 from failsim.scenario.cases import with_holders

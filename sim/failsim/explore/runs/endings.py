@@ -4,7 +4,7 @@ from msgspec import Struct, field
 
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
-from failsim.judge.monitor import Monitor
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
 
 

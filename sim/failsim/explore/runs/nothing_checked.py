@@ -9,9 +9,9 @@ from typing import NamedTuple
 from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status, find_suppression, may_write_registry
 from failsim.history.expect import Invariant
 from failsim.history.notes import SCRIPT_ERROR, ScenarioNote
-from failsim.judge.monitor import Monitor
+from failsim.judge.findings.warnings import list_failed_steps
 from failsim.judge.rule_ids import NOT_REACHED
-from failsim.judge.warnings import list_failed_steps
+from failsim.judge.tracking.monitor import Monitor
 from failsim.scenario.model import Scenario
 from failsim.syntax.reason import Reason, as_variant, get_kind
 

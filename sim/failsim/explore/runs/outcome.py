@@ -20,11 +20,11 @@ from failsim.history.events import QuorumOwner
 from failsim.history.fates import Cause, Fate
 from failsim.history.notes import IGNORED_SETTING, ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.availability import Availability, RoleAvailability
+from failsim.judge.findings.warnings import list_failed_steps, list_unchecked_state, list_unreached
+from failsim.judge.outages.availability import Availability, RoleAvailability
 from failsim.judge.outages.parts import FaultsAndEffect, describe_parts, separate_faults
 from failsim.judge.outages.phases import select_events
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import list_failed_steps, list_unchecked_state, list_unreached
 from failsim.scenario.model import Scenario
 
 QUORUM = ""

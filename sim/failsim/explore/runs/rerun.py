@@ -22,8 +22,8 @@ from failsim.history.events import AnyEvent, Begin
 from failsim.history.facts import facts_digest
 from failsim.history.jsonl import digest
 from failsim.json_types import Frozen
-from failsim.judge.monitor import Monitor
-from failsim.judge.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import list_digests, load
 from failsim.scenario.matrix import split_variant

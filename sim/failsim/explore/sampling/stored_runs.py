@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from failsim.explore.runs.outcome import Outcome, SeedBatch, SweepJob
-from failsim.judge.stored_failures import format_failure_briefly
+from failsim.judge.failures.stored_failures import format_failure_briefly
 
 
 def normalize_wording(outcome: Outcome) -> Outcome:

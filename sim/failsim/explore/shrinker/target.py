@@ -8,11 +8,11 @@ from failsim.cluster.membership import QUORUM_LOST
 from failsim.history import events
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge import failure as records
-from failsim.judge.failure import Subject
-from failsim.judge.fate import judge
-from failsim.judge.monitor import Monitor
+from failsim.judge.failures import failure as records
+from failsim.judge.failures.failure import Subject
+from failsim.judge.fates.fate import judge
 from failsim.judge.outages import Outage, OutageCause
+from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
 
 Expected = JsonObject

@@ -12,8 +12,8 @@ If several resources checkpoint the key, the fix uses one for which no later eve
 returns commands. Each procedure gets a `_FixCase`, and returns no commands if it does not apply.
 
 Never:    a checkpoint on a machine-wide key (`failsim.judge.fixes.machine_keys`), a start of a resource that is Failed,
-          commands that make an implicit delete permanent (`failsim.judge.implicit_deletes`), or a checkpoint that is
-          added from a copy that may be out of date (`failsim.judge.lost_settings`).
+          commands that make an implicit delete permanent (`failsim.judge.fates.implicit_deletes`), or a checkpoint that is
+          added from a copy that may be out of date (`failsim.judge.findings.lost_settings`).
 Limit:    with the fix, a rejected command may succeed and revert the change. `_may_be_reverted` finds the simple cases.
 """
 
@@ -31,23 +31,23 @@ from failsim.history.events import Change
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.fate import judge
+from failsim.judge.fates.fate import judge
+from failsim.judge.fates.implicit_deletes import ImplicitDeletes
+from failsim.judge.fates.outdated_backups import find_backup_fix
+from failsim.judge.fates.startup_parameters import has_other_parameters
+from failsim.judge.fates.uniform_values import find_nodes_lacking_write
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.new_checkpoints import NewCheckpoints
 from failsim.judge.fixes.node_identity import classify_write, is_misplaced_identity
 from failsim.judge.fixes.suggested_cluster_commands import COMMAND_WRITERS, CommandWriter
 from failsim.judge.fixes.suggested_writes import is_masked, select_top_level_writes
 from failsim.judge.fixes.what_if import EDIT_DURATION, WhatIfEdit, postpone_events, would_survive
-from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
-from failsim.judge.implicit_deletes import ImplicitDeletes
-from failsim.judge.key_owners import find_service_resource, is_root_of_service
-from failsim.judge.monitor_state import is_local
-from failsim.judge.outdated_backups import find_backup_fix
-from failsim.judge.startup_parameters import has_other_parameters
-from failsim.judge.uniform_values import find_nodes_lacking_write
+from failsim.judge.nodes.key_owners import find_service_resource, is_root_of_service
+from failsim.judge.tracking.history_index import ONLINE_OR_STARTING, HistoryIndex
+from failsim.judge.tracking.monitor_state import is_local
+from failsim.judge.tracking.write_record import ONLINE, PENDING
+from failsim.judge.tracking.write_warnings import find_unknown_vendor_key
 from failsim.judge.wording import MAX_LISTED, summarize_names
-from failsim.judge.write_record import ONLINE, PENDING
-from failsim.judge.write_warnings import find_unknown_vendor_key
 from failsim.registry import KeyPath, Win32, as_typed, physical
 from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key

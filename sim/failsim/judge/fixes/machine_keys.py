@@ -8,7 +8,7 @@ Assumed:  rows marked `ASSUMED` are settings of the whole operating system. No d
 """
 
 from failsim.declarations.service_values import SERVICES
-from failsim.judge.key_owners import is_root_of_service
+from failsim.judge.nodes.key_owners import is_root_of_service
 from failsim.registry import KeyPath, overlap, physical
 
 ASSUMED = "assumed"

@@ -9,10 +9,10 @@ from itertools import islice, pairwise
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.judge.fate import judge
+from failsim.judge.fates.fate import judge
+from failsim.judge.fates.uniform_values import find_nodes_lacking_write
 from failsim.judge.fixes.node_identity import classify_value, classify_write
-from failsim.judge.history_index import HistoryIndex
-from failsim.judge.uniform_values import find_nodes_lacking_write
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.registry import KeyPath, diff
 
 

@@ -9,9 +9,9 @@ from enum import IntEnum
 
 from failsim.history.events import Write
 from failsim.history.fates import Cause
-from failsim.judge.fate import judge
+from failsim.judge.fates.fate import judge
 from failsim.judge.fixes.machine_keys import is_machine_wide
-from failsim.judge.history_index import HistoryIndex
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.registry import KeyPath, KeyTree, Type, Value
 from failsim.syntax import lazy_re as re
 

@@ -33,9 +33,9 @@ from failsim.history.events import (
 )
 from failsim.history.ledger import PREPARED_TRIGGERS, Ledger
 from failsim.json_types import Frozen
-from failsim.judge.fate import find_holding_checkpoint
+from failsim.judge.fates.fate import find_holding_checkpoint
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
-from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
+from failsim.judge.tracking.history_index import ONLINE_OR_STARTING, HistoryIndex
 from failsim.registry import EMPTY, KeyPath, Win32, physical
 
 EDIT_DURATION = 60_000_000

@@ -1,4 +1,4 @@
-"""Outages and their explanations. `failsim.judge.availability` finds when they start and end."""
+"""Outages and their explanations. `failsim.judge.outages.availability` finds when they start and end."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

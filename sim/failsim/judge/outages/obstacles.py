@@ -13,9 +13,9 @@ from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.settings import SETTINGS, ObjectKind, Setting, effective_value
 from failsim.history import events
 from failsim.history.events import AnyEvent
+from failsim.judge.nodes.role_owners import read_limits
 from failsim.judge.outages import Obstacle, ObstacleKind, Quarantine
 from failsim.judge.outages.parts import Part, Phrase
-from failsim.judge.role_owners import read_limits
 from failsim.registry import KeyTree
 
 QUARANTINED = 1672

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from failsim.files.csv_text import Cell
-from failsim.judge.availability import Availability, RoleAvailability
+from failsim.judge.outages.availability import Availability, RoleAvailability
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock, format_count
 from failsim.report.availability.run import summarize_availability

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from failsim.judge.estimate import DowntimeRange
+from failsim.judge.outages.estimate import DowntimeRange
 
 Document = Mapping[str, Any]
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from math import ceil
 from typing import NamedTuple
 
-from failsim.judge.estimate_wording import describe_coverage
+from failsim.judge.outages.estimate_wording import describe_coverage
 from failsim.judge.wording import format_clock, format_count, format_seconds
 from failsim.report.availability.document import Document, get_availability, read_ranges
 from failsim.report.availability.fault_sets import group_by_faults

@@ -4,10 +4,10 @@ import re
 from collections.abc import Callable, Container, Iterator, Sequence
 
 from failsim.history import events
-from failsim.judge.availability import Availability, RoleAvailability, derive_availability
-from failsim.judge.estimate import NO_ESTIMATE, Estimate
-from failsim.judge.estimate_wording import format_range
 from failsim.judge.outages import Outage, OutageCause, Quarantine
+from failsim.judge.outages.availability import Availability, RoleAvailability, derive_availability
+from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
+from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.parts import Part, Phrase, list_kinds, split_faults
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock, format_count, inflect, summarize_names

@@ -2,7 +2,7 @@
 
 from rich.console import Console
 
-from failsim.history.risks import Urgency
+from failsim.declarations.risks import Urgency
 from failsim.inventory.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.judge.wording import format_count, join_with_and
 from failsim.registry import Value, as_typed

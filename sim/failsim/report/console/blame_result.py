@@ -6,7 +6,7 @@ from rich.console import Console
 from rich.text import Text
 
 from failsim.json_types import JsonObject
-from failsim.judge.failure_wording import MASKED
+from failsim.judge.failures.failure_wording import MASKED
 from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING, format_count

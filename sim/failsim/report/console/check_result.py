@@ -12,11 +12,11 @@ from rich.console import Console
 from failsim.history.expect import Expect
 from failsim.history.notes import UNMEASURED_DURATION
 from failsim.json_types import JsonObject
-from failsim.judge.estimate_wording import advise_measuring
-from failsim.judge.failure import Failure, Subject
-from failsim.judge.failure_wording import Found, Wanted
-from failsim.judge.loss_picture import read_picture
-from failsim.judge.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.failures.failure_wording import Found, Wanted
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.loss_windows.loss_picture import read_picture
+from failsim.judge.outages.estimate_wording import advise_measuring
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, convert_long_times, describe_choice, format_count, format_seconds
 from failsim.report.availability.document import get_roles, read_ranges

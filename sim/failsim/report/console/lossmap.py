@@ -11,7 +11,7 @@ from rich.text import Text
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
-from failsim.judge.loss_picture import LossPicture, format_cell, list_explained, read_picture
+from failsim.judge.loss_windows.loss_picture import LossPicture, format_cell, list_explained, read_picture
 from failsim.judge.wording import format_seconds
 from failsim.report.console.exploration_summary import is_expected_loss
 from failsim.report.console.terminal import STYLES, choose_symbols, make_printable, print_item, print_paragraph

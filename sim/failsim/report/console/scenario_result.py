@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from rich.console import Console
 
 from failsim.history.notes import ACCEPTED_WARNING, DEFAULT_RELEASE, IGNORED_SETTING, RISKY_SETTING, ScenarioNote
-from failsim.judge.estimate import DowntimeRange
-from failsim.judge.estimate_wording import advise_measuring
+from failsim.judge.outages.estimate import DowntimeRange
+from failsim.judge.outages.estimate_wording import advise_measuring
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
-from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import QUORUM_LOST
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, format_elapsed, summarize_names
 from failsim.registry import physical

@@ -12,7 +12,7 @@ from matplotlib.patches import Patch, Polygon, Rectangle
 from matplotlib.ticker import MaxNLocator
 
 from failsim.json_types import Frozen
-from failsim.judge.loss_picture import Cell, LossPicture, format_cell
+from failsim.judge.loss_windows.loss_picture import Cell, LossPicture, format_cell
 from failsim.judge.wording import format_elapsed
 from failsim.report.colors import COLOURS, GREY, PALE, SKY, YELLOW
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped

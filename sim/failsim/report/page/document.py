@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
-from failsim.judge.estimate import NO_ESTIMATE
+from failsim.judge.outages.estimate import NO_ESTIMATE
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_elapsed, format_release

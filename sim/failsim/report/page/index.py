@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from msgspec import to_builtins
 
-from failsim.judge.estimate_wording import REGRESSION_LIMITS, advise_measuring, format_range, format_rounded
+from failsim.judge.outages.estimate_wording import REGRESSION_LIMITS, advise_measuring, format_range, format_rounded
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.report.expected_failure import combine_marked, count_results

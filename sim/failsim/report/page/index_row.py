@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from failsim.judge.estimate import DowntimeRange
+from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_count, inflect, summarize_names
 from failsim.report.expected_failure import MarkedResult

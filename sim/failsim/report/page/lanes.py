@@ -16,7 +16,7 @@ from failsim.declarations.faults import CABLES, DISK, LINKS, SHARE, kinds_of
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.json_types import JsonObject
-from failsim.judge.history_index import HistoryIndex
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.registry import KeyPath
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.quorum import has_votes, name_witness

@@ -1,6 +1,6 @@
 """The picture of when an edit is lost as an HTML table, for pages and notebooks. `loss-table.css` gives it colors."""
 
-from failsim.judge.loss_picture import LossPicture, format_cell
+from failsim.judge.loss_windows.loss_picture import LossPicture, format_cell
 from failsim.report.page.escaping import escape_html
 
 

@@ -15,7 +15,7 @@ from failsim.history import events
 from failsim.history.events import AnyEvent, cell
 from failsim.history.ledger import DATABASE, Image, Ledger, Place
 from failsim.json_types import JsonObject
-from failsim.judge.history_index import HistoryIndex
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import format_clock
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff, overlap, physical, type_name, upcase
 from failsim.report.page.escaping import escape_invisible

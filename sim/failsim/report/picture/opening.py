@@ -10,8 +10,8 @@ from msgspec.structs import replace
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen
-from failsim.judge.failure import Failure, Subject
-from failsim.judge.failure_wording import Wanted
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.outages.parts import describe_parts, walk_parts
 from failsim.judge.shown_failures import state_failure, word_failure

@@ -5,9 +5,9 @@ from itertools import starmap
 
 import msgspec
 
-from failsim.history.risks import Risk
+from failsim.declarations.risks import Risk
 from failsim.json_types import JsonObject
-from failsim.judge.loss_picture import LossPicture
+from failsim.judge.loss_windows.loss_picture import LossPicture
 from failsim.judge.wording import RESULT_WORDS
 from failsim.report.page.answer import render_list, render_notes
 from failsim.report.page.document import embed_json, fill_template, read_asset

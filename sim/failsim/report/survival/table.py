@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from failsim.history.risks import Risk
+from failsim.declarations.risks import Risk
 from failsim.report.result_summary import Summary
 
 BEST_CHANGE, OTHER_CHANGES, WHY_NOT = "Best change", "Other changes", "Why not"

@@ -13,11 +13,11 @@ from failsim.history.account import Location
 from failsim.history.events import Change, Write
 from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger
-from failsim.judge.fate import find_unedited_nodes
-from failsim.judge.uniform_values import find_nodes_lacking_write
+from failsim.judge.fates.fate import find_unedited_nodes
+from failsim.judge.fates.uniform_values import find_nodes_lacking_write
+from failsim.judge.tracking.write_record import get_written_data
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import summarize_names
-from failsim.judge.write_record import get_written_data
 from failsim.registry import Value, as_typed, physical
 from failsim.registry.placeholders import CURRENT_VALUE, PROGRAM_VALUE, contains_unknown
 from failsim.registry.unknown_text import show_unknown

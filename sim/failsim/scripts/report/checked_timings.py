@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
-from failsim.judge.loss_window import LossWindow
-from failsim.judge.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.loss_windows.loss_window import LossWindow
 from failsim.judge.verdict import Verdict
 
 

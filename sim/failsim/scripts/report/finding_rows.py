@@ -10,10 +10,10 @@ from rich.text import Text
 from failsim.commands.reasons import DECLARE_KEY
 from failsim.history.account import DISPUTED, MISSING_INPUT, Entry, Location
 from failsim.history.fates import Fate
-from failsim.judge.failure import Subject
-from failsim.judge.outdated_copies import OUTDATED_BACKUP
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.uncertainty import Uncertainty
 from failsim.judge.rule_ids import LOST_SETTING, UNFINISHED, entry_rule_id
-from failsim.judge.uncertainty import Uncertainty
+from failsim.judge.tracking.outdated_copies import OUTDATED_BACKUP
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges
 from failsim.report.console.terminal import STYLES, make_printable, print_item, print_paragraph

@@ -9,10 +9,10 @@ from typing import NamedTuple
 from failsim.history import events
 from failsim.history.account import MAYBE_REJECTED, Entry
 from failsim.history.fates import Cause, Fate
-from failsim.judge.explain import cite_setting
+from failsim.judge.fates.explain import cite_setting
+from failsim.judge.tracking.write_record import ONLINE, PENDING, WriteRecord
+from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
-from failsim.judge.write_warnings import warn_of_wrong_cluster
 from failsim.registry import Win32
 
 _CHANGES = "\0"

@@ -17,10 +17,10 @@ from failsim.history.account import (
 )
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.uncertainty import Rollback
 from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
-from failsim.judge.uncertainty import Rollback
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
 from failsim.report import account

@@ -27,18 +27,17 @@ from failsim.history.account import (
     Entry,
 )
 from failsim.history.fates import Cause
-from failsim.history.note_wording import Label
 from failsim.history.notes import (
     ScenarioNote,
     make_assumption,
 )
 from failsim.judge.conditions import OwnerCondition
+from failsim.judge.failures.uncertainty import Uncertainty
+from failsim.judge.findings.upgrade_notes import explain_new_findings
 from failsim.judge.fixes.advice import Advice
-from failsim.judge.loss_window import LossWindow, WindowKind, suggest_tolerance
+from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind, suggest_tolerance
 from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
-from failsim.judge.uncertainty import Uncertainty
-from failsim.judge.upgrade_notes import explain_new_findings
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import (
     describe_disturbance,
@@ -70,6 +69,7 @@ from failsim.scripts.report.uncertainty import (
     show_guess,
     show_run_conditions,
 )
+from failsim.syntax.note_wording import Label
 from failsim.syntax.reason import get_argument
 
 MAX_ADVISED = 3

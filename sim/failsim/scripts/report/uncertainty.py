@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterator
 from rich.console import Console
 
 from failsim.history.questions import SUMMARIES, QuestionKind
+from failsim.judge.failures.uncertainty import LIST_CHECKPOINTS, Rollback, Uncertainty
 from failsim.judge.rule_ids import INCOMPLETE_ON_ERROR
-from failsim.judge.uncertainty import LIST_CHECKPOINTS, Rollback, Uncertainty
 from failsim.judge.wording import format_count, format_line_ranges, inflect, join_with_and
 from failsim.report.console.terminal import print_item, print_paragraph, show_command
 from failsim.scripts.report.findings import WARNING, LineFinding

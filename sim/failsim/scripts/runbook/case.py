@@ -15,10 +15,10 @@ from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entry, Locat
 from failsim.history.events import ResourceState, Write
 from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question, QuestionKind
-from failsim.judge.failure import Failure, Subject
-from failsim.judge.loss_window import LossWindow
-from failsim.judge.stored_failures import get_failure
-from failsim.judge.uncertainty import Fact, get_failure_subject
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.uncertainty import Fact, get_failure_subject
+from failsim.judge.loss_windows.loss_window import LossWindow
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown
 from failsim.registry.unlisted import CONTENTS, make_stand_in

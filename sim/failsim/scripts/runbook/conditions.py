@@ -15,8 +15,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from failsim.history.account import CONDITIONAL, MAYBE_REJECTED, Entry, Location, Status
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import SUCCEEDS, TRUE, Question, QuestionKind
-from failsim.judge import rule_ids, uncertainty
-from failsim.judge.uncertainty import Fact, Summary, Uncertainty
+from failsim.judge import rule_ids
+from failsim.judge.failures import uncertainty
+from failsim.judge.failures.uncertainty import Fact, Summary, Uncertainty
 from failsim.judge.wording import join_with_and
 from failsim.scenario.cases import CHECKPOINT
 from failsim.scripts.report.findings import WARNING, LineFinding, list_warnings

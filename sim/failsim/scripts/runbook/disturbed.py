@@ -9,7 +9,7 @@ from failsim.explore.runs.deadline import is_out_of_time
 from failsim.history.account import STOPPED
 from failsim.history.temporary import Target
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.loss_window import LossWindow, WindowKind
+from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.wording import MOVES
 from failsim.scenario.cases import OWNER
 from failsim.scenario.model import Do, Fault, Scenario

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history import events
+from failsim.judge.tracking.write_record import PENDING
 from failsim.judge.verdict import Verdict
-from failsim.judge.write_record import PENDING
 from failsim.scenario.cases import get_failing_node
 from failsim.scenario.model import Scenario
 

@@ -32,7 +32,7 @@ from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, Entry, may
 from failsim.history.fates import Fate
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, LATE_EVENTS, NODE_EVENTS, Question, QuestionKind
-from failsim.judge.failure import Subject
+from failsim.judge.failures.failure import Subject
 from failsim.scripts.runbook.case import SKIPPED, Action, CheckedCase, to_action
 from failsim.syntax.reason import get_argument
 

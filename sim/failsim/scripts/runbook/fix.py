@@ -38,15 +38,15 @@ from failsim.history.events import Change, ResourceCreated
 from failsim.history.fates import Cause, Fate
 from failsim.history.questions import QuestionKind
 from failsim.json_types import Frozen
+from failsim.judge.fates.outdated_backups import BACK_UP_ON_OWNER, READ_ON_OWNER, find_backup_fix
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.node_identity import Identity, classify_write
-from failsim.judge.key_owners import find_successor
-from failsim.judge.outdated_backups import BACK_UP_ON_OWNER, READ_ON_OWNER, find_backup_fix
-from failsim.judge.outdated_copies import MANUAL_START
+from failsim.judge.nodes.key_owners import find_successor
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED, LOST_SETTING
+from failsim.judge.tracking.outdated_copies import MANUAL_START
+from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges, join_with_and
-from failsim.judge.write_record import ONLINE
 from failsim.registry import KeyPath, overlap
 from failsim.registry.placeholders import PROGRAM_VALUE
 from failsim.scenario.cases import OWNER, without_holders

@@ -27,12 +27,12 @@ from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.failure import Subject
-from failsim.judge.loss_window import LossWindow, WindowKind
-from failsim.judge.uncertainty import get_failure_subject
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.uncertainty import get_failure_subject
+from failsim.judge.fates.write_judgment import write_rule_id
+from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MOVES, describe_disturbance
-from failsim.judge.write_judgment import write_rule_id
 from failsim.scenario.cases import OWNER
 from failsim.scenario.model import Do, Fault, FaultKind, Scenario
 from failsim.scripts.report.pair_summary import PairSummary

@@ -13,7 +13,7 @@ from failsim.explore.runs.deadline import is_out_of_time
 from failsim.history.account import Location
 from failsim.history.questions import FAILS
 from failsim.judge import rule_ids
-from failsim.judge.warnings import list_permanent_removals
+from failsim.judge.findings.warnings import list_permanent_removals
 from failsim.judge.wording import join_with_and
 from failsim.registry import KeyPath, as_typed
 from failsim.scripts.report.findings import WARNING, LineFinding

@@ -12,7 +12,7 @@ from failsim.explore.check import Check
 from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
 from failsim.history.notes import list_accepted, notes_to_json
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.loss_window import LossWindow, Windows, count_tolerated
+from failsim.judge.loss_windows.loss_window import LossWindow, Windows, count_tolerated
 from failsim.judge.result import Result, combine_results, warn_of_truth_test
 from failsim.judge.rule_ids import FAILING_WARNINGS, LOST_UNDO, QUORUM_LOST
 from failsim.judge.verdict import Verdict

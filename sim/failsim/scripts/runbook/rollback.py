@@ -38,12 +38,12 @@ from failsim.history.account import (
 )
 from failsim.history.fates import Fate
 from failsim.history.questions import TRUE
-from failsim.judge.expectations import name_finished_answer
-from failsim.judge.failure import Subject
-from failsim.judge.original_data import get_original, writes_original
+from failsim.judge.failures.expectations import name_finished_answer
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.uncertainty import Rollback, UnfinishedWork
+from failsim.judge.fates.original_data import get_original, writes_original
 from failsim.judge.result import Result
-from failsim.judge.stored_failures import get_failure
-from failsim.judge.uncertainty import Rollback, UnfinishedWork
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import summarize_names
 from failsim.registry import Value, physical

@@ -25,8 +25,8 @@ from failsim.history.notes import (
     ScenarioNote,
     make_assumption,
 )
+from failsim.judge.failures.uncertainty import AllCases, Uncertainty, get_failure_subject
 from failsim.judge.result import Result, decide
-from failsim.judge.uncertainty import AllCases, Uncertainty, get_failure_subject
 from failsim.judge.verdict import Verdict
 from failsim.results import Run
 from failsim.scenario.cases import ALL, FAILOVER, OTHERS, get_failing_node, with_case

@@ -13,10 +13,10 @@ from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.account import Entry
 from failsim.history.expect import PROCEDURE
 from failsim.history.notes import SCRIPT_ERROR, ScenarioNote, select_warnings
-from failsim.judge.estimate import Estimate
-from failsim.judge.failure import Failure, Subject
+from failsim.judge.failures.failure import Failure, Subject
+from failsim.judge.findings.warnings import list_unreached
+from failsim.judge.outages.estimate import Estimate
 from failsim.judge.rule_ids import QUORUM_LOST
-from failsim.judge.warnings import list_unreached
 from failsim.results import Run
 from failsim.scenario.loader import PROCEDURE_TITLE
 from failsim.scenario.model import Scenario

@@ -31,8 +31,8 @@ from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, TRUE, Question, QuestionKind
 from failsim.history.trail import Trail, record_trail
 from failsim.json_types import Frozen
-from failsim.judge.loss_window import LossWindow
-from failsim.judge.uncertainty import Fact
+from failsim.judge.failures.uncertainty import Fact
+from failsim.judge.loss_windows.loss_window import LossWindow
 from failsim.scenario.cases import FAILOVER, OWNER, get_failing_node, to_holder_answers, with_case
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook import failures

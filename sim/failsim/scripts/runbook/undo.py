@@ -22,13 +22,12 @@ from failsim.driver.run import RunError
 from failsim.history.account import Entry, Location, may_write_registry
 from failsim.history.events import Cell, Change, Write
 from failsim.history.fates import Fate
-from failsim.history.note_wording import Label
 from failsim.history.notes import (
     ScenarioNote,
     make_assumption,
 )
 from failsim.judge import rule_ids
-from failsim.judge.original_data import writes_original
+from failsim.judge.fates.original_data import writes_original
 from failsim.judge.wording import join_with_and
 from failsim.registry import EMPTY, KeyPath, Value
 from failsim.registry.placeholders import contains_unknown, unknown_value
@@ -43,6 +42,7 @@ from failsim.scripts.runbook.removals import list_removal_warnings, list_removed
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.undo_modes import UndoMode, find_undo_modes, has_undo_argument
 from failsim.simulated.run import start_run
+from failsim.syntax.note_wording import Label
 from failsim.syntax.yaml_document import ScenarioError
 
 MAX_TRIES = 6

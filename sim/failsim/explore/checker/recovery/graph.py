@@ -48,10 +48,10 @@ from failsim.explore.checker.zone import UNBOUNDED
 from failsim.explore.runs.endings import Endings
 from failsim.history.expect import Expect
 from failsim.json_types import Frozen
-from failsim.judge.availability import Availability, RoleAvailability
-from failsim.judge.expectations import availability_failures
-from failsim.judge.failure_wording import Wanted
-from failsim.judge.warnings import list_failed_steps
+from failsim.judge.failures.expectations import availability_failures
+from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.findings.warnings import list_failed_steps
+from failsim.judge.outages.availability import Availability, RoleAvailability
 
 LAPSES = (LetDepartureLapse, LetFailoverLapse, LetFailureLapse)
 

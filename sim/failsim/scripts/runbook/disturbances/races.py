@@ -17,8 +17,8 @@ from itertools import groupby
 from failsim.checkpoint.policy import Policy
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history import events
+from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict
-from failsim.judge.write_record import ONLINE
 from failsim.registry import overlap
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import Execute, Query

@@ -13,8 +13,8 @@ from failsim.explore.checker.window_search import DISTURBANCE as DISTURBANCE  # 
 from failsim.explore.checker.window_search import WindowSearch, search_windows
 from failsim.explore.runs.accounts import describe_unresolved
 from failsim.history.account import STOPPED, Entry
-from failsim.judge.loss_window import LossWindow, WindowKind
-from failsim.judge.losses import Losses
+from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
+from failsim.judge.loss_windows.losses import Losses
 
 
 class WindowCollector:

@@ -19,7 +19,7 @@ from typing import NamedTuple
 from failsim.files.text import get_indent
 from failsim.history.events import Write
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
-from failsim.judge.history_index import HistoryIndex
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.registry import KeyPath, as_typed
 from failsim.registry.placeholders import UNKNOWN_TEXT
 from failsim.scenario.script_protocol import SUCCESS_CODES

@@ -1,0 +1,205 @@
+"""A failed expectation as data. Its phrases are in `failure_wording`, and no decision reads them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from enum import StrEnum
+from functools import cached_property
+from typing import Self
+
+from msgspec.structs import replace
+
+from failsim.history.account import Location
+from failsim.history.fates import Cause, Fate
+from failsim.history.notes import ScenarioNote
+from failsim.json_types import Frozen
+from failsim.judge.failures.failure_wording import FOUND_PHRASES, WANTED_PHRASES, Found, Wanted
+from failsim.judge.wording import format_count, format_seconds
+
+
+class Subject(StrEnum):
+    """The subject of a failure: a key of `expect:`, a rejected command, a lost setting, or a step."""
+
+    STEPS = "steps"
+    WRITES = "writes"
+    COMMANDS = "commands"
+    SETTINGS = "settings"
+    RESOURCES = "resources"
+    REGISTRY = "registry"
+    EVENTS = "events"
+    ANOMALIES = "anomalies"
+    ROLES = "roles"
+    QUORUM = "quorum"
+    NODES = "nodes"
+
+
+class Failure(Frozen, omit_defaults=True):
+    """One expectation that does not hold. Make it with `of`, which words `why` and `expectation` from the rest."""
+
+    subject: Subject
+    name: str  # the label, resource, node or step that it is about, if any
+    why: str
+    location: Location | None = None  # where the command is written, if there is one
+    write: int | None = None  # the id of the write that fails it, if one does
+    expectation: str = ""  # `why` without what the run found instead
+    at: int | None = None  # when a step found it, in microseconds
+
+    # What was expected.
+    kind: Wanted = Wanted.OTHER
+    expected: tuple[str, ...] = ()  # the alternatives, such as fates or nodes
+    limit: int = 0  # a number of failovers or outages, or a time in microseconds
+    target: tuple[str, ...] = ()  # what continues `name`: the subject and name that a step checks, or a registry value
+    step: int = 0  # the step that expects it; 0 for the end of the run
+    within: float = 0  # the seconds for which that step waits
+
+    # What was found instead.
+    finding: Found = Found.NOTHING
+    found: str = ""
+    amount: int = 0  # a downtime in microseconds, or a number of steps
+    fate: Fate | None = None
+    cause: Cause | None = None
+    detail: str = ""  # a command, a resource, or the message of an anomaly or a warning
+
+    # What a search or a report adds.
+    condition: str = ""  # the end of the line, which says in which runs it occurs
+    other_owners: tuple[Failure, ...] = ()
+
+    @staticmethod
+    def of(subject: Subject, name: str, kind: Wanted, finding: Found = Found.VALUE, **facts: object) -> Failure:
+        return Failure(subject, name, "").with_facts(kind=kind, finding=finding, **facts)
+
+    def with_facts(self, **facts: object) -> Failure:
+        """Return a copy with other facts, and with the words for them."""
+        changed = replace(self, **facts)
+        expectation, why = word_reason(changed)
+        has_none = changed.subject is Subject.WRITES or changed.kind is Wanted.COMPLETION  # as released
+        return replace(changed, expectation="" if has_none else expectation, why=why)
+
+    @property
+    def is_message(self) -> bool:
+        """Whether it has only its words, like one that is made with the released arguments."""
+        return self.kind is Wanted.OTHER and self.finding is Found.NOTHING
+
+    @property
+    def heading(self) -> tuple[str, ...]:
+        """The subject and the name, as far as a line shows them."""
+        return tuple(filter(None, ("" if self.subject is Subject.STEPS else self.subject, self.name)))
+
+    @property
+    def topic(self) -> tuple[str, ...]:
+        """The object that is checked, whether by a step or at the end, such as `("roles", "Shop")`."""
+        return self.target if self.step and self.target else self.heading + self.target
+
+    @property
+    def key(self) -> str:
+        """Identifies the expectation in every run that fails it, such as `writes: line 7`. It is not for display."""
+        if self.name and self.subject in (Subject.WRITES, Subject.COMMANDS, Subject.SETTINGS):
+            return ": ".join(self.heading)
+        return ": ".join((*self.heading, word_key(self) or self.expectation or self.why))
+
+    @property
+    def untimed(self) -> str:
+        """The line without its time, under which a search or a sweep counts it."""
+        return str(replace(self, at=None))
+
+    @property
+    def general(self) -> str:
+        """The line without what one run found, so that it stands for every run that fails the expectation."""
+        if self.kind is Wanted.OTHER:
+            return str(self)
+        return str(self.with_facts(finding=Found.NOTHING, found="", amount=0, detail=""))
+
+    def __str__(self) -> str:
+        return FailureLine(self)
+
+
+class FailureLine(str):
+    """A failure in a released field that holds text. Two that have facts are equal only if those are.
+
+    The record lacks the write and its location, which differ between the runs that fail in the same way.
+    """
+
+    failure: Failure
+
+    def __new__(cls, failure: Failure | str) -> Self:
+        if isinstance(failure, str):  # the released argument
+            failure = Failure(Subject.STEPS, "", failure)
+        line = super().__new__(cls, word_line(failure))
+        line.failure = replace(failure, location=None, write=None)
+        return line
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return FailureLine, (self.failure,)
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, FailureLine):
+            return super().__eq__(other)
+        if self.failure.is_message or other.failure.is_message:
+            return super().__eq__(other) and self.failure.why == other.failure.why
+        return self.failure == other.failure
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    __hash__ = str.__hash__  # so that users can still look it up by its text
+
+    @cached_property
+    def key(self) -> str:
+        return self.failure.key
+
+
+def fail_warnings(notes: Iterable[ScenarioNote], *, advice: bool = True) -> tuple[str, ...]:
+    """Return the failure that each warning is under `--strict`.
+
+    Omit the advice if the test also fails for another reason: to accept the warning would then only weaken the test.
+    """
+    notes = notes if advice else (note.with_parts(advice="") for note in notes)
+    return tuple(
+        str(Failure.of(Subject.STEPS, "", Wanted.NO_WARNING, Found.MESSAGE, expected=(note.code,), detail=note.message))
+        for note in notes
+    )
+
+
+def word_reason(failure: Failure) -> tuple[str, str]:
+    """Return a failure's `expectation` and `why`."""
+    expectation = _word_expectation(failure)
+    return expectation, expectation + _word_finding(failure)
+
+
+def word_key(failure: Failure) -> str:
+    """Return the released end of `Failure.key`. Keys are only compared, so any distinct phrases would do."""
+    is_unstated = failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING)
+    return _word_expectation(failure) + (_word_finding(failure) if is_unstated else "")
+
+
+def _word_expectation(failure: Failure) -> str:
+    wanted = WANTED_PHRASES[failure.kind].format(
+        failure,
+        expected=" or ".join(failure.expected),
+        max_time=format_seconds(failure.limit / 1e6),
+        max_outages=format_count(failure.limit, "outage"),
+        max_failovers=format_count(failure.limit, "failover"),
+    )
+    within = f" within {format_seconds(failure.within)}" if failure.within else ""
+    return ": ".join((*failure.target, wanted + within))
+
+
+def _word_finding(failure: Failure) -> str:
+    return FOUND_PHRASES[failure.finding].format(
+        failure,
+        downtime=format_seconds(failure.amount / 1e6),
+        later_steps=format_count(failure.amount, "later step"),
+        cause=f" ({failure.cause})" if failure.cause else "",
+        separator="" if failure.kind is Wanted.OTHER else "; ",
+    )
+
+
+def word_line(failure: Failure) -> str:
+    """Return the line under which results list a failure."""
+    others = "".join(f" or on {other.found}{_word_occasion(other)}" for other in failure.other_owners)
+    return ": ".join(filter(None, (*failure.heading, failure.why))) + _word_occasion(failure) + others
+
+
+def _word_occasion(failure: Failure) -> str:
+    time = "" if failure.at is None else f" at {format_seconds(failure.at / 1e6)}"
+    return time + failure.condition

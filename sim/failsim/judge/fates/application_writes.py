@@ -1,0 +1,127 @@
+"""Which writes of an application are its own mistakes, and which it cannot avoid.
+
+An overwrite is the second kind of lost update: an application overwrites a change that it has not read.
+The checkpoint works as designed, so the change's fate is `superseded`. Typically, a service reads its settings when it
+starts and saves them all when it stops.
+
+Holds:    if the application has read the value since the change (`Command.reread`), its write is no overwrite. It is
+          a revert if it brings back what an operator replaced.
+"""
+
+import re
+from collections.abc import Container, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from failsim.history import events
+from failsim.history.events import OPERATOR, AnyEvent, Begin, Write
+from failsim.history.fates import Cause
+from failsim.history.ledger import Ledger
+from failsim.judge.fates.write_judgment import Judgment
+from failsim.judge.tracking.monitor import Monitor
+
+_DIAGNOSTICS = re.compile(r"(?i)\\((\w*diagnostics?|diag|debug|trace|logs?|eventlog\\.*)\\[^\\]*|pid|processid)$")
+"""The paths of values that describe one node. Others may have a reader that is not simulated, so they are state."""
+
+
+def is_unavoidable_loss(monitor: Monitor, write: int, judged: Judgment) -> bool:
+    """Whether a fault came between an application's write and the save, or its own later write is judged instead."""
+    record = monitor.records[write]
+    by = monitor.commands[record.event.command].by
+    if by == OPERATOR:
+        return False
+    if judged.masked and record.replaced:
+        return monitor.commands[record.replaced.command].by == by
+    if judged.cause is Cause.UNFLUSHED:  # a power loss during a start or a stop
+        return monitor.was_on_owner(record)
+    return judged.cause is Cause.UNSAVED and bool(record.outrun)
+
+
+def list_unprotected_state(monitor: Monitor, reads: Container[events.Cell] = ()) -> Iterator[Write]:
+    """Yield what applications write outside all checkpoints, even on every node, except unread diagnostics."""
+    writes = [
+        event
+        for event in (record.event for record in monitor.records.values())
+        if monitor.commands[event.command].by != OPERATOR
+        and not (event.rejected or monitor.is_covered(event) or monitor.in_database(event.key))
+    ]
+    for event in writes:
+        if event.change is events.Change.CREATE:
+            others = (record.event for record in monitor.records.values())
+            if any(other.cell != event.cell and event.key.covers(other.key) for other in others):
+                continue  # the key's contents decide
+        is_read = monitor.commands[event.command].reread or event.cell in reads or events.cell(event.key, None) in reads
+        if is_read or not _DIAGNOSTICS.search(rf"{event.key.hklm}\{event.value or ''}"):
+            yield event
+
+
+class Overwrite(NamedTuple):
+    """An application's write that undid a change. `write` and `lost` are the IDs of the two writes."""
+
+    write: int
+    lost: int
+    text: str
+
+
+class _Change(NamedTuple):
+    """A write, who made it, and the value before it."""
+
+    event: events.Write
+    by: str
+    before: object
+
+
+def find_overwrites(
+    history: Sequence[AnyEvent], commands: Mapping[int, events.Command], *, reverts: bool = False
+) -> Iterator[Overwrite]:
+    """Yield the overwrites, or else the reverts, in time order. `commands`: those of the history, by ID."""
+    if all(issued.by == OPERATOR for issued in commands.values()):
+        return
+
+    begin = history[0]
+    assert isinstance(begin, Begin)
+    ledger = Ledger(begin)
+    made: dict[int, _Change] = {}
+    started: dict[str, int] = {}
+    for event in history[1:]:
+        if isinstance(event, events.ProcessStarted):
+            started[event.resource] = event.id
+        if isinstance(event, events.Write) and event.value is not None and not event.rejected:
+            assert event.node is not None
+            command = commands[event.command]
+            before = ledger.place_of(event.node, event.key).value_at(event.key, event.value)
+            made[event.write] = _Change(event, command.by, before)
+            if command.by != OPERATOR and command.reread == reverts and event.data != before:
+                replaced = _list_replaced(made, made[event.write])
+                if reverts:
+                    replaced = [each for each in replaced if _is_revert(event, each, started.get(command.by, 0))]
+                if any(change.before != before for change in replaced):  # otherwise they changed nothing
+                    yield Overwrite(event.write, replaced[0].event.write, _describe(made[event.write], replaced))
+        ledger.take(event)
+
+
+def _is_revert(write: events.Write, change: _Change, started: int) -> bool:
+    """Deleting a new value consumes a request. A new process that finds a value missing writes its default."""
+    is_default = change.event.data is None and started > change.event.id
+    return change.by == OPERATOR and write.data is not None and write.data == change.before and not is_default
+
+
+def _list_replaced(made: Mapping[int, _Change], own: _Change) -> list[_Change]:
+    """Return the unbroken series of changes by others that this write replaces, latest first."""
+    series: dict[int, _Change] = {}
+    pending = list(own.event.replaced)
+    while pending:
+        number = pending.pop()
+        if number in made and number not in series and made[number].by != own.by:
+            series[number] = made[number]
+            pending += made[number].event.replaced
+    return list(series.values())
+
+
+def _describe(own: _Change, replaced: list[_Change]) -> str:
+    who = "an operator" if replaced[0].by == OPERATOR else replaced[0].by
+    name, data = own.event.value or "(default)", own.event.data
+    if any(change.before == data for change in replaced):
+        now = "deletes it again" if data is None else f"writes the earlier value {data.show()} back"
+    else:
+        now = f"{'deletes' if data is None else 'overwrites'} it without having read the change"
+    return f"Lost update: {who} changed {name}, and {own.by} {now}."

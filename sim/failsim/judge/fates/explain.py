@@ -1,0 +1,338 @@
+"""Explains a write's fate as the shortest chain of events from the write to its loss, one sentence per event.
+
+The events come from `failsim.judge.tracking.write_record`. There is no fallback: an event without a sentence is a bug.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from failsim.declarations.faults import DISK, kinds_of
+from failsim.history.events import (
+    OPERATOR,
+    Begin,
+    Change,
+    Event,
+    HiveReverted,
+    ImageDamaged,
+    NodeState,
+    ProcessEnded,
+    ResourceState,
+    Restored,
+    RestoreFailed,
+    Saved,
+    SaveFailed,
+    Write,
+)
+from failsim.history.fates import Cause, Fate
+from failsim.judge.fates import explain_database
+from failsim.judge.fates.fate import find_running_unrestored
+from failsim.judge.fates.uniform_values import find_nodes_lacking_write
+from failsim.judge.fates.write_judgment import Judgment
+from failsim.judge.nodes.key_owners import find_service_resource, possible_owners
+from failsim.judge.outages.stops import Stops, describe_faults
+from failsim.judge.tracking.history_index import HistoryIndex
+from failsim.judge.tracking.monitor import Monitor
+from failsim.judge.tracking.write_record import ONLINE, LocalState, WriteRecord
+from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
+from failsim.judge.wording import format_clock, format_required_value, format_target
+from failsim.registry import as_typed, physical
+
+
+def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[str, ...]:
+    """Return the explanation as sentences in time order, without the fix."""
+    monitor = reading.ledger
+    record = monitor.records[write]
+    event = record.event
+    story = [_describe_write(monitor, event)]
+    match judged.fate:
+        case Fate.REJECTED:
+            error = monitor.refused[event.command]
+            story.append(f"The command failed with {error.name} ({error.number}), so nothing changed.")
+        case Fate.UNPROTECTED:
+            if (warning := warn_of_wrong_cluster(monitor.begin, event.key)) is not None:
+                story.append(warning)
+            story.append(_explain_unprotected(monitor, event))
+        case Fate.KEPT:
+            story.append(_explain_kept(monitor, record))
+            story += _list_crashes(reading, event)
+        case Fate.UNKNOWN:
+            story += _explain_unknown(reading, record, judged)
+        case Fate.SUPERSEDED:
+            story.append(_describe_replacement(monitor, record))
+            if judged.masked:
+                story += _explain_masked(reading, record, judged)
+        case Fate.LOST if event.node not in monitor.begin.nodes:
+            story.append(f"{event.node} is outside the cluster, so the change reaches no node.")
+        case Fate.LOST | Fate.STRANDED if judged.held_by is not None:
+            story += _explain_partly_held(record, judged)
+        case Fate.LOST | Fate.STRANDED | Fate.PENDING if monitor.in_database(event.key):
+            story += explain_database.explain_loss(monitor, record, judged)
+        case Fate.LOST | Fate.STRANDED | Fate.PENDING:
+            story += _explain_loss(reading, record, judged)
+    return tuple(story)
+
+
+def _who(monitor: Monitor, event: Write) -> str:
+    by = monitor.commands[event.command].by
+    return "an operator" if by == OPERATOR else by
+
+
+def _describe_replacement(monitor: Monitor, record: WriteRecord) -> str:
+    later = record.replaced
+    assert later is not None
+    if later.change is Change.DELETE:
+        action = "deleted it"
+    elif later.data is None or record.event.value is None:  # setting a value also creates its key
+        action = "created the key again"
+    else:
+        action = f"overwrote it with {later.data.show()}"
+    return f"At {format_clock(later.at)}, {_who(monitor, later)} {action} on {later.node}."
+
+
+def _describe_write(monitor: Monitor, event: Write) -> str:
+    verbs = {Change.SET: ("set", "set"), Change.CREATE: ("create", "created"), Change.DELETE: ("delete", "deleted")}
+    infinitive, past = verbs[event.change]
+    verb = f"tried to {infinitive}" if event.rejected else past
+    to = f" to {event.data.show()}" if event.change is Change.SET and event.data is not None else ""
+    return f"At {format_clock(event.at)}, {_who(monitor, event)} {verb} {format_target(event)}{to} on {event.node}."
+
+
+def _explain_unprotected(monitor: Monitor, event: Write) -> str:
+    others = [node for node in possible_owners(monitor, event) if node != event.node]
+    without = find_nodes_lacking_write(monitor, event)
+    record = monitor.records[event.write]
+    if event.node in without and record.undone:
+        return f"No checkpoint covers {as_typed(event.key)}. {_describe_revert(record.undone)}"
+    if event.node in without and record.replaced:
+        return f"No checkpoint covers {as_typed(event.key)}. {_describe_replacement(monitor, record)}"
+    if 0 < len(without) < len(others) and event.node not in without:
+        return f"No checkpoint covers {as_typed(event.key)}, and the change is not made on {' and '.join(without)}."
+    alone = f"the change exists only on {event.node} and does not follow a failover"
+    when = " at the end" if monitor.covering(event) else ""
+    return f"No checkpoint covers {as_typed(event.key)}{when}, so {alone}."
+
+
+def _explain_kept(monitor: Monitor, record: WriteRecord) -> str:
+    if monitor.in_database(record.event.key):
+        return "The change is in the cluster database, which all nodes share."
+    if not monitor.is_covered(record.event):
+        return _explain_on_all_owners(monitor, record.event)
+    save = record.saved
+    if isinstance(save, Saved):
+        saved = f"the cluster saved the change in the checkpoint of {save.resource}"
+        return f"At {format_clock(save.at)}, {saved}, so it survives a failover."
+    return "The checkpoint already contains the same data, so the change survives a failover."
+
+
+def _explain_on_all_owners(monitor: Monitor, event: Write) -> str:
+    service, nodes = find_service_resource(monitor, event.key), possible_owners(monitor, event)
+    where = "every node" if service is None else f"every possible owner of {service} ({', '.join(nodes)})"
+    return f"No checkpoint covers {as_typed(event.key)}, but the change is on {where}, so it survives a failover."
+
+
+def _list_crashes(reading: HistoryIndex, event: Write) -> list[str]:
+    """Describe the crashes that the value caused: how many, when, and on which nodes."""
+    if event.value is None:
+        return []
+    deaths: dict[str, list[ProcessEnded]] = {}
+    for crash in reading.deaths.get((physical(event.key), event.value, event.data), ()):
+        if crash.id > event.id:
+            deaths.setdefault(crash.resource, []).append(crash)
+    return [_describe_crashes(resource, crashes) for resource, crashes in deaths.items()]
+
+
+def _describe_crashes(resource: str, deaths: list[ProcessEnded]) -> str:
+    first, last = deaths[0], deaths[-1]
+    assert first.misfit is not None
+    nodes = " and ".join(sorted({str(crash.node) for crash in deaths}))
+    reason = f"because this value must be {format_required_value(first.misfit)}"
+    if len(deaths) == 1:
+        return f"At {format_clock(first.at)}, {resource} failed {reason}."
+    period = f"From {format_clock(first.at)} to {format_clock(last.at)}"
+    return f"{period}, {resource} failed {len(deaths)} times on {nodes} {reason}."
+
+
+def _explain_loss(reading: HistoryIndex, record: WriteRecord, judged: Judgment) -> Iterator[str]:
+    """Describe the events between a write and its loss."""
+    resource = judged.resource
+    assert resource is not None
+    yield _describe_resource_state(reading, record, resource)
+    yield from _accident(reading, record, resource, judged.cause)
+    if judged.fate is Fate.PENDING:
+        yield "The change is not saved when the run ends: the save is still in progress, or it never started."
+    elif judged.fate is Fate.STRANDED and judged.cause is not Cause.RESTORE_FAILED:
+        node = record.event.node
+        yield f"The change exists only on {node}. It will be reverted the next time {resource} comes online there."
+    elif record.undone is not None:
+        yield _describe_revert(record.undone, reading.history[record.undone.id :])
+        yield from _describe_backup(reading, record.event, record.undone)
+
+
+def _explain_masked(reading: HistoryIndex, record: WriteRecord, judged: Judgment) -> Iterator[str]:
+    """Why a superseded write would not have been kept."""
+    if judged.resource is not None and record.distance(judged.resource) is not LocalState.ONLINE:
+        yield _describe_resource_state(reading, record, judged.resource)
+    yield "The cluster did not save this change or the one that replaced it, so it would not have survived a failover."
+
+
+def _explain_partly_held(record: WriteRecord, judged: Judgment) -> Iterator[str]:
+    """One checkpoint has the write, and another one that covers the same key does not."""
+    other = judged.resource
+    yield f"The change is in the checkpoint of {judged.held_by}, but not in the checkpoint of {other} for the same key."
+    if isinstance(record.undone, Restored):
+        yield _describe_revert(record.undone)
+    else:
+        yield f"When {other} comes online on a node that has the change, the cluster restores the old data over it."
+
+
+def _explain_unknown(reading: HistoryIndex, record: WriteRecord, judged: Judgment) -> Iterator[str]:
+    """Explain that the checkpoint's contents are unknown, and how to find them out."""
+    resource = judged.resource
+    assert resource is not None
+    yield _describe_resource_state(reading, record, resource)
+    yield (
+        f"The contents of the checkpoint of {resource} are unknown, because the resource was offline at the start. "
+        "If the checkpoint has different data, the change is reverted."
+    )
+    yield f"To find out what the checkpoint contains, bring {resource} online and collect the cluster again."
+
+
+def _describe_backup(reading: HistoryIndex, event: Write, undoing: Event) -> Iterator[str]:
+    """Describe where a policy backed up the reverted change, and how to recover it."""
+    kept = reading.aside.get(event.write)
+    if isinstance(undoing, Restored) and kept is not None and kept.node == undoing.node:
+        host = f"on the node where {undoing.resource} is online"
+        yield f"The change was backed up first. To recover it, run 'reg import {kept.file}' {host}."
+
+
+def cite_setting(begin: Begin, name: str) -> str:
+    """Return an engine setting in parentheses if it is false, and otherwise nothing."""
+    return "" if begin.engine.get(name, True) else f" ({name}: false)"
+
+
+def _describe_resource_state(reading: HistoryIndex, record: WriteRecord, resource: str) -> str:
+    """Describe the resource's state at the time of the write."""
+    (state, host), event = record.situation(resource), record.event
+    local_state = record.distance(resource)
+    if local_state is LocalState.ONLINE and not record.covered:
+        return "No checkpoint covered the key at that moment, so the cluster did not save the change."
+    if local_state is LocalState.ONLINE and not reading.begin.engine["saves_on_change"]:
+        return f"{resource} was online, but this cluster does not save changes as they happen (saves_on_change: false)."
+    if local_state is LocalState.ONLINE and resource in record.unwatched:
+        ended = record.unwatched[resource]
+        if event.change is Change.DELETE and event.command in ended.because:
+            return (
+                f"{resource} was online, but deleting {ended.key} stopped the cluster from monitoring it. "
+                "The checkpoint still contains the key."
+            )
+        deleted = f"{resource} was online, but {ended.key} was deleted"
+        if setting := cite_setting(reading.begin, "resumes_monitoring"):
+            return f"{deleted} earlier on {host}, and monitoring does not resume{setting}."
+        unsaved = f"The cluster does not save changes to the re-created key until {resource} comes online again."
+        return f"{deleted} at {format_clock(ended.at)}. {unsaved}"
+
+    if local_state is LocalState.ONLINE:
+        return f"{resource} was online on {host}, so the cluster was monitoring the key."
+    if local_state is LocalState.IN_TRANSITION:
+        doing = "coming online" if state == "OnlinePending" else "going offline"
+        return f"{resource} was {doing} at that moment, so the cluster did not save the change."
+    if record.ran_elsewhere(resource):
+        return f"{host} owned {resource}, so the cluster did not save the change made on {event.node}."
+    down = {"Offline": "offline", "Failed": "in the Failed state"}.get(state, f"not online ({state})")
+    return f"{resource} was {down}, so the cluster did not save the change."
+
+
+def _accident(reading: HistoryIndex, record: WriteRecord, resource: str, cause: Cause | None) -> Iterator[str]:
+    """Describe the intervening event, if the place and time of the write do not explain the loss."""
+    match cause:
+        case Cause.FORCED_QUORUM:
+            yield explain_database.describe_override(record)
+            yield "Assumed: checkpoints are part of that configuration (quorum: force_reverts_checkpoints)."
+        case Cause.UNSAVED:
+            gone = record.outrun.get(resource)
+            if isinstance(gone, NodeState):
+                yield (
+                    f"At {format_clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
+                )
+                yield from _name_faults(reading, gone)
+            elif gone is not None:
+                after = "" if reading.begin.engine["saves_on_failure"] else " A failure does not trigger a save."
+                yield f"At {format_clock(gone.at)}, {resource} failed before the change was saved.{after}"
+            else:
+                setting = cite_setting(reading.begin, "offline_waits_for_saves")
+                yield f"The resource stopped before the change was saved{setting}."
+        case Cause.SAVE_FAILED:
+            failed = record.failed or record.unread[resource]
+            yield f"At {format_clock(failed.at)}, the save failed with {failed.error.name} ({failed.error.number})."
+            yield from _name_faults(reading, failed)
+        case Cause.CHECKPOINT_DAMAGED if record.damaged and not record.damaged.because:  # found at the end of the run
+            yield "Every node that had the latest checkpoint then lost its disk."
+        case Cause.CHECKPOINT_DAMAGED:
+            damage = record.damaged
+            assert isinstance(damage, ImageDamaged)
+            yield f"At {format_clock(damage.at)}, the checkpoint that contained the change was damaged."
+        case Cause.RESTORE_FAILED:
+            places = find_running_unrestored(reading.ledger, record)
+            place = next(((name, key) for name, key in places if name == resource), places[0])
+            yield from _describe_failed_restore(record, record.failed_restores[place])
+        case Cause.CHECKPOINT_ROLLED_BACK if record.unrestored and _saved_over(record):
+            yield from _describe_failed_restore(record, record.unrestored)
+        case Cause.CHECKPOINT_ROLLED_BACK:
+            save = record.displaced
+            assert save is not None
+            yield (
+                f"At {format_clock(save.at)}, the checkpoint was overwritten from {save.node}, which lacked the change."
+            )
+        case Cause.SHARED_KEY:
+            yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."
+
+
+def _name_faults(reading: HistoryIndex, event: Event) -> Iterator[str]:
+    """Name the faults that stopped a Cluster service or a save, if there are any."""
+    stops = Stops(reading.history, reading.ledger.run_setup.initial_votes)
+    faults = stops.causes(event)
+    if isinstance(event, SaveFailed):
+        faults = [fault for fault in faults if fault.fault in kinds_of(DISK)]
+    if faults:
+        reason = describe_faults(faults)
+        if votes := stops.vote_counts.get(event.id - 1):
+            reason += f", and {event.node} {votes}"
+        yield f"This happened because {reason}."
+
+
+def _saved_over(record: WriteRecord) -> bool:
+    """Return whether a node failed to restore the image with the write, and then saved its own data over it."""
+    failed, save = record.unrestored, record.displaced
+    return failed is not None and save is not None and save.node == failed.node and save.id > failed.id
+
+
+def _describe_failed_restore(record: WriteRecord, failed: RestoreFailed) -> Iterator[str]:
+    """Describe a failed restore and its consequence."""
+    error = f"{failed.error.name} ({failed.error.number}), event 1024"
+    yield (
+        f"The change was saved, but at {format_clock(failed.at)}, {failed.node} could not restore the checkpoint: "
+        f"{error}. {failed.resource} started with the local registry data of {failed.node}."
+    )
+
+    save = record.displaced
+    if save is None:
+        yield f"The next save on {failed.node} will overwrite the checkpoint with that data."
+    elif isinstance(save, Saved) and save.resource != failed.resource:
+        yield f"At {format_clock(save.at)}, the cluster saved the checkpoint of {save.resource} without the change."
+    else:
+        yield f"At {format_clock(save.at)}, the cluster overwrote the checkpoint with that data."
+
+
+def _describe_revert(undoing: Event, later: Sequence[Event] = ()) -> str:
+    at, node = format_clock(undoing.at), undoing.node
+    match undoing:
+        case Restored(resource=name):
+            states = (event.state for event in later if isinstance(event, ResourceState) and event.resource == name)
+            started = "came online" if next(states, ONLINE) == ONLINE else "tried to start"
+            return f"At {at}, {name} {started} on {node}, and the cluster restored its checkpoint over the change."
+        case HiveReverted(to="flush"):
+            return f"At {at}, {node} lost power before the change was written to disk."
+        case HiveReverted():
+            return f"At {at}, {node} lost its disk, which had the only copy of the change."
+        case Write():
+            return f"At {at}, a later change overwrote it on {node}, but that change did not reach the service."
+    raise AssertionError(f"event {undoing.id} undoes nothing")
