@@ -15,7 +15,6 @@ PLAIN_IMPORT = re.compile(r"^ *import ([\w.]+)", re.MULTILINE)
 
 
 def find_imports(source, modules):
-    source = TYPES_ONLY.sub("", source)
     found = set(PLAIN_IMPORT.findall(source))
     for package, names in FROM_IMPORT.findall(source):
         assert not package.startswith("."), "use absolute imports"
@@ -25,9 +24,11 @@ def find_imports(source, modules):
     return sorted(found & modules - {"failsim"})
 
 
-def find_cycle(sources):
+def find_cycle(sources, *, with_types=False):
     """Return the modules of one cycle, each of which imports the next, or an empty list."""
     modules = set(sources)
+    if not with_types:
+        sources = {name: TYPES_ONLY.sub("", source) for name, source in sources.items()}
     graph = {name: find_imports(source, modules - {name}) for name, source in sources.items()}
     try:
         TopologicalSorter(graph).prepare()
@@ -36,14 +37,27 @@ def find_cycle(sources):
     return []
 
 
-def test_the_source_has_no_import_cycle():
+def read_sources(package=""):
     root = Path(failsim.__file__).parent
     sources = {}
-    for path in sorted(root.rglob("*.py")):
+    for path in sorted((root / package).rglob("*.py")):
         name = ".".join(path.relative_to(root.parent).with_suffix("").parts).removesuffix(".__init__")
         sources[name] = path.read_text("utf-8")
+    return sources
+
+
+def test_the_source_has_no_import_cycle():
+    sources = read_sources()
     assert "failsim.scripts.batch.state" in sources
     cycle = find_cycle(sources)
+    assert not cycle, f"{' -> '.join(cycle)}: move what they share to a module below them"
+
+
+def test_the_judge_has_no_cycle_even_through_annotations():
+    """`lint-imports` checks the order of its folders."""
+    sources = read_sources("judge")
+    assert "failsim.judge.tracking.monitor" in sources
+    cycle = find_cycle(sources, with_types=True)
     assert not cycle, f"{' -> '.join(cycle)}: move what they share to a module below them"
 
 
@@ -61,5 +75,7 @@ def test_each_form_of_import_closes_a_cycle(source):
     assert set(find_cycle({"top.a": "from top import b\n", "top.b": source})) == {"top.a", "top.b"}
 
 
-def test_an_import_only_for_annotations_is_no_cycle():
-    assert find_cycle({"top.a": "from top import b\n", "top.b": "if TYPE_CHECKING:\n    from top import a\n"}) == []
+def test_an_import_only_for_annotations_counts_only_on_request():
+    sources = {"top.a": "from top import b\n", "top.b": "if TYPE_CHECKING:\n    from top import a\n"}
+    assert find_cycle(sources) == []
+    assert set(find_cycle(sources, with_types=True)) == {"top.a", "top.b"}

@@ -181,7 +181,7 @@ def _write_content(monitor: Monitor, record: WriteRecord) -> object:
 def _fate_state(monitor: Monitor, record: WriteRecord, *, may_be_listed: bool) -> object:
     """Return what can still affect a write's fate and cause. `may_be_listed`: a checkpoint may be added or return.
 
-    Each return keeps what `failsim.judge.fates.fate` can still read of this record, so the more is settled, the less it has.
+    Each return keeps what `judge.fates.fate` can still read of this record, so the more is settled, the less it has.
     The cases are: rejected, in the cluster database, replaced, never covered, reverted for a final cause, and open.
     Which registries and images have the write is in `_registry_state`.
     """

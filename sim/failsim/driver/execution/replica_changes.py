@@ -1,4 +1,4 @@
-"""Records which replicas of an availability group a script changes, for `failsim.judge.findings.uneven_nodes` (fact 258)."""
+"""Records which replicas of an availability group a script changes, for `judge.findings.uneven_nodes` (fact 258)."""
 
 from fnmatch import fnmatchcase
 from typing import NamedTuple

@@ -1,6 +1,6 @@
 """Bounds on the longest outage and on the number of outages, for all runs of a zone.
 
-`edges` are the times at which a role went down and came back, alternately. As in `judge.outages.availability`, a state that
+`edges` are the times when a role went down and came back, in turn. As in `judge.outages.availability`, a state that
 lasts no time does not count. So two outages are one in the runs in which the second starts just as the first ends.
 
 Checked:  `tests/laws/test_outage_limits.py`.

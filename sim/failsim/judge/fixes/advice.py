@@ -12,7 +12,7 @@ If several resources checkpoint the key, the fix uses one for which no later eve
 returns commands. Each procedure gets a `_FixCase`, and returns no commands if it does not apply.
 
 Never:    a checkpoint on a machine-wide key (`failsim.judge.fixes.machine_keys`), a start of a resource that is Failed,
-          commands that make an implicit delete permanent (`failsim.judge.fates.implicit_deletes`), or a checkpoint that is
+          commands that make an implicit delete permanent (`judge.fates.implicit_deletes`), or a checkpoint that is
           added from a copy that may be out of date (`failsim.judge.findings.lost_settings`).
 Limit:    with the fix, a rejected command may succeed and revert the change. `_may_be_reverted` finds the simple cases.
 """

@@ -1,4 +1,8 @@
-"""Outages and their explanations. `failsim.judge.outages.availability` finds when they start and end."""
+"""Outages: the periods in which a role or quorum is down. This module has their records.
+
+`availability` finds when they start and end, and `reasons` explains them. `estimate` has the downtime if unmeasured
+durations are slow.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass

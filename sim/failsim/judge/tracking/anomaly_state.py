@@ -1,4 +1,4 @@
-"""What the monitor keeps to find anomalies. `failsim.judge.findings.anomalies` defines each kind, and lists those of a run."""
+"""What the monitor keeps to find anomalies. `failsim.judge.findings.anomalies` defines and lists them."""
 
 from __future__ import annotations
 

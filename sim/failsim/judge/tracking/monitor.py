@@ -10,7 +10,7 @@ Passing it as a run's ledger (`ledger=Monitor`) avoids a second pass: it is then
 copied with the run. For an existing history, use `monitor_history`.
 
 `take` lets the ledger move the data first, and then calls the method that `_READERS` lists for the event. These methods
-decide nothing: they note on each affected `WriteRecord` what has happened, and `failsim.judge.fates.fate` reads those notes.
+decide nothing: they note on each affected `WriteRecord` what has happened, and `judge.fates.fate` reads those notes.
 
 Holds:    event times are never read, so they may be symbolic.
           Only events that an explanation mentions are kept (`failsim.judge.tracking.write_record`).

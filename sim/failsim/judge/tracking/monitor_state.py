@@ -1,7 +1,7 @@
 """What the monitor knows about a run so far, and the queries on it.
 
-`failsim.judge.tracking.monitor.Monitor` extends this class, and is the only one that changes these fields. The parts that it
-contains, such as `failsim.judge.tracking.anomaly_state`, depend only on this class.
+Only its subclass `failsim.judge.tracking.monitor.Monitor` changes these fields. The parts that a monitor contains, such
+as `failsim.judge.tracking.anomaly_state`, read them through this class, so that they need not import the monitor.
 """
 
 from collections.abc import Iterator, Mapping

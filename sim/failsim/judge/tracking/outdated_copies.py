@@ -1,6 +1,6 @@
 """What the monitor keeps to find lost settings: how each node's outdated copy of a checkpointed key has spread.
 
-`failsim.judge.findings.lost_settings` describes the ways in which such a copy reaches the service, and lists the losses.
+`failsim.judge.findings.lost_settings` describes how such a copy reaches the service, and lists the losses.
 """
 
 from __future__ import annotations
