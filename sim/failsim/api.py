@@ -25,17 +25,13 @@ from failsim.explore import lossmap
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.causes import diagnose
 from failsim.explore.chance import find_chances
-from failsim.explore.check import check as run_check
-from failsim.explore.check import note_unavoidable_losses
 from failsim.explore.checker.search import AT_MOST
-from failsim.explore.danger.failing_times import locate_failures
-from failsim.explore.danger.search import locate_danger
 from failsim.explore.deciding import find_deciding
-from failsim.explore.list_order import note_list_order
 from failsim.explore.repair.adviser import Adviser
+from failsim.explore.reruns import FOR_CHECK, FOR_FAILURES, Reruns, check_and_rerun
 from failsim.explore.runs.alternatives import judge_run, list_texts, may_be_uncertain
-from failsim.explore.runs.rerun import load_recipe_scenario, replay_recipe, run_scenario
-from failsim.explore.runs.rerun import make_token as pack_token
+from failsim.explore.runs.job import Job, Timing
+from failsim.explore.runs.rerun import RunResult, load_recipe_scenario, replay_recipe, run_scenario
 from failsim.explore.runs.token import ReplayRecipe, decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
@@ -322,21 +318,27 @@ def _run_shown_case(
         return run_all_cases(scenario, chosen, until, run_once)
 
     result = run_once(scenario)
+    job = Job(scenario, chosen, until)
+    shown = _to_run(job, result, source or make_choice_source(scenario, seed), seed)
+    shown.find_chances = partial(find_chances, job, result)
+    return shown, scenario
+
+
+def _to_run(job: Job, result: RunResult, timing: Timing, seed: int | None) -> Run:
+    """Return the result of a run or a replay, which makes its reruns on demand (see `failsim.explore.reruns`)."""
     shown = Run(
         history=result.history,
-        replay=partial(pack_token, scenario, result, seed=seed, policy=chosen, until=until),
-        file=scenario.file,
+        replay=partial(job.make_token, result, seed),
+        file=job.scenario.file,
         diverged=result.departure,
-        adviser=Adviser(scenario, result.taken, chosen, until),
+        adviser=Adviser(job.scenario, result.taken, job.policy, job.until),
         monitor=result.monitor,
-        uncertainty=judge_run(result, scenario, chosen, until),
+        uncertainty=judge_run(result, job),
     )
-    shown.find_chances = partial(find_chances, scenario, result, chosen, until)
-    examples = [source or make_choice_source(scenario, seed)]
-    shown.find_deciding = partial(find_deciding, scenario, examples, chosen, until, only_run=result)
-    shown.defer_estimate(scenario, partial(estimate_slow_end, scenario, examples, chosen, until, only_run=result))
-    shown.diagnose = partial(diagnose, scenario, [PinnedSource(result.taken)], chosen, until)
-    return shown, scenario
+    shown.find_deciding = partial(find_deciding, job, [timing], only_run=result)
+    shown.defer_estimate(job.scenario, partial(estimate_slow_end, job, [timing], only_run=result))
+    shown.diagnose = partial(diagnose, job, [PinnedSource(result.taken)])
+    return shown
 
 
 def stream(
@@ -372,22 +374,8 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     recipe = decode_token(token, scenario if isinstance(scenario, Scenario) else None)
     scenario = _scenario_to_replay(recipe, scenario)
     result = replay_recipe(recipe, scenario)
-
-    simulated = _with_profile(scenario, recipe.profile)
-    shown = Run(
-        history=result.history,
-        replay=partial(pack_token, scenario, result, seed=recipe.seed, policy=recipe.policy, until=recipe.until),
-        file=scenario.file,
-        diverged=result.departure,
-        adviser=Adviser(simulated, result.taken, recipe.policy, recipe.until),
-        monitor=result.monitor,
-        uncertainty=judge_run(result, simulated, recipe.policy, recipe.until),
-    )
-    repeated = simulated, [result.taken], recipe.policy, recipe.until
-    shown.find_deciding = partial(find_deciding, *repeated, only_run=result)
-    shown.defer_estimate(simulated, partial(estimate_slow_end, *repeated, only_run=result))
-    shown.diagnose = partial(diagnose, simulated, [PinnedSource(result.taken)], recipe.policy, recipe.until)
-    return shown
+    job = Job(_with_profile(scenario, recipe.profile), recipe.policy, recipe.until)
+    return _to_run(job, result, result.taken, recipe.seed)
 
 
 def blame(
@@ -489,24 +477,36 @@ def check(
     """
     if at_most < 1:
         raise ValueError(f"at_most must be at least 1, not {at_most}")
-    scenario, chosen, until = _with_profile(scenario, profile), _parse_policy(policy), _parse_until(until)
+    scenario = _with_profile(scenario, profile)
     if tolerate is not None:
         scenario = replace(scenario, tolerate=to_microseconds(tolerate, "tolerate"))
-    check_once = partial(
-        run_check, policy=chosen, until=until, at_most=at_most, jobs=jobs, progress=progress, only_expected=not details
+    reruns = FOR_CHECK if details else FOR_FAILURES
+    result = check_cases(
+        scenario, reruns, policy, until, progress, at_most=at_most, jobs=jobs, only_expected=not details
     )
+    return result.as_strict() if strict else result
+
+
+def check_cases(
+    scenario: Scenario,
+    reruns: Reruns,
+    policy: str | None,
+    until: int | str | None,
+    progress: Callable[[int, int], None] | None,
+    **options: Any,
+) -> Check:
+    """Check a scenario, or each case of a procedure, with these reruns. `options`: as for `explore.check.check`."""
+    chosen, end = _parse_policy(policy), _parse_until(until)
+    check_once = partial(check_and_rerun, reruns=reruns, progress=progress, policy=chosen, until=end, **options)
     if scenario.has_open_cases:
         from failsim.scripts.runbook.scenarios import check_all_cases  # noqa: PLC0415 - only for a procedure
 
-        checked = check_all_cases(scenario, chosen, until, check_once)
+        checked = check_all_cases(scenario, chosen, end, check_once)
     else:
-        checked = locate_failures(note_unavoidable_losses(check_once(scenario), progress), progress)
-        checked = locate_danger(checked, chosen, until, progress)
-        checked = note_list_order(checked, chosen, until, progress) if details else checked
+        checked = check_once(scenario)
     if checked.interrupted:
         raise KeyboardInterrupt
-    result = Check(**asdict(checked))
-    return result.as_strict() if strict else result
+    return Check(**asdict(checked))
 
 
 def survive(

@@ -16,6 +16,7 @@ from failsim.explore import check, lossmap, sweep
 from failsim.explore.causes import diagnose
 from failsim.explore.chance import Chance
 from failsim.explore.deciding import without_repeats
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import list_own_limits
@@ -107,11 +108,6 @@ class Run(Verdict):
 class Check(check.Check, kw_only=True):
     """The result of exploring every schedule of a scenario. `left` lists what is undecided."""
 
-    @property
-    def reasons(self) -> tuple[str, ...]:
-        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
-        return (*self.failures, *self.left)
-
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw whether each labeled write always survives, each role always comes back, and quorum is always kept.
 
@@ -142,20 +138,12 @@ class Check(check.Check, kw_only=True):
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
-        from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(
-            add_summary(to_document(self), self.scenario, self.deciding, replay_failures(self), self.all_warnings)
-        )
+        return shown(summarize(self))
 
 
 class Sweep(sweep.Sweep, kw_only=True):
     """The result of running a scenario with many seeds."""
-
-    @property
-    def reasons(self) -> tuple[str, ...]:
-        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
-        return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None, *, downtime: bool = False) -> Axes:
         """Draw the share of runs in which each write had each fate, with 95 % confidence intervals.
@@ -173,20 +161,12 @@ class Sweep(sweep.Sweep, kw_only=True):
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
-        from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(
-            add_summary(to_document(self), self.scenario, self.deciding, replay_failures(self), self.all_warnings)
-        )
+        return shown(summarize(self))
 
 
 class LossMap(lossmap.LossMap, kw_only=True):
     """The regions of one or two time ranges in which writes have each fate. `left` lists what is undecided."""
-
-    @property
-    def reasons(self) -> tuple[str, ...]:
-        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
-        return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None, *, write: str | None = None) -> Axes:
         """Draw the region of each fate, in seconds. With one time range, the resource's states are above the fates.
@@ -265,6 +245,14 @@ def to_document(result: check.Check | sweep.Sweep | lossmap.LossMap) -> JsonObje
     return result.to_json() | {"failures": list(result.failure_lines)}
 
 
+def summarize(result: check.Check | sweep.Sweep) -> JsonObject:
+    """Return the same document with its summary, for which the reruns are made."""
+    from failsim.report.result_summary import add_summary  # noqa: PLC0415 - only for a report
+
+    failing = replay_failures(result)
+    return add_summary(to_document(result), result.scenario, result.deciding, failing, result.all_warnings)
+
+
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
     """Yield a run for each failure."""
     scenario = result.scenario
@@ -274,7 +262,7 @@ def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
         run = Run(replayed.history, monitor=replayed.monitor, file=scenario.file)
         # A fix that helps only this timing would fail the next search, so it must also pass with the slowest timers.
         timings = PinnedSource(replayed.taken), PinnedSource(scenario.choices, lambda _name, _low, high: high)
-        run.diagnose = partial(diagnose, scenario, timings, recipe.policy, recipe.until)
+        run.diagnose = partial(diagnose, Job(scenario, recipe.policy, recipe.until), timings)
         yield run
 
 

@@ -336,6 +336,5 @@ def test_a_long_check_says_that_it_is_still_running(monkeypatch):
 
 def test_a_check_makes_only_the_searches_that_its_report_shows(monkeypatch):
     save(a=CRASH + "expect: {anomalies: []}\n")
-    for unshown in ("failsim.api.note_list_order", "failsim.explore.check._search_availability"):
-        monkeypatch.setattr(unshown, None)
+    monkeypatch.setattr("failsim.explore.check._search_availability", None)
     assert call("report suite --check --format junit").exit_code == 0

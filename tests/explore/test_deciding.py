@@ -134,7 +134,7 @@ def test_an_alternative_that_cannot_run_is_reported(monkeypatch):
         raise RunError("too long")
 
     run = failsim.run(crash("60s", quorum={"model": "NodeMajority"}))
-    monkeypatch.setattr(deciding, "run_scenario", refuse)  # nothing has been tried yet
+    monkeypatch.setattr("failsim.explore.runs.job.run_scenario", refuse)  # nothing has been tried yet
     note = run.deciding[0]
     assert "With 30, the result is unknown: too long." in note.brief
 

@@ -132,7 +132,7 @@ def sweep(
         print_stderr(f"{found.file}: interrupted after {done:,} of {seeds:,} runs; {advice}")
         return 130
 
-    document = add_summary(to_document(result), found, result.deciding, replay_failures(result), result.all_warnings)
+    document = results.summarize(result)
     if page is not None:
         _write_page(page, document, found)
     if csv is not None:

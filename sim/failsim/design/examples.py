@@ -15,6 +15,7 @@ from failsim.design.model import Design
 from failsim.design.parts import find_quorum_part, split_design
 from failsim.driver.core.choices import ChoiceSource, SeededSource
 from failsim.explore.deciding import find_deciding
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.notes import ScenarioNote
@@ -110,7 +111,7 @@ def find_deciding_in(
         skipped = {*known, *notes} if combination in margins else {HEARTBEATS.key, *known, *notes}
         scope = f" in one timing of '{combination}'"
         compare = partial(_compare_downtime, example, margins.get(combination, {}))
-        found = find_deciding(scenario, [{}], only_run=run, skipped=skipped, scope=scope, compare_further=compare)
+        found = find_deciding(Job(scenario), [{}], only_run=run, skipped=skipped, scope=scope, compare_further=compare)
         notes |= {note.key: note for note in found}
     return tuple(notes.values())
 

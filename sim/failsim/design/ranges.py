@@ -17,6 +17,7 @@ from failsim.design.failures import Combination, Kind
 from failsim.design.model import Design
 from failsim.design.parts import split_design
 from failsim.driver.core.choices import PinnedSource
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.slow_end import estimate_slow_end
 from failsim.explore.unmeasured import list_unmeasured, with_slow_durations
@@ -103,7 +104,8 @@ def _estimate(scenario: Scenario, combination: Combination, role: str, bound: in
         return _add_up(scenario, combination, role, bound)
 
     choices = runs[worst].taken
-    downtime = estimate_slow_end(scenario, [choices], only_run=runs[worst], bounds={role: bound}).ranges.get(role)
+    estimate = estimate_slow_end(Job(scenario), [choices], only_run=runs[worst], bounds={role: bound})
+    downtime = estimate.ranges.get(role)
     if downtime is None:
         return None
 

@@ -10,9 +10,6 @@ from functools import cache, cached_property
 from itertools import chain, islice, permutations
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
-from failsim.checkpoint.policy import Policy
 from failsim.cluster.components import health
 from failsim.cluster.database import GROUP_COMMON, plan_from_database
 from failsim.cluster.plan import ClusterPlan
@@ -25,7 +22,7 @@ from failsim.driver.core.witness_holder import SPLITTING
 from failsim.driver.run import RunError
 from failsim.explore.repair.settings import Setting, find_fixes, read_settings, with_default
 from failsim.explore.runs.deadline import is_out_of_time
-from failsim.explore.runs.rerun import run_scenario
+from failsim.explore.runs.job import Job
 from failsim.history.events import (
     AnyEvent,
     Checked,
@@ -51,7 +48,7 @@ from failsim.judge.outages.phases import measure_phases, select_events
 from failsim.judge.outages.stops import Stops, explain_faults
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_elapsed, summarize_names
-from failsim.scenario.model import FaultKind, Scenario
+from failsim.scenario.model import FaultKind
 
 MAX_EXPLAINED = 3
 """Only this many failures are explained, because the later ones usually follow from the first."""
@@ -113,17 +110,16 @@ def _describe_slowest(actions: Iterable[_Action], state: str) -> list[str]:
     return [f"dependencies make these {verb} one after another: {', then '.join(links)} {timer}"]
 
 
-def diagnose(
-    scenario: Scenario, timings: Sequence[ChoiceSource], policy: Policy | None, until: int | None, run: Verdict
-) -> Diagnosis:
+def diagnose(job: Job, timings: Sequence[ChoiceSource], run: Verdict) -> Diagnosis:
     """Explain the failures of a run. A fix must pass with each of the `timings`, of which the first is the run's."""
+    scenario = job.scenario
 
     def rerun(plan: ClusterPlan, timing: ChoiceSource) -> Verdict | None:
         """Return None if the run cannot be repeated, or if it leaves another role down."""
         if scenario.applications or is_out_of_time():
             return None
         try:
-            other = run_scenario(replace(scenario, cluster=plan), policy=policy, until=until, source=timing).verdict()
+            other = job.changed(cluster=plan).rerun(timing).verdict()
         except RunError:
             return None
         return other if _list_down(other) <= _list_down(run) else None

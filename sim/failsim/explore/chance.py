@@ -8,14 +8,14 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from itertools import islice
 
-from failsim.checkpoint.policy import Policy
 from failsim.cluster.components.health import HEALTH_CHECK, LEASE
 from failsim.cluster.profile import Profile
 from failsim.driver.core.choices import ASSUMED_SUBJECTS, PinnedSource
 from failsim.driver.core.witness_holder import SPLITTING, list_acts
 from failsim.explore.parts.own import find_exact_part
 from failsim.explore.runs.deviations import describe_deviations
-from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
+from failsim.explore.runs.job import Job
+from failsim.explore.runs.rerun import RunResult
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.shown_failures import word_failure
 from failsim.scenario.model import Fault, Scenario
@@ -79,8 +79,9 @@ def describe_outcome(failures: Sequence[str]) -> str:
     return f"this expectation fails: {failures[0]}" if failures else "every expectation is met"
 
 
-def find_chances(scenario: Scenario, result: RunResult, policy: Policy | None, until: int | None) -> tuple[Chance, ...]:
+def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:
     """Return an example for each kind of chance that decided an expectation of this run."""
+    scenario = job.scenario
     if scenario.cluster.profile is Profile.NT4 or not scenario.expect.stated:
         return ()
     fault_kinds = {act.kind for act in list_acts(scenario) if isinstance(act, Fault)}
@@ -88,7 +89,7 @@ def find_chances(scenario: Scenario, result: RunResult, policy: Policy | None, u
         return ()
 
     original_failures = _index_failures(result)
-    part = None if original_failures else find_exact_part(scenario, policy)
+    part = None if original_failures else find_exact_part(scenario, job.policy)
     chances = []
     for kind in ChanceKind:
         if kind is ChanceKind.NOTICES_FIRST and fault_kinds.isdisjoint(SPLITTING):
@@ -96,21 +97,20 @@ def find_chances(scenario: Scenario, result: RunResult, policy: Policy | None, u
         for name, option in islice(_list_other_options(scenario, result, kind), MAX_RUNS):
             source = PinnedSource({**result.taken, name: option}, _choose_longest_lease)
             # The options of an order or an assumption may depend on the other roles.
-            if part and kind in _OF_QUORUM and run_scenario(part, until=until, source=source).verdict().passed:
+            if part and kind in _OF_QUORUM and Job(part, until=job.until).rerun(source).verdict().passed:
                 continue
-            other = run_scenario(scenario, policy=policy, until=until, source=source)
+            other = job.rerun(source)
             failed = _index_failures(other)
             if failed.keys() != original_failures.keys():
                 # The new failures come first.
                 order = sorted(failed, key=lambda expectation: expectation in original_failures)
                 lines = tuple(failed[expectation] for expectation in order)
-                token = make_token(scenario, other, policy=policy, until=until)
                 worded = tuple(word_failure(other.verdict(), line) for line in lines[:1])
                 departure = _describe_option(scenario, kind, name, option)
                 setting = (
                     HEALTH_CHECK if name.startswith(("health-default/", f"timeout-varies/{HEALTH_CHECK}/")) else ""
                 )
-                chances.append(Chance(kind, departure, lines, token, worded, setting))
+                chances.append(Chance(kind, departure, lines, job.make_token(other), worded, setting))
                 break
     return tuple(chances)
 

@@ -18,8 +18,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cache, cached_property, partial
-from itertools import count, islice
-from typing import Self, TypeVar
+from itertools import islice
+from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
@@ -28,6 +28,7 @@ from failsim.commands.requests import OnGroup, OnNode, OnResource
 from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.core.moves import Move, record_moves
 from failsim.driver.run import RunError, make_choice_source
+from failsim.explore.branch_limit import BranchLimit, hold_count
 from failsim.explore.checker import strategy
 from failsim.explore.checker.assumptions import initial_assumptions
 from failsim.explore.checker.availability import (
@@ -68,6 +69,7 @@ from failsim.explore.runs.alternatives import list_variants, summarize_run
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.endings import Endings
+from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.nothing_checked import find_script_error, judge_only_case
 from failsim.explore.runs.open_choices import fault_choices, fault_node_choices, is_open_choice
 from failsim.explore.runs.outcome import (
@@ -77,14 +79,14 @@ from failsim.explore.runs.outcome import (
     group_outcomes,
     list_causes,
     list_fates,
-    list_unlabeled_losses,
     placeholders_to_json,
     summarize_outcome,
 )
-from failsim.explore.runs.rerun import RunResult, make_token, replay_recipe, run_scenario, share_default_run
+from failsim.explore.runs.rerun import RunResult, replay_recipe, run_scenario, share_default_run
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
-from failsim.explore.slow_end import Timing, estimate_slow_end, list_own_limits
+from failsim.explore.search_result import SearchResult
+from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.account import RATES_NOT_COVERED, Entry
 from failsim.history.fates import Fate
 from failsim.history.notes import (
@@ -99,7 +101,6 @@ from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.history.trail import get_trail
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failures.failure import fail_warnings
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached, list_unused_answers
@@ -114,7 +115,7 @@ from failsim.judge.loss_windows.loss_window import (
 )
 from failsim.judge.loss_windows.losses import Losses
 from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
-from failsim.judge.result import decide, warn_of_truth_test
+from failsim.judge.result import decide
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count
 from failsim.scenario.model import Act, App, Do, Fault, Scenario, Script
@@ -174,7 +175,7 @@ class CheckedWrites(Frozen):
     always: str | None
 
 
-class Check(Frozen, kw_only=True, dict=True):
+class Check(SearchResult, kw_only=True):
     """The result of checking every schedule of a scenario.
 
     `left`: the reasons why the check is incomplete. It combines `unfinished` (what the search did not explore) and
@@ -190,7 +191,6 @@ class Check(Frozen, kw_only=True, dict=True):
     `covers`: always empty; a released name.
     `unlabeled`: the changes of steps without a label that do not survive in the default run or in a random one.
     `fault_notes`: the warnings about faults that have no effect in the default run.
-    `run_warnings`: the failed steps of all schedules, and the other warnings of the default run and the examples.
     `danger`: when the faults of `may:` break an expectation or cost the most downtime. `hints` serves its search.
     `loss_windows`: those of the losses, if they were measured. `failing` lacks the tolerated ones.
     `moves`: the changes of owner that the search has seen.
@@ -198,16 +198,13 @@ class Check(Frozen, kw_only=True, dict=True):
     `picture`: when a write fails its expectation, if one time range decides that. `str()` gives it as text.
     """
 
-    scenario: Scenario
     schedules: int
-    left: tuple[str, ...]
     interrupted: bool
     bounds: JsonObject
     writes: dict[str, CheckedWrites]
     anomalies: dict[str, Shown]
     failing: dict[str, Shown]
     unfinished: tuple[str, ...] = ()
-    unresolved: tuple[Entry, ...] = ()
     fault_notes: tuple[ScenarioNote, ...] = ()
     not_reached: tuple[Entry, ...] = ()
     assumptions: tuple[Entry, ...] = ()
@@ -218,13 +215,8 @@ class Check(Frozen, kw_only=True, dict=True):
     availability: CheckedAvailability | None = None
     covers: tuple[Fault, ...] = ()
     unlabeled: dict[str, Shown] = {}
-    run_warnings: tuple[ScenarioNote, ...] = ()
-    strict_failures: tuple[str, ...] = ()
     danger: Danger | None = None
     hints: SearchHints = SearchHints()
-    policy: Policy | None = None
-    until: int | None = None
-    assumed_settings: tuple[ScenarioNote, ...] = ()
     loss_windows: tuple[LossWindow, ...] = ()
     moves: frozenset[Move] = frozenset()
     part: Check | None = None
@@ -237,35 +229,30 @@ class Check(Frozen, kw_only=True, dict=True):
         return merge_notes(*self.scenario.search_notes, *self.fault_notes, *self.assumed_settings, *windows)
 
     @property
-    def _without_rates(self) -> Scenario:
-        """The scenario itself if possible, because a copy does not share its default run."""
-        return replace(self.scenario, failure_rates=()) if self.scenario.failure_rates else self.scenario
+    def job(self) -> CheckJob:
+        """What was searched. It has the scenario itself if possible, because a copy does not share its default run."""
+        job = CheckJob(self.scenario, self.policy, self.until)
+        return job.changed(failure_rates=()) if self.scenario.failure_rates else job
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
         """The assumed settings whose alternative changes the result of a small check, or of a sample of timings."""
         if self.interrupted or not self.schedules:
             return ()
-        scenario = self._without_rates
+        scenario = self.job.scenario
         fates = (shown for writes in self.writes.values() for shown in writes.fates.values())
         worst = self.danger.worst if self.danger else {}
         tokens = [shown.replay for shown in self.failing.values()]
         tokens += (worst[name].run.replay for name in rank_roles(scenario, worst))
-        examples: list[Timing] = [
+        examples = _list_distinct(
             *read_examples(scenario, tokens),
             *self.hints.worst,
             *read_examples(scenario, (shown.replay for shown in fates)),
             *(make_choice_source(scenario, seed) for seed in (None, 0, 1, 2)),
-        ]
-        found = find_deciding(
-            scenario,
-            (each for index, each in enumerate(examples) if each not in examples[:index]),
-            self.policy,
-            self.until,
-            scope=" in a sample of timings",
-            used=self.assumed_settings if self.passed else (),
-            check_again=self._check_again,
         )
+        used = self.assumed_settings if self.passed else ()
+        scope = " in a sample of timings"
+        found = find_deciding(self.job, examples, scope=scope, used=used, check_again=self._check_again)
         return without_repeats(found, self.estimate) if list_own_limits(scenario) else found
 
     @cached_property
@@ -273,7 +260,7 @@ class Check(Frozen, kw_only=True, dict=True):
         """The ranges of the worst downtimes that depend on unmeasured durations. The proof covers their low ends."""
         if self.part is not None and is_exact(self.part.scenario, self.scenario):
             return self.part.estimate
-        scenario = self._without_rates
+        scenario = self.job.scenario
         has_limits = bool(list_own_limits(scenario))
         if self.interrupted or not self.schedules or not (self.availability or has_limits):
             return NO_ESTIMATE
@@ -284,15 +271,14 @@ class Check(Frozen, kw_only=True, dict=True):
             examples += (make_choice_source(replace(scenario, has_longest_times=True), seed) for seed in (None, 0, 1))
         bounds = self.availability.downtime_bounds if self.availability else {}
         longest = self.availability.outage_bounds if self.availability else {}
-        distinct = [each for index, each in enumerate(examples) if each not in examples[:index]]
         search = None if self.failing or self.unfinished else self._find_worst_timings
-        estimate = partial(estimate_slow_end, scenario, distinct, self.policy, self.until)
+        estimate = partial(estimate_slow_end, self.job, _list_distinct(*examples))
         found = estimate(bounds=bounds, outage_bounds=longest, search=search)
 
         # A part's bounds allow for a queue that may never form, so they alone should not cause a warning.
         if self.part is not None and search and found.warnings and not estimate().warnings:
             with suppress(OutOfTimeError):
-                whole = self._check_briefly(scenario, DEFAULT_REDUCTIONS - {Reduction.ROLES})
+                whole = self._check_briefly(scenario, reductions=DEFAULT_REDUCTIONS - {Reduction.ROLES})
                 return whole.estimate if whole.passed else found
         return found
 
@@ -300,7 +286,7 @@ class Check(Frozen, kw_only=True, dict=True):
         # A search proves a bound without a run that reaches it, so each fault is also tried in each period.
         worst: dict[str, tuple[int, Mapping[str, int]]] = {}
         failing: list[Mapping[str, int]] = []
-        for run in islice(probe_periods(CheckJob(changed, self.policy, self.until)), 4 * REPEATED_TIMINGS):
+        for run in islice(probe_periods(replace(self.job, scenario=changed)), 4 * REPEATED_TIMINGS):
             verdict = run.verdict()
             if verdict.failed and not failing:
                 failing.append(run.taken)
@@ -315,19 +301,10 @@ class Check(Frozen, kw_only=True, dict=True):
         shown = read_examples(changed, (each.replay for each in other.failing.values()))
         return [*shown, *other.hints.worst, *probed]
 
-    def _check_briefly(self, changed: Scenario, reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS) -> Check:
-        other = check(
-            changed,
-            reductions=reductions,
-            policy=self.policy,
-            until=self.until,
-            at_most=SLOW_END_BRANCHES,
-            progress=lambda *_: require_time(),
-            only_expected=True,
+    def _check_briefly(self, changed: Scenario, at_most: int = SLOW_END_BRANCHES, **options: Any) -> Check:
+        return recheck(
+            self.job, changed, at_most=at_most, progress=lambda *_: require_time(), only_expected=True, **options
         )
-        if other.interrupted:
-            raise KeyboardInterrupt
-        return other
 
     def _check_again(self, changed: Scenario) -> str | None:
         """Repeat a small check that passed, and describe a failure. Another release can need a far larger search."""
@@ -335,10 +312,7 @@ class Check(Frozen, kw_only=True, dict=True):
         is_same_release = changed.cluster.release == self.scenario.cluster.release
         if not (self.passed and changed.expect.stated and is_small and is_same_release):
             return None
-        share_default_run(changed)
-        other = check(changed, policy=self.policy, until=self.until, at_most=4 * REPEATED_TIMINGS, only_expected=True)
-        if other.interrupted:
-            raise KeyboardInterrupt
+        other = self._check_briefly(share_default_run(changed), 4 * REPEATED_TIMINGS)
         if other.failing:
             return f"this expectation can fail: {next(iter(other.failing))}"
         return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss
@@ -349,13 +323,8 @@ class Check(Frozen, kw_only=True, dict=True):
         return not self.left
 
     @property
-    def failures(self) -> tuple[str, ...]:
-        """A line for each way in which an expectation fails, and when it does."""
-        return tuple(map(str, self.failure_lines))
-
-    @property
     def failure_lines(self) -> tuple[str, ...]:
-        """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+        """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
         lines = []
         for line in self.failing:
             when = self.describe_when(line)
@@ -385,16 +354,6 @@ class Check(Frozen, kw_only=True, dict=True):
         unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
         slow = self.estimate.warnings if list_own_limits(self.scenario) else ()
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *unused)
-
-    def as_strict(self) -> Self:
-        """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
-        strict = replace(self, strict_failures=fail_warnings(self.all_warnings))
-        if "estimate" in vars(self):  # it can cost another search
-            vars(strict)["estimate"] = self.estimate
-        return strict
-
-    def __bool__(self) -> bool:
-        return warn_of_truth_test(self)
 
     @property
     def passed(self) -> bool | None:
@@ -465,6 +424,18 @@ class Check(Frozen, kw_only=True, dict=True):
         return document
 
 
+def _list_distinct(*timings: Timing) -> list[Timing]:
+    return [each for index, each in enumerate(timings) if each not in timings[:index]]
+
+
+def recheck(job: Job, changed: Scenario, **options: Any) -> Check:
+    """Check a changed scenario for a rerun, with the `options` of `check`. Ctrl-C raises KeyboardInterrupt."""
+    checked = check(changed, policy=job.policy, until=job.until, **options)
+    if checked.interrupted:
+        raise KeyboardInterrupt
+    return checked
+
+
 @gc_disabled()
 def check(
     scenario: Scenario,
@@ -532,7 +503,8 @@ def check(
     original = scenario
     if original.failure_rates:
         scenario = replace(scenario, failure_rates=(), tolerate=None)
-    run_default = cache(partial(run_scenario, scenario, policy=policy, until=until))
+    job = CheckJob(scenario, policy, until)
+    run_default = cache(job.rerun)
 
     def check_variant(variant: Scenario) -> Check:
         settled = replace(variant, assumed_checkpoints=())  # `_with_alternatives` checks the other possibilities
@@ -540,8 +512,9 @@ def check(
         if uses_parts and (part := find_own_part(settled)) is not settled:
             # A short search of the whole cluster says more, because it covers the roles of which nothing is expected.
             if not only_expected:
+                limit = BranchLimit(UNASKED // len(variant.cluster.groups) ** 2, progress, _Undecided)
                 with suppress(_Undecided):
-                    return check_roles(variant, _giving_up(UNASKED // len(variant.cluster.groups) ** 2, progress), news)
+                    return check_roles(variant, limit, news)
             with suppress(_Undecided):
                 default = run_default() if variant is scenario else run_scenario(variant, until=until)
                 own = check_roles(share_default_run(part), progress, None)
@@ -553,7 +526,7 @@ def check(
         if scenario.assumed_checkpoints or scenario.inferred:
             checked = _with_alternatives(checked, check_variant, run_default().verdict())
     checked = replace(checked, moves=frozenset(moves))
-    checked = _with_other_findings(checked, CheckJob(scenario, policy, until), run_default)
+    checked = _with_other_findings(checked, job, run_default)
 
     if not original.failure_rates:
         return checked
@@ -583,18 +556,6 @@ class _Undecided(Exception):  # noqa: N818 - control flow, not an error
 
 
 _Example = TypeVar("_Example", Shown, Guarantee)
-
-
-def _giving_up(limit: int, progress: Progress | None) -> Progress:
-    calls = count()
-
-    def watch(done: int, left: int) -> None:
-        if next(calls) >= limit:
-            raise _Undecided
-        if progress is not None:
-            progress(done, left)
-
-    return watch
 
 
 def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
@@ -652,8 +613,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
 def show_run(work: CheckJob, result: RunResult) -> Shown:
     """Describe a run that the search did not count."""
     deviations = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
-    token = make_token(work.scenario, result, policy=work.policy, until=work.until)
-    return Shown(schedules=0, replay=token, departures=describe_deviations(work.scenario, deviations))
+    return Shown(schedules=0, replay=work.make_token(result), departures=describe_deviations(work.scenario, deviations))
 
 
 def _with_sampled_failures(checked: Check, work: CheckJob, samples: Samples) -> Check:
@@ -675,10 +635,7 @@ def _with_windows(checked: Check, work: CheckJob, progress: Progress | None) -> 
     if checked.unfinished or not scenario.has_single_disturbance:
         return checked
 
-    def watch(_: int, left: int) -> None:
-        if progress is not None:
-            progress(checked.schedules, left)
-
+    watch = hold_count(progress, checked.schedules)
     found: list[Losses] = []
     if stop_reason := run_until_stopped(lambda: found.append(search_windows(work, watch).losses)):
         line = f"no loss is tolerated, because the search for its window stopped early ({stop_reason})"
@@ -712,11 +669,11 @@ def without_accepted(checked: Check, windows: list[LossWindow], losses: Losses) 
     return replace(checked, failing={}, unfinished=doubts, unresolved=unresolved, left=left)
 
 
-def note_unavoidable_losses(checked: Check, progress: Progress | None) -> Check:
+def note_unavoidable_losses(checked: Check, progress: Progress) -> Check:
     """Add the windows of the losses if `tolerate` would make this check pass, so that the result can suggest it."""
     scenario = checked.scenario
     is_candidate = checked.complete and checked.failing and all(map(may_be_unavoidable, checked.failing))
-    if scenario.tolerate is not None or checked.interrupted or not is_candidate:
+    if scenario.tolerate is not None or not is_candidate:
         return checked
     reductions = DEFAULT_REDUCTIONS - {Reduction.SLICED} if scenario.operator else DEFAULT_REDUCTIONS
     work = CheckJob(scenario, checked.policy, checked.until, reductions, initial_assumptions(scenario))
@@ -736,7 +693,7 @@ def _with_unlabeled_losses(checked: Check, work: CheckJob) -> Check:
 
     losses: dict[str, Shown] = {}
     for result in runs:
-        for line in list_unlabeled_losses(result.verdict()):
+        for line in result.verdict().unlabeled_losses:
             if line not in losses:
                 losses[line] = show_run(work, result)
     return replace(checked, unlabeled=losses)
@@ -1082,7 +1039,7 @@ def _build_result(
     @cache
     def show_witness(outcome: Outcome) -> Shown:
         witness = counts[outcome].witness
-        token = make_token(scenario, runs.replay(witness), policy=work.policy, until=work.until)
+        token = work.make_token(runs.replay(witness))
         return Shown(schedules=0, replay=token, departures=describe_deviations(scenario, witness.choices))
 
     def count_by(aspect: OutcomeValues) -> dict[str, Shown]:

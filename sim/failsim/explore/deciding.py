@@ -12,7 +12,6 @@ from math import inf
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import ISOLATED_VM, WITH_ALTERNATIVES
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
@@ -21,9 +20,10 @@ from failsim.explore.assumed_settings import DURATION_KEYS, AssumedSetting, list
 from failsim.explore.chance import describe_outcome
 from failsim.explore.parts.own import find_exact_part
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
-from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.explore.runs.job import Job, Timing
+from failsim.explore.runs.rerun import RunResult
 from failsim.explore.runs.token import decode_token
-from failsim.explore.slow_end import EXTRA_TIME, Timing
+from failsim.explore.slow_end import EXTRA_TIME
 from failsim.explore.upgrade import explain_upgrade
 from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.judge.failures.failure import Subject
@@ -38,10 +38,8 @@ MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
 
 
 def find_deciding(
-    scenario: Scenario,
+    job: Job,
     examples: Iterable[Timing],
-    policy: Policy | None = None,
-    until: int | None = None,
     *,
     only_run: RunResult | None = None,
     skipped: Container[str] = (),
@@ -57,15 +55,21 @@ def find_deciding(
     `compare_further` receives a changed scenario whose runs have the same result, and describes any other effect.
     `check_again` describes a failure in any timing. It returns "" if every run passes, and None if it cannot tell.
     """
-    sources, stated = _run_examples(scenario, examples, policy, until, only_run)
+    scenario = job.scenario
+    sources: list[ChoiceSource] = []
+    stated: list[Verdict] = []
+    for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
+        sources.append(source)
+        stated.append((only_run or job.rerun(source)).verdict())
+        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
+            break
 
-    def repeat(changed: Scenario, until: int | None = until) -> list[Verdict]:
+    def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
         # A choice that only the changed scenario pins must reach these runs too.
         added = {name: option for name, option in changed.choices.items() if name not in scenario.choices}
-        pinned = [PinnedSource(added, source) if added else source for source in sources]
-        return [run_scenario(changed, policy=policy, until=until, source=source).verdict() for source in pinned]
+        return [Job(changed, job.policy, until).rerun(PinnedSource(added, source)).verdict() for source in sources]
 
-    def compare(plan: ClusterPlan, until: int | None = until) -> str:
+    def compare(plan: ClusterPlan, until: int | None = job.until) -> str:
         if scenario.applications:
             raise RunError(scenario.recording_note)
         require_time()
@@ -74,7 +78,7 @@ def find_deciding(
         if has_passed and checked == "":
             return ""
         # The whole cluster is needed only to describe an effect.
-        if has_passed and (part := find_exact_part(changed, policy)):
+        if has_passed and (part := find_exact_part(changed, job.policy)):
             others = repeat(part, until)
             if all(run.passed for run in others):
                 return checked or compare_further(changed, others)
@@ -86,7 +90,7 @@ def find_deciding(
 
     def compare_slower(plan: ClusterPlan) -> str:
         """An effect does not count if the run merely ends during a slow start."""
-        effect, end = compare(plan), until or scenario.until
+        effect, end = compare(plan), job.until or scenario.until
         return compare(plan, end + EXTRA_TIME) if effect and end else effect
 
     untested = _find_untested(scenario, stated)
@@ -114,19 +118,6 @@ def _explain_new_failure(
         return not any(run.passed is None or fails(run) for run in repeat(changed))
 
     return explain_upgrade(scenario, passes, scope) if any(map(fails, stated)) else None
-
-
-def _run_examples(
-    scenario: Scenario, examples: Iterable[Timing], policy: Policy | None, until: int | None, only_run: RunResult | None
-) -> tuple[list[ChoiceSource], list[Verdict]]:
-    """Return the choices and the verdicts of the first examples, as many as are cheap to repeat."""
-    sources, stated = [], []
-    for example in islice(examples, MAX_EXAMPLES):
-        sources.append(PinnedSource({**scenario.choices, **example}) if isinstance(example, Mapping) else example)
-        stated.append((only_run or run_scenario(scenario, policy=policy, until=until, source=sources[-1])).verdict())
-        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
-            break
-    return sources, stated
 
 
 def without_repeats(deciding: Iterable[ScenarioNote], estimate: Estimate) -> tuple[ScenarioNote, ...]:

@@ -9,23 +9,24 @@ Method:   the check is repeated briefly in other orders. Owners and the nodes of
           or if a step can change its preferred owners.
 Holds:    a result is reported to depend on the order only if another order has the opposite verdict.
 Limits:   every order of up to three nodes is tried; of more nodes, only swaps and rotations.
+          In a report on a suite, a pass is checked again only if the default run fails with both lists reversed,
+          and a test with an expected failure is not.
 """
 
 from collections.abc import Iterator
 from contextlib import suppress
-from itertools import combinations, count
+from itertools import combinations
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.cluster.reconfiguration import CreateGroup, SetPreferredOwners
 from failsim.commands.requests import Reconfigure
 from failsim.driver.run import RunError
+from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.check import ALONE, Check, check
-from failsim.explore.checker.search import Progress, StopSearch
-from failsim.explore.runs.rerun import run_scenario
+from failsim.explore.checker.search import Progress
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import GroupOwner, NodeState
 from failsim.scenario.model import Do, Fault, Scenario, Script
@@ -33,38 +34,36 @@ from failsim.scenario.model import Do, Fault, Scenario, Script
 MAX_ORDERS, EFFORT = 20, 3_000
 """The limits on other orders, and on the branches of all their searches, multiplied by the number of nodes."""
 
+LIST_ORDER = "list-order"
+"""The code of the assumption."""
+
 NODE_IDS = "the nodes are listed in order of their IDs, which Windows follows to choose a role's next owner"
 DISK_OWNER = "the first node listed owns the quorum disk, and the nodes are listed in order of their IDs"
 ROLE_QUEUE = "roles of equal priority save and restore their checkpoints in listed order"
 
 
-def note_list_order(checked: Check, policy: Policy | None, until: int | None, progress: Progress | None) -> Check:
+def note_list_order(checked: Check, progress: Progress) -> Check:
     """Add an assumption if the verdict depends on the order of a list, or if a limit leaves that open for a pass."""
-    scenario, branches = checked.scenario, count()
-    if checked.passed is None or checked.interrupted or scenario.case is not None or not scenario.expect.stated:
+    scenario = checked.scenario
+    if checked.passed is None or scenario.case is not None or not scenario.expect.stated:
         return checked
 
     # The order decides nothing if nothing fails, no role moves, and no node stops.
-    if not scenario.may and not any(isinstance(act, Fault) for act in scenario.acts):
-        history = run_scenario(scenario, policy=policy, until=until).history
-        if not any(isinstance(event, GroupOwner | NodeState) for event in history):
-            return checked
-
-    def count_branch(_: int, left: int) -> None:
-        if progress is not None:
-            progress(checked.schedules, left)
-        if next(branches) * len(scenario.cluster.nodes) >= EFFORT:
-            raise StopSearch("too many branches")
+    has_faults = scenario.may or any(isinstance(act, Fault) for act in scenario.acts)
+    if not (has_faults or any(isinstance(event, GroupOwner | NodeState) for event in checked.job.rerun().history)):
+        return checked
 
     def assume(text: str, why: str) -> Check:
-        entry = Entry(Status.ASSUMED, Location(0), text, why, code="list-order")
+        entry = Entry(Status.ASSUMED, Location(0), text, why, code=LIST_ORDER)
         return replace(checked, assumptions=(*checked.assumptions, entry))
 
+    limit = BranchLimit(EFFORT // len(scenario.cluster.nodes), progress)
     for number, (assumed, order, plan) in enumerate(_list_other_orders(checked)):
         if checked.passed and checked.hints.branches * len(plan.nodes) > 2 * EFFORT:  # no other search would finish
             return assume(assumed, "other orders were not checked")
         with suppress(RunError):  # the scenario's `choices:` may not exist in this order
-            other = check(replace(scenario, cluster=plan), policy=policy, until=until, progress=count_branch)
+            reordered = replace(scenario, cluster=plan)
+            other = check(reordered, policy=checked.policy, until=checked.until, progress=limit, only_expected=True)
             checked = replace(checked, interrupted=other.interrupted)
             if other.passed is (not checked.passed):
                 verdict = "passes" if other.passed else "fails"
@@ -72,6 +71,23 @@ def note_list_order(checked: Check, policy: Policy | None, until: int | None, pr
             if other.unfinished or number == MAX_ORDERS:
                 return assume(assumed, "other orders were only partly checked") if checked.passed else checked
     return checked
+
+
+def note_order_of_test(checked: Check, progress: Progress) -> Check:
+    """The same for a report. In a suite that passes, one run decides whether the searches are worth their time.
+
+    They would make a suite several times slower, although its limits already allow for other owners and for the queue.
+    """
+    scenario = checked.scenario
+    if scenario.known_failures and not checked.passed:
+        return checked
+    if scenario.is_in_suite and checked.passed and any(_list_other_orders(checked)):
+        plan = scenario.cluster
+        backward = replace(plan, reordered=plan.nodes_by_id[::-1], groups=dict(reversed(plan.groups.items())))
+        with suppress(RunError):  # the scenario's `choices:` may not exist in this order
+            if checked.job.changed(cluster=backward).rerun().verdict().passed:
+                return checked
+    return note_list_order(checked, progress)
 
 
 def _may_change_preferred_owners(scenario: Scenario, role: str) -> bool:

@@ -33,7 +33,7 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.loss_windows.loss_picture import Cell, LossPicture, PictureRow
 from failsim.judge.tracking.history_index import HistoryIndex
-from failsim.judge.verdict import Verdict
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.registry.unknown_text import show_unknown
 
@@ -127,17 +127,12 @@ class WindowMap:
         if len(columns) > MAX_COLUMNS:
             return None
         short = resource if len(resource or "") <= MAX_NAME else "Resource"  # the caption has the name too
-        names = {label: change or _name_change(verdict, label) for label in labels}
-        if len(set(names.values())) < len(names):
-            names = {label: label for label in labels}
+        names = _name_changes(verdict, labels, change)
         headings = [*((f"{short} on {node}", "") for node in states), *((names[label], label) for label in labels)]
         cells = zip(*map(list_cells, columns), strict=True)
         rows = [PictureRow(name, row, label) for (name, label), row in zip(headings, cells, strict=True)]
 
-        subject = f"{self.axis['name']} {'comes' if self.axis['instant'] else 'is'}"
-        caption = f"result if {subject}{' at' * bool(self.axis['instant'])} each of these times"
-        if len(own) == 1 and write.value and write.at == self.time:
-            subject, caption = "it is made" if change else "it is set", "fate of the edit at each time"
+        subject, caption = self._word_axis(own, change)
         if states:
             timers = "" if states == slow.list_states(*self.bounds) else " (with the shortest start and stop times)"
             caption = f"state of {resource}{timers}, and the {caption}"
@@ -148,6 +143,13 @@ class WindowMap:
         window = self._describe(worst, names[worst.label], subject, fast, slow)
         fix = self._suggest_fix(worst.label, fast, slow)
         return replace(picture, label=worst.label, window=window + self._describe_others(worst), fix=fix)
+
+    def _word_axis(self, writes: list[WriteVerdict], change: str) -> tuple[str, str]:
+        """Return what the times are of, as the subject of a condition and as a caption. `writes`: those shown."""
+        if len(writes) == 1 and writes[0].value and writes[0].at == self.time:
+            return "it is made" if change else "it is set", "fate of the edit at each time"
+        subject = f"{self.axis['name']} {'comes' if self.axis['instant'] else 'is'}"
+        return subject, f"result if {subject}{' at' * bool(self.axis['instant'])} each of these times"
 
     def _list_columns(self, changes: Iterable[int]) -> list[Bounds]:
         """Return the periods in which nothing changes. An instant gets a column if it has fates of its own."""
@@ -297,6 +299,12 @@ class _Reference(NamedTuple):
 
 def _get_state(changes: dict[int, str], at: int) -> str:
     return changes[max(time for time in changes if time <= at)]
+
+
+def _name_changes(verdict: Verdict, labels: Iterable[str], change: str) -> dict[str, str]:
+    """Return the name of each label's change. If two would be equal, all are named by their labels."""
+    names = {label: change or _name_change(verdict, label) for label in labels}
+    return names if len(set(names.values())) == len(names) else {label: label for label in names}
 
 
 def _name_change(verdict: Verdict, label: str) -> str:

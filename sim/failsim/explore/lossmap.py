@@ -37,9 +37,8 @@ from failsim.explore.loss_window import WindowMap
 from failsim.explore.runs import open_choices
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.deviations import describe_axis
-from failsim.explore.runs.rerun import run_scenario
+from failsim.explore.search_result import SearchResult
 from failsim.explore.slow_end import list_own_limits
-from failsim.history.account import Entry
 from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions, select_warnings
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.failures.failure import fail_warnings
@@ -47,7 +46,6 @@ from failsim.judge.failures.uncertainty import CERTAIN
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached
 from failsim.judge.loss_windows.loss_picture import LossPicture
 from failsim.judge.outages.estimate import NO_ESTIMATE
-from failsim.judge.result import decide, warn_of_truth_test
 from failsim.scenario.model import Scenario
 
 Fates = tuple[tuple[str, str], ...]
@@ -61,7 +59,7 @@ class FateRegion(Frozen):
     piece: ConvexArea
 
 
-class LossMap(Frozen, kw_only=True):
+class LossMap(SearchResult, kw_only=True):
     """The exact regions in which each fate occurs, along one or two time ranges (windows) of a scenario.
 
     `windows`: the name and bounds of each range, in microseconds. `parts`: the regions. `left`: the reasons why the map
@@ -69,19 +67,13 @@ class LossMap(Frozen, kw_only=True):
     difference, and a piece stores the first time negated.
     """
 
-    scenario: Scenario
     windows: tuple[tuple[str, Bounds], ...]
     parts: tuple[FateRegion, ...]
     summed: bool
     schedules: int
-    left: tuple[str, ...]
     failures: tuple[str, ...] = ()
     recorded_lines: tuple[str, ...] = ()
     interrupted: bool = False
-    unresolved: tuple[Entry, ...] = ()
-    run_warnings: tuple[ScenarioNote, ...] = ()
-    strict_failures: tuple[str, ...] = ()
-    assumed_settings: tuple[ScenarioNote, ...] = ()
     deciding: tuple[ScenarioNote, ...] = ()  # the assumed settings that change the result of a sample of timings
     picture: LossPicture | None = None  # of a complete map with one window
 
@@ -110,14 +102,6 @@ class LossMap(Frozen, kw_only=True):
         added = fail_warnings(self.all_warnings)
         lines = tuple(dict.fromkeys((*self.failure_lines, *added)))
         return replace(self, failures=tuple(map(str, lines)), recorded_lines=lines, strict_failures=added)
-
-    def __bool__(self) -> bool:
-        return warn_of_truth_test(self)
-
-    @property
-    def passed(self) -> bool | None:
-        """True if every schedule meets the expectations, False if one does not, None if inconclusive."""
-        return decide(failures=self.failures, unresolved=self.unresolved, incomplete=not self.complete)
 
     @property
     def overlapping(self) -> bool:
@@ -226,12 +210,14 @@ def loss_map(
         unfinished += tuple(line for line in checked.unfinished if line not in unfinished)
 
     unresolved = distinct_entries(drawing.accounts.unresolved)
-    default = run_scenario(scenario, policy=policy, until=until).verdict()
-    sampled = replace(scenario, failure_rates=())
-    examples = (make_choice_source(sampled, seed) for seed in (None, 0, 1, 2))
+    default = work.rerun().verdict()
+    sampled = work.changed(failure_rates=())
+    examples = (make_choice_source(scenario, seed) for seed in (None, 0, 1, 2))
     lines = tuple(filter(uncertainty.is_certain, failing))
     return LossMap(
         scenario=scenario,
+        policy=policy,
+        until=until,
         windows=tuple(zip(names, drawing.list_bounds(), strict=False)),
         parts=_list_parts(drawing),
         summed=drawing.summed,
@@ -243,9 +229,7 @@ def loss_map(
         interrupted=interrupted,
         unresolved=unresolved,
         assumed_settings=select_assumptions(*default.scenario_notes, *drawing.accounts.assumed_settings),
-        deciding=()
-        if interrupted
-        else find_deciding(sampled, examples, policy, until, scope=" in a sample of timings"),
+        deciding=() if interrupted else find_deciding(sampled, examples, scope=" in a sample of timings"),
         run_warnings=select_warnings(
             *default.scenario_notes,
             *default.step_warnings,

@@ -7,7 +7,7 @@ from failsim.driver.run import make_choice_source
 from failsim.explore.checker.search import LONG_RUN, Progress
 from failsim.explore.checker.strategy import CheckJob, RunCache
 from failsim.explore.runs.deadline import is_out_of_time
-from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.explore.runs.rerun import RunResult
 
 SEEDS = 32
 
@@ -29,8 +29,7 @@ class Samples:
         for seed in range(SEEDS):
             if is_out_of_time() and len(default.made({}).history) > LONG_RUN:
                 break
-            source = make_choice_source(work.scenario, seed)
-            result = run_scenario(work.scenario, policy=work.policy, until=work.until, source=source)
+            result = work.rerun(make_choice_source(work.scenario, seed))
             by_choices[frozenset(result.taken.items())] = result
             if result.is_only_run:
                 break

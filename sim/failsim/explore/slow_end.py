@@ -18,15 +18,16 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import MINUTE, SECOND
+from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.durations import START
 from failsim.declarations.faults import FaultKind
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
+from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.open_choices import windows
-from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.explore.runs.rerun import RunResult
 from failsim.explore.unmeasured import Use, list_unmeasured, list_uses, measure_overlap, with_slow_durations
 from failsim.history.events import AnyEvent, Checked, Fault, GroupOwner, Power, ProcessStarted
 from failsim.history.notes import ScenarioNote
@@ -34,9 +35,6 @@ from failsim.judge.findings.missed_limits import Budget, Limit, warn_of_missed_l
 from failsim.judge.outages.estimate import NO_ESTIMATE, DowntimeRange, Estimate, Unmeasured
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
-
-Timing = Mapping[str, int] | ChoiceSource
-"""The choices of one run."""
 
 Search = Callable[[Scenario], Iterable[Mapping[str, int]]]
 """Finds the choices of a scenario's failing and worst runs."""
@@ -64,10 +62,8 @@ def list_own_limits(scenario: Scenario) -> list[Limit]:
 
 
 def estimate_slow_end(
-    scenario: Scenario,
+    job: Job,
     examples: Iterable[Timing],
-    policy: Policy | None = None,
-    until: int | None = None,
     *,
     only_run: RunResult | None = None,
     bounds: Mapping[str, int] = {},
@@ -80,27 +76,26 @@ def estimate_slow_end(
     `outage_bounds`: the same for its longest outage.
     `search`: finds more examples, because a fault can be worst at another time if the durations are slow.
     """
+    scenario = job.scenario
     if scenario.applications:
         return NO_ESTIMATE  # a recording has only its own timing
 
     repeated = {}
     for example in examples:
-        source = PinnedSource({**scenario.choices, **example}) if isinstance(example, Mapping) else example
-        run = only_run or run_scenario(scenario, policy=policy, until=until, source=source)
+        run = only_run or job.rerun(example)
         # Only the choices of its token are repeated, so that a replay has the same estimate.
         repeated[tuple(run.taken.items())] = _Example(PinnedSource(run.taken), run.verdict())
     has_open_times = scenario.may or any(name.startswith(("step/", "for/")) for name, _ in windows(scenario))
     if not (has_open_times and list_own_limits(scenario)):
         search = None
-    return _Estimator(scenario, list(repeated.values()), policy, until, bounds, outage_bounds, search).estimate()
+    return _Estimator(job, scenario.cluster, list(repeated.values()), bounds, outage_bounds, search).estimate()
 
 
 @dataclass
 class _Estimator:
-    scenario: Scenario
+    job: Job
+    plan: ClusterPlan
     examples: list[_Example]
-    policy: Policy | None
-    until: int | None
     bounds: Mapping[str, int]
     outage_bounds: Mapping[str, int]
     search: Search | None
@@ -111,7 +106,7 @@ class _Estimator:
 
     def estimate(self) -> Estimate:
         # A limit that fails already needs no warning.
-        limits = [limit for limit in list_own_limits(self.scenario) if _is_met(limit, self.usual)]
+        limits = [limit for limit in list_own_limits(self.job.scenario) if _is_met(limit, self.usual)]
         try:
             self._add_examples({})
             found = self._compare_ends(limits)
@@ -129,12 +124,11 @@ class _Estimator:
 
     def _is_assumed_boot(self, event: AnyEvent) -> bool:
         is_boot = event.on if isinstance(event, Power) else isinstance(event, Fault) and event.fault == FaultKind.BOOT
-        return is_boot and "node_boot" not in self.scenario.cluster.timing.stated
+        return is_boot and "node_boot" not in self.plan.timing.stated
 
     def _is_new_start(self, event: AnyEvent) -> bool:
-        plan = self.scenario.cluster
-        is_new = isinstance(event, ProcessStarted) and event.resource not in plan.resources
-        return is_new and START not in plan.timing.stated
+        is_new = isinstance(event, ProcessStarted) and event.resource not in self.plan.resources
+        return is_new and START not in self.plan.timing.stated
 
     def _find_down_during(self, matches: Callable[[AnyEvent], bool]) -> set[str]:
         """Return the roles that are down when such an event occurs."""
@@ -148,41 +142,39 @@ class _Estimator:
 
     def _add_examples(self, caps: Mapping[Unmeasured, int]) -> bool:
         """Add the timings that are worst with these durations. Return whether there are any."""
-        if self.search is None or not list_unmeasured(self.scenario.cluster):
+        if self.search is None or not list_unmeasured(self.plan):
             return False
         require_time()
         # The reductions of a search do not know the queue.
-        slowed = replace(with_slow_durations(self.scenario.cluster, caps), queues_migrations=False)
-        found = {tuple(each.items()): each for each in self.search(replace(self.scenario, cluster=slowed))}
-        for choices in found.values():
-            source = PinnedSource({**self.scenario.choices, **choices})
-            usual = run_scenario(self.scenario, policy=self.policy, until=self.until, source=source).verdict()
-            self.examples.append(_Example(source, usual))
+        slowed = replace(with_slow_durations(self.plan, caps), queues_migrations=False)
+        found = {tuple(each.items()): each for each in self.search(replace(self.job.scenario, cluster=slowed))}
+        for source in map(self.job.pin, found.values()):
+            self.examples.append(_Example(source, self.job.rerun(source).verdict()))
         return bool(found)
 
     def _compare_ends(self, limits: Sequence[Limit]) -> Estimate:
-        plan = self.scenario.cluster
-        recovered = tuple(role for role in plan.groups if _find_downtime(role, self.usual))
-        if not any(_has_migration(run) or any(list_uses(plan, run.history)) for run in self.usual):
+        recovered = tuple(role for role in self.plan.groups if _find_downtime(role, self.usual))
+        if not any(_has_migration(run) or any(list_uses(self.plan, run.history)) for run in self.usual):
             return Estimate(stated=recovered)
 
         slow = self._repeat({})
         ranges = dict(self._list_ranges(slow))
         # A slow start can also shorten an outage, by outlasting its fault. That downtime is a guess too.
-        guessed = {use.role for run in self.usual for use in list_uses(plan, run.history) if not use.is_auxiliary_start}
+        guessed = {
+            use.role for run in self.usual for use in list_uses(self.plan, run.history) if not use.is_auxiliary_start
+        }
         stated = tuple(role for role in recovered if role not in ranges and role not in guessed)
         return Estimate(ranges, tuple(self._list_warnings(limits, slow, ranges)), stated)
 
     def _repeat(self, caps: Mapping[Unmeasured, int]) -> list[Verdict]:
-        slowed = replace(self.scenario, cluster=with_slow_durations(self.scenario.cluster, caps))
+        slowed = self.job.changed(cluster=with_slow_durations(self.plan, caps))
         runs = []
         for source, usual in self.examples:
-            run = run_scenario(slowed, policy=self.policy, until=self.until, source=source).verdict()
+            run = slowed.rerun(source).verdict()
             if _list_unfinished(run) - _list_unfinished(usual):
                 # A queue of live migrations can also outlast the time for which a run without `until` waits.
-                needed = sum(use.duration.slow for use in list_uses(self.scenario.cluster, usual.history))
-                until = run.ended_at + max(EXTRA_TIME, needed)
-                run = run_scenario(slowed, policy=self.policy, until=until, source=source).verdict()
+                needed = sum(use.duration.slow for use in list_uses(self.plan, usual.history))
+                run = replace(slowed, until=run.ended_at + max(EXTRA_TIME, needed)).rerun(source).verdict()
             runs.append(run)
         return runs
 
@@ -192,8 +184,7 @@ class _Estimator:
         return max(0, bounds.get(role, 0) - (_find_downtime(role, self.usual, per_outage=per_outage) or 0))
 
     def _list_ranges(self, slow: Sequence[Verdict]) -> Iterator[tuple[str, DowntimeRange]]:
-        plan = self.scenario.cluster
-        uses = {id(run): list(list_uses(plan, run.history)) for run in (*self.usual, *slow)}
+        uses = {id(run): list(list_uses(self.plan, run.history)) for run in (*self.usual, *slow)}
         by_role: defaultdict[tuple[int, str], list[Use]] = defaultdict(list)
         for run_id, found in uses.items():
             for use in found:
@@ -204,7 +195,7 @@ class _Estimator:
             involved = (use for run in runs for use in (uses[run] if role is None else by_role[run, role]))
             return _rank(use.duration for use in involved if not use.is_auxiliary_start)
 
-        for role in plan.groups:
+        for role in self.plan.groups:
             # A run in which the role stays down anyway has no downtime to estimate.
             pairs = zip(self.usual, slow, strict=True)
             recovered = [(usual, other) for usual, other in pairs if _find_downtime(role, [usual]) is not None]
@@ -240,8 +231,7 @@ class _Estimator:
 
         # Prefer a budget for the roles that miss their limits. Others matter only if a step waits for them.
         own = _rank(each for limit in missed if limit.role in ranges for each in ranges[limit.role].unmeasured)
-        plan = self.scenario.cluster
-        used = _rank(use.duration for run in (*self.usual, *slow) for use in list_uses(plan, run.history))
+        used = _rank(use.duration for run in (*self.usual, *slow) for use in list_uses(self.plan, run.history))
         budgets = (self._find_budget(limits, durations) for durations in dict.fromkeys((own, used)))
         budget = next(filter(None, budgets), None)
         yield warn_of_missed_limits(missed, ranges, budget, is_queued=any(map(_has_migration, self.usual)))

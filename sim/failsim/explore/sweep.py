@@ -11,15 +11,14 @@ release stored every requested seed: its figures are shown with a note, and cann
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from contextlib import nullcontext
 from functools import cache, cached_property, partial
 from hashlib import sha256
-from itertools import count, islice
+from itertools import islice
 from math import ceil
 from pathlib import Path
-from typing import Self
 
 import msgspec
 from msgspec.structs import replace
@@ -28,12 +27,13 @@ from failsim import __version__
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.witness_holder import is_holder_drawn
 from failsim.driver.run import make_choice_source
-from failsim.explore.check import check
-from failsim.explore.checker.search import StopSearch
+from failsim.explore.branch_limit import BranchLimit
+from failsim.explore.check import recheck
 from failsim.explore.checker.vote_reduction import may_be_drawn
 from failsim.explore.deciding import find_deciding, rank_roles, read_examples, without_repeats
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import POLL_SECONDS, DaskExecutor, cpu_count, process_pool
+from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.model_identity import model_digest
 from failsim.explore.runs.outcome import (
     QUORUM,
@@ -49,7 +49,6 @@ from failsim.explore.runs.outcome import (
     placeholders_to_json,
     run_batch,
 )
-from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.runs.scenario_codec import pack_scenario
 from failsim.explore.sampling.confidence import confidence_interval
 from failsim.explore.sampling.journal import JournalHeader, SweepJournal
@@ -65,7 +64,8 @@ from failsim.explore.sampling.uptime import (
     share_causes,
     warn_of_few_outages,
 )
-from failsim.explore.slow_end import Timing, estimate_slow_end, list_own_limits
+from failsim.explore.search_result import SearchResult
+from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.account import Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
@@ -79,7 +79,7 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failures.failure import Failure, fail_warnings, word_line
+from failsim.judge.failures.failure import Failure, word_line
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.warnings import list_unchecked_losses
 from failsim.judge.loss_windows.loss_window import (
@@ -92,7 +92,6 @@ from failsim.judge.loss_windows.loss_window import (
 from failsim.judge.outages.estimate import NO_ESTIMATE
 from failsim.judge.outages.estimate import Estimate as SlowEndEstimate
 from failsim.judge.outages.parts import FaultsAndEffect
-from failsim.judge.result import decide, warn_of_truth_test
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.scenario.left_out import describe_rates, list_unrated
 from failsim.scenario.loader import list_digests
@@ -212,45 +211,39 @@ class SweptAvailability(Frozen):
     lost_changes: dict[str, Estimate] = {}
 
 
-class Sweep(Frozen, kw_only=True, dict=True):
+class Sweep(SearchResult, kw_only=True):
     """The result of running a scenario with seeds 0 to N-1.
 
-    `guided`: the runs favored rare outcomes, so the shares are not probabilities. `left`: a line for each command that
-    could not be analyzed in some run. `unresolved`: the same commands as data.
+    `guided`: the runs favored rare outcomes, so the shares are not probabilities.
     `assumptions`: the commands that set a property which is not simulated.
     `folder_note`: what became of another release's runs in the folder, if there were any.
     `outdated`: the figures are those of stored runs that no longer repeat. `left` says so, and there are no tokens.
     `unlabeled`: the changes of steps without a label that do not survive.
-    `run_warnings`: the failed steps of all runs, and the other warnings of the default run.
     `loss_windows`: as for a check, if the scenario has `tolerate`.
     `failing`: the runs that have each failure, without the tolerated losses. `failed`: the same by record.
     """
 
-    scenario: Scenario
     seeds: int
     guided: bool = False
     writes: dict[str, SweptWrites]
     anomalies: dict[str, Share]
     failing: dict[str, Share]
     failed: dict[Failure, Share] = {}
-    left: tuple[str, ...] = ()
-    unresolved: tuple[Entry, ...] = ()
     availability: SweptAvailability = SweptAvailability(0, {}, {})
     folder_note: str = ""
     outdated: bool = False
     assumptions: tuple[Entry, ...] = ()
     unlabeled: dict[str, Share] = {}
-    run_warnings: tuple[ScenarioNote, ...] = ()
-    strict_failures: tuple[str, ...] = ()
-    policy: Policy | None = None
-    until: int | None = None
-    assumed_settings: tuple[ScenarioNote, ...] = ()
     loss_windows: tuple[LossWindow, ...] = ()
 
     @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
         """The notes about the scenario, and the assumptions that any run uses."""
         return merge_notes(*self.scenario.search_notes, *self.assumed_settings, *list_window_notes(self.loss_windows))
+
+    @property
+    def job(self) -> Job:
+        return Job(self.scenario, self.policy, self.until)
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
@@ -262,7 +255,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
         seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
         examples: list[Timing] = [*read_examples(self.scenario, tokens), *seeded]
         used = self.assumed_settings if self.passed else ()
-        found = find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs", used=used)
+        found = find_deciding(self.job, examples, scope=" in a sample of runs", used=used)
         return without_repeats(found, self.estimate)
 
     @cached_property
@@ -273,7 +266,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
         worst = read_examples(self.scenario, (role.worst_replay for role in self.availability.roles.values()))
         examples: list[Timing] = [*worst, make_choice_source(self.scenario, 0)]
         search = None if self.failing else self._find_worst_timings
-        return estimate_slow_end(self.scenario, examples, self.policy, self.until, search=search)
+        return estimate_slow_end(self.job, examples, search=search)
 
     def _find_worst_timings(self, changed: Scenario) -> list[Mapping[str, int]]:
         seeds = min(self.seeds, SLOW_END_SEEDS)
@@ -283,13 +276,8 @@ class Sweep(Frozen, kw_only=True, dict=True):
         return list(read_examples(changed, tokens))
 
     @property
-    def failures(self) -> tuple[str, ...]:
-        """A line for each expectation that failed in a run."""
-        return tuple(map(str, self.failure_lines))
-
-    @property
     def failure_lines(self) -> tuple[str, ...]:
-        """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+        """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
         failed = self.failed
         if _by_text(failed) != self.failing:  # a user's program has set only the released field
             failed = _by_record(self.failing)
@@ -308,21 +296,6 @@ class Sweep(Frozen, kw_only=True, dict=True):
         rough = (make_warning(FEW_OUTAGES, name, f"{name}: {role.warning}.") for name, role in roles if role.warning)
         slow = self.estimate.warnings if list_own_limits(self.scenario) else ()
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *rough)
-
-    def as_strict(self) -> Self:
-        """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
-        strict = replace(self, strict_failures=fail_warnings(self.all_warnings))
-        if "estimate" in vars(self):  # it can cost another search
-            vars(strict)["estimate"] = self.estimate
-        return strict
-
-    def __bool__(self) -> bool:
-        return warn_of_truth_test(self)
-
-    @property
-    def passed(self) -> bool | None:
-        """True if every run meets the expectations, False if one does not, None if inconclusive."""
-        return decide(failures=self.failures, unresolved=self.left)
 
     def to_json(self) -> JsonObject:
         """The document of `failsim sweep --json`."""
@@ -445,19 +418,13 @@ def sweep(
 
 def _without_tolerated(swept: Sweep) -> Sweep:
     """Remove the failures that a check tolerates. A sample of runs cannot show how long a window is."""
-    scenario, branches = swept.scenario, count()
+    scenario = swept.scenario
     is_asked = scenario.tolerate is not None and scenario.has_single_disturbance
     if not (is_asked and any(may_be_unavoidable(str(failure)) for failure in swept.failed)):
         return swept
 
-    def count_branch(*_: int) -> None:
-        if next(branches) >= WINDOW_BRANCHES:
-            raise StopSearch("too many branches")
-
     untimed = replace(scenario, expect=replace(scenario.expect, roles={}, quorum=None))
-    checked = check(untimed, policy=swept.policy, until=swept.until, progress=count_branch)
-    if checked.interrupted:
-        raise KeyboardInterrupt
+    checked = recheck(swept.job, untimed, progress=BranchLimit(WINDOW_BRANCHES))
     if checked.unfinished:
         reason = "no loss is tolerated, because its window could not be measured; use 'failsim check'"
         return replace(swept, left=(*swept.left, reason))
@@ -607,7 +574,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         unresolved=tuple(unresolved),
         assumptions=tuple(entry for entry in entries if entry not in unresolved),
         availability=_summarize_availability(work, runs, make_token),
-        unlabeled=_count_unlabeled_losses(runs, make_token),
+        unlabeled=_count_runs(runs, make_token, lambda figures: figures.unlabeled),
         outdated=outdated,
         assumed_settings=select_assumptions(*(note for seed in sorted(runs) for note in runs[seed].assumed_settings)),
         policy=work.policy,
@@ -618,20 +585,23 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
 
 def _collect_warnings(work: SweepJob, runs: Sequence[RunFigures]) -> tuple[ScenarioNote, ...]:
     """Return the warnings of the default run and of these. A command is not reached only if none reaches it."""
-    default = run_scenario(work.scenario, policy=work.policy, until=work.until).verdict()
+    default = work.rerun().verdict()
     counts = Counter(note for figures in runs for note in figures.warnings)
     sampled = (note for note, count in counts.items() if note.code != NOT_REACHED or count == len(runs))
     return select_warnings(*default.scenario_notes, *default.step_warnings, *sampled)
 
 
-def _count_unlabeled_losses(runs: dict[int, RunFigures], make_token: Callable[[int], str]) -> dict[str, Share]:
+def _count_runs(
+    runs: dict[int, RunFigures], make_token: Callable[[int], str], list_lines: Callable[[RunFigures], Iterable[str]]
+) -> dict[str, Share]:
+    """Count the runs that have each line, with the first one as the example."""
     seeds_of: dict[str, list[int]] = {}
     for seed, figures in runs.items():
-        for loss in figures.unlabeled:
-            seeds_of.setdefault(loss, []).append(seed)
+        for line in list_lines(figures):
+            seeds_of.setdefault(line, []).append(seed)
     return {
-        loss: Share(count=len(seeds), runs=len(runs), first_seed=seeds[0], replay=make_token(seeds[0]))
-        for loss, seeds in seeds_of.items()
+        line: Share(count=len(seeds), runs=len(runs), first_seed=seeds[0], replay=make_token(seeds[0]))
+        for line, seeds in seeds_of.items()
     }
 
 
@@ -666,19 +636,10 @@ def _summarize_availability(
     is_long = not work.guided and (work.scenario.failure_rates or run_length >= UNITS["d"])
 
     def count_problems(subject: str) -> dict[str, Share]:
-        by_reason: dict[str, list[int]] = {}
-        for seed, figures in runs.items():
-            if subject in figures.problems:
-                by_reason.setdefault(figures.problems[subject], []).append(seed)
+        shares = _count_runs(runs, make_token, lambda run: [run.problems[subject]] if subject in run.problems else [])
         return {
-            reason: Share(
-                count=len(affected),
-                runs=len(runs),
-                first_seed=affected[0],
-                replay=make_token(affected[0]),
-                fault_set=runs[affected[0]].fault_sets.get(subject),
-            )
-            for reason, affected in by_reason.items()
+            reason: replace(share, fault_set=runs[share.first_seed].fault_sets.get(subject))
+            for reason, share in shares.items()
         }
 
     def summarize_role(name: str) -> SweptRole:

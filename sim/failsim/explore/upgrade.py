@@ -23,6 +23,7 @@ from failsim.declarations.settings import effective_value
 from failsim.driver.run import RunError
 from failsim.explore.assumed_settings import with_parameter, with_timing
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
+from failsim.explore.runs.job import Job
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.notes import ScenarioNote, summarize_names
 from failsim.judge.findings.upgrade_notes import make_upgrade_note
@@ -72,7 +73,7 @@ def explain_upgrade(scenario: Scenario, passes: Callable[[Scenario], bool], scop
         # Otherwise, the edited test would still fail `--strict`.
         edited = reduce(lambda changed, each: each.undo(changed), needed, scenario)
         is_unmarked = any(not limit.is_declared for limit in list_own_limits(edited))
-        needs_mark = is_unmarked and estimate_slow_end(edited, [{}]).warnings
+        needs_mark = is_unmarked and estimate_slow_end(Job(edited), [{}]).warnings
     except (RunError, OutOfTimeError):
         return None
     note = _describe(needed, scope)

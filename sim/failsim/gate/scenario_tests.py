@@ -7,10 +7,13 @@ from msgspec.structs import replace
 
 from failsim import api
 from failsim.explore.checker.search import AT_MOST, Progress
+from failsim.explore.list_order import LIST_ORDER
+from failsim.explore.reruns import FOR_TEST, Reruns
 from failsim.explore.runs.open_choices import open_choice_names
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.runs.token import decode_token, encode_token
 from failsim.gate.known_failures import doubt_excuse, find_excuse, suggest_accepting
+from failsim.history.account import Entry
 from failsim.history.notes import ScenarioNote, select_assumptions
 from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.result import decide
@@ -50,6 +53,7 @@ class RunSettings(NamedTuple):
     max_memory: int | None = None
     is_alone: bool = False
     unchecked: str = ""
+    reruns: Reruns = FOR_TEST
 
     def run(self, scenario: Scenario) -> Run:
         return api.run(scenario, seed=self.seed, policy=self.policy, until=self.until)
@@ -120,6 +124,11 @@ class ReportedRun(Run):
         return *checked, *(warning for warning in self.run.all_warnings if warning.code not in codes)
 
     @property
+    def assumptions(self) -> tuple[Entry, ...]:
+        checked = () if self.check is None else self.check.assumptions
+        return *self.run.assumptions, *(entry for entry in checked if entry.code == LIST_ORDER)
+
+    @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
         checked = () if self.check is None else select_assumptions(*self.check.scenario_notes)
         if self._proven_by:  # its notes name its own roles
@@ -172,13 +181,14 @@ def with_shared_runs(scenario: Scenario) -> Scenario:
 
 
 def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None, progress: Progress | None) -> Check:
-    return api.check(
+    return api.check_cases(
         scenario,
-        policy=settings.policy,
-        until=settings.until,
+        settings.reruns,
+        settings.policy,
+        settings.until,
+        limits.watching(progress) if limits else progress,
         at_most=settings.at_most or AT_MOST,
-        progress=limits.watching(progress) if limits else progress,
-        details=False,  # no report shows them
+        only_expected=True,  # no report shows the availability of a search
     )
 
 

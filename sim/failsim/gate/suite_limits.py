@@ -2,8 +2,7 @@
 
 import math
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
-from itertools import count
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -14,11 +13,13 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest
 from failsim.driver.core.choices import ChoiceSource
 from failsim.driver.run import make_choice_source
+from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.checker.availability import search_availability
 from failsim.explore.checker.roles.search import SearchByRoles
-from failsim.explore.checker.search import AT_MOST, INTERRUPTED, StopSearch
+from failsim.explore.checker.search import AT_MOST, INTERRUPTED
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.parts.influence import find_parts_without_writers, keep_groups, queue_time
+from failsim.explore.reruns import FOR_FAILURES
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.samples import Samples
 from failsim.gate.known_failures import fails_anyway
@@ -41,6 +42,9 @@ from failsim.scenario.suite.rows import fold
 
 MARGIN = 1.25
 """A downtime limit is the longest simulated downtime times this, rounded up to whole seconds."""
+
+STRICT_CHECK = RunSettings(check=True, strict=True, reruns=FOR_FAILURES)
+"""The settings that find the failures of `report --check --strict`, without its notes."""
 
 _MIN_MARGIN = 3 * SECOND  # for each outage, so that a small role can get another resource
 _MAX_OWNERS = 16
@@ -129,9 +133,7 @@ class Measurer:
         result = first.as_strict()
         found: list[str] = []
         if self._check:
-            found += judge_scenario(
-                with_shared_runs(scenario), first, RunSettings(check=True, strict=True)
-            ).all_failure_lines
+            found += judge_scenario(with_shared_runs(scenario), first, STRICT_CHECK).all_failure_lines
 
         # `--check` starts with the stated owners. The limits also cover the others, because roles move over the years.
         timings: list[Verdict] = [first]
@@ -172,7 +174,7 @@ class Measurer:
 
     def _search(self, scenario: Scenario, roles: Sequence[str], known: list[Verdict]) -> list[Verdict]:
         """Search as `--check` does for runs that fail, or exceed the limits so far, and raise those until they hold."""
-        spend = stop_after(AT_MOST if self._check else _SEARCH_SIZE // len(scenario.cluster.resources))
+        spend = BranchLimit(AT_MOST if self._check else _SEARCH_SIZE // len(scenario.cluster.resources))
         found: list[Verdict] = []
         tried: dict[str, RoleLimits] = {}
         while (limits := {name: _compute_limits(name, known + found) for name in roles}) != tried:
@@ -186,17 +188,6 @@ class Measurer:
             failing = (example for (kind, _), example in search.examples.items() if kind == "failure")
             found += (CheckJob(scenario).run(example.taken).verdict() for example in failing)
         return found
-
-
-def stop_after(budget: int) -> Callable[..., None]:
-    """Return a progress callback that stops a search after this many branches."""
-    branches = count(1)
-
-    def spend(*_: int) -> None:
-        if next(branches) > budget:
-            raise StopSearch
-
-    return spend
 
 
 def _isolate(test: Test, whole: Scenario) -> ClusterPlan:

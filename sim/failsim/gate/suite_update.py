@@ -22,9 +22,9 @@ from failsim.driver.run import RunError
 from failsim.explore.slow_end import list_own_limits
 from failsim.files.scenario_files import list_yaml_files
 from failsim.gate.known_failures import fails_anyway
-from failsim.gate.scenario_tests import ReportedRun, RunSettings, judge_scenario, with_shared_runs
+from failsim.gate.scenario_tests import ReportedRun, judge_scenario, with_shared_runs
 from failsim.gate.starter_suite import list_outdated, read_templates
-from failsim.gate.suite_limits import Measurement, Measurer
+from failsim.gate.suite_limits import STRICT_CHECK, Measurement, Measurer
 from failsim.gate.suite_renames import find_renames, rename_rows
 from failsim.gate.suite_weaknesses import Weakness, explain_failure, find_weaknesses
 from failsim.judge.failures.stored_failures import get_failure, name_failure
@@ -395,9 +395,8 @@ def _load_tests(path: Path, data: bytes, table: Table) -> Iterator[tuple[Test, S
 
 
 def _judge(scenario: Scenario, *, check: bool, at_most: int | None = None) -> ReportedRun:
-    return judge_scenario(
-        with_shared_runs(scenario), run(scenario), RunSettings(check=check, strict=True, at_most=at_most)
-    )
+    settings = STRICT_CHECK._replace(check=check, at_most=at_most)
+    return judge_scenario(with_shared_runs(scenario), run(scenario), settings)
 
 
 def _apply(table: Table, difference: Difference) -> None:

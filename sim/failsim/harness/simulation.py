@@ -20,6 +20,7 @@ from failsim.declarations.faults import FaultKind
 from failsim.driver.run import list_unfinished
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.pinned_scenario import build_choices_section
 from failsim.explore.runs.rerun import RunResult
 from failsim.harness.applications import Application, Applications, close_abandoned
@@ -401,7 +402,7 @@ class Simulation:
             **changes,
         )
         finished = RunResult(history=history, monitor=monitor, taken=taken)
-        adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, scenario)
+        adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, Job(scenario))
         result = Run(history, lambda: run(scenario).replay, "", None, adviser, monitor, uncertainty)
         result.add_findings(application_warnings=self._session.findings.list_warnings(result))
         return result

@@ -9,12 +9,10 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import Check, StopSearch, check, note_unavoidable_losses
+from failsim.explore.check import Check, StopSearch
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Progress, Reduction
 from failsim.explore.checker.strategy import OutcomeCallback, StartMerging
-from failsim.explore.danger.failing_times import locate_failures
-from failsim.explore.danger.search import locate_danger
-from failsim.explore.list_order import note_list_order
+from failsim.explore.reruns import FOR_CHECK, check_and_rerun
 from failsim.explore.runs.deadline import use_deadline
 from failsim.limits import memory_limit
 from failsim.scenario.model import Scenario
@@ -104,19 +102,16 @@ def check_within(
     """
     limits = Limits(within, max_memory, jobs, since)
     with limits.applied():
-        checked = check(
+        return check_and_rerun(
             scenario,
+            FOR_CHECK,
+            limits.watching(progress),
+            on_answer,
             policy=policy,
             until=until,
             at_most=at_most,
             jobs=jobs,
             reductions=reductions,
-            progress=limits.watching(progress),
             news=news,
             merge=merge,
         )
-        on_answer(checked)
-        checked = note_unavoidable_losses(checked, limits.watching(progress))
-        checked = locate_failures(checked, limits.watching(progress))
-        checked = locate_danger(checked, policy, until, limits.watching(progress))
-        return note_list_order(checked, policy, until, limits.watching(progress))

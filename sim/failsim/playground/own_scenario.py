@@ -11,9 +11,10 @@ from typing import NamedTuple
 from failsim.api import run
 from failsim.cluster.generation import SECOND
 from failsim.driver.core.choices import QUORUM_SUBJECTS
+from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.runs.rerun import run_scenario
-from failsim.gate.scenario_tests import RunSettings, judge_scenario
-from failsim.gate.suite_limits import add_margin, sample_slow_runs, stop_after
+from failsim.gate.scenario_tests import judge_scenario
+from failsim.gate.suite_limits import STRICT_CHECK, add_margin, sample_slow_runs
 from failsim.history.events import ResourceState
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
@@ -99,7 +100,7 @@ def measure_test(
         test["expect"] = expect_at_end(courses)
         scenario = load_test(cluster, test)
         first = run(scenario)
-        result = judge_scenario(scenario, first, RunSettings(check=True, strict=True), progress=stop_after(_BRANCHES))
+        result = judge_scenario(scenario, first, STRICT_CHECK, progress=BranchLimit(_BRANCHES))
         if not result.run.failures:
             break
         courses.append(follow_run(result.run))

@@ -45,7 +45,7 @@ from failsim.explore.checker.zone import Zone
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM, describe_problems
-from failsim.explore.runs.rerun import RunResult, make_token
+from failsim.explore.runs.rerun import RunResult
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.failures.expectations import availability_failures
@@ -390,9 +390,8 @@ class AvailabilitySearch:
 
     def _disproof(self, result: RunResult, reason: str) -> Guarantee:
         work = self.work
-        token = make_token(work.scenario, result, policy=work.policy, until=work.until)
         varied = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
-        return Guarantee(False, reason, token, describe_deviations(work.scenario, varied))
+        return Guarantee(False, reason, work.make_token(result), describe_deviations(work.scenario, varied))
 
 
 def _tighten(bound: int, proven_limit: int | None) -> int:

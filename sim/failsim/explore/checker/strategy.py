@@ -24,7 +24,6 @@ from itertools import islice
 from msgspec import Struct
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, default_choice
 from failsim.driver.handlers.faults import parameters
 from failsim.driver.run import ActiveRun
@@ -37,14 +36,15 @@ from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.checker.state_merging import START, Aspect, MergingSearch
 from failsim.explore.checker.tally import MANY_DEVIATIONS, ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.runs.executors import process_pool
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.open_choices import windows
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.pinned_scenario import build_choices_section
-from failsim.explore.runs.rerun import RunResult, collect_result, run_scenario
-from failsim.json_types import Frozen, JsonObject
+from failsim.explore.runs.rerun import RunResult, collect_result
+from failsim.json_types import JsonObject
 from failsim.judge.tracking.monitor import Monitor
 from failsim.scenario.cases import get_failing_node
-from failsim.scenario.model import After, Do, Fault, May, Scenario
+from failsim.scenario.model import After, Do, Fault, May
 from failsim.simulated.backend import SimulatedBackend
 
 MANY = 80
@@ -87,12 +87,9 @@ OutcomeCallback = Callable[[Outcome], None]
 """A callback that receives each new outcome."""
 
 
-class CheckJob(Frozen):
+class CheckJob(Job):
     """The input of a check, which is sent to worker processes."""
 
-    scenario: Scenario
-    policy: Policy | None = None  # None: the scenario's restore policy
-    until: int | None = None  # the end of each run in microseconds; None: as in the scenario
     reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS
     assumptions: Assumptions = frozenset()  # what the search may leave out; it raises if a run violates one
 
@@ -136,7 +133,7 @@ class CheckJob(Frozen):
         source = PinnedSource({**self.scenario.choices, **choices}, others)
         if find_slice(self.assumptions) or find_other_roles(self.assumptions):
             return self.run_with(Choices(source))
-        return run_scenario(self.scenario, policy=self.policy, until=self.until, source=source)
+        return self.rerun(source)
 
     def run_with(self, choices: Choices) -> RunResult:
         """Run the ordinary simulator, without the roles that the assumptions leave out.

@@ -29,7 +29,6 @@ from failsim.explore.checker.search import (
     Reduction,
     run_until_stopped,
 )
-from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.loss_window import WindowMap
 from failsim.explore.runs.deviations import describe_axis, describe_optional_fault
 from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
@@ -59,12 +58,12 @@ class _Axis(NamedTuple):
     after: str = ""
 
 
-def locate_failures(checked: Check, progress: Progress | None) -> Check:
+def locate_failures(checked: Check, progress: Progress) -> Check:
     """Return the check with a `condition` for each failure that depends on the time of a step or a fault.
 
     If there is only one such time, the check also gets its `picture`, and a typical failure as its first example.
     """
-    if checked.interrupted or checked.scenario.case is not None:
+    if checked.scenario.case is not None:
         return checked
     search = _FailingTimes(checked, progress)
     if not (search.lines and search.names):
@@ -110,9 +109,10 @@ def _with_picture(checked: Check, window: WindowMap) -> Check:
 class _FailingTimes:
     """It keeps its results if `explore` is stopped. `ranges`: by failure and axis, the values with which it occurs."""
 
-    def __init__(self, checked: Check, progress: Progress | None) -> None:
+    def __init__(self, checked: Check, progress: Progress) -> None:
         self.checked, self.progress = checked, progress
-        self.scenario = scenario = replace(checked.scenario, failure_rates=())
+        self.work = checked.job
+        self.scenario = scenario = self.work.scenario
         of_steps = (f"{name}/1" for name, _ in windows(scenario) if name.startswith(("step/", "for/")))
         self.names = [name for name in (*of_steps, *fault_time_choices(scenario)) if name not in scenario.choices]
         # Downtime differs between the runs of one schedule, so a schedule cannot tell where it exceeds a limit.
@@ -123,12 +123,7 @@ class _FailingTimes:
         ]
         self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
         self.is_exact = False
-        self.work = CheckJob(scenario, checked.policy, checked.until)
         self.drawing: Drawing | None = None
-
-    def _report_progress(self, _: int, left: int) -> None:
-        if self.progress is not None:
-            self.progress(self.checked.schedules, left)
 
     def get_example(self, line: str) -> Mapping[str, int]:
         return decode_token(self.checked.failing[line].replay, self.checked.scenario).choices
@@ -159,7 +154,7 @@ class _FailingTimes:
         mapped = [line for line in self.lines if self.checked.failing[line].schedules]
         if len(self.names) > 2 or not mapped:
             return False
-        self.drawing = drawing = try_map(self.names, self.work, self._report_progress)
+        self.drawing = drawing = try_map(self.names, self.work, self.progress)
         if drawing is None or mapped != self.lines:
             return False
 
@@ -183,7 +178,7 @@ class _FailingTimes:
         )
         limit = min(MAX_BRANCHES, EFFORT // max(1, len(scenario.cluster.resources)))
         for _, leaf in zip(range(limit), search.ways(), strict=False):
-            self._report_progress(0, search.left)
+            self.progress(0, search.left)
             if leaf is not None:
                 self._add(leaf, lines)
         return not (search.left or search.reasons)

@@ -10,7 +10,7 @@ from failsim.driver.run import ActiveRun
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger.result import FaultRun, Moment
 from failsim.explore.runs.deviations import describe_optional_fault, name_step
-from failsim.explore.runs.rerun import RunResult, collect_result, make_token
+from failsim.explore.runs.rerun import RunResult, collect_result
 from failsim.json_types import Frozen
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
@@ -54,8 +54,7 @@ class Probe(Frozen):
             fault = describe_optional_fault(scenario, taken, int(entry), count)
             action = _describe_step(scenario.steps[step - 1]) if step else ""
             moments.append(Moment(fault, taken.get(name, 0), when, step, action, self.lines.get(name)))
-        token = make_token(scenario, self.result, policy=work.policy, until=work.until)
-        return FaultRun(tuple(moments), tuple(str(line) for line in self.verdict.failures), token)
+        return FaultRun(tuple(moments), self.verdict.failures, work.make_token(self.result))
 
 
 def _describe_step(step: Step) -> str:

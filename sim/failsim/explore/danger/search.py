@@ -11,12 +11,11 @@ from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import ChoiceSource, default_choice
-from failsim.explore.check import Check, check
+from failsim.explore.branch_limit import BranchLimit
+from failsim.explore.check import Check, recheck
 from failsim.explore.checker.availability import CLOSE_ENOUGH
-from failsim.explore.checker.search import INTERRUPTED, Progress, StopSearch, run_until_stopped
-from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.checker.search import INTERRUPTED, Progress, run_until_stopped
 from failsim.explore.danger.probes import Placement, Probe, place_faults, run_probe
 from failsim.explore.danger.result import Danger, WorstDowntime
 from failsim.explore.runs.alternatives import judge_run
@@ -32,12 +31,12 @@ SHIFTS = [2**power for power in range(20, -1, -1)]
 """Microseconds by which a fault is moved. Together they reach any time between two heartbeats."""
 
 
-def locate_danger(checked: Check, policy: Policy | None, until: int | None, progress: Progress | None) -> Check:
+def locate_danger(checked: Check, progress: Progress) -> Check:
     """Return the check with its `danger`, if it has optional faults and a verdict."""
     scenario = checked.scenario
-    if not scenario.may or checked.passed is None or checked.interrupted or scenario.case is not None:
+    if not scenario.may or checked.passed is None or scenario.case is not None:
         return checked
-    search = _DangerSearch(checked, CheckJob(replace(scenario, failure_rates=()), policy, until), progress)
+    search = _DangerSearch(checked, progress)
     stop_reason = run_until_stopped(search.explore)
     return replace(checked, danger=search.result(), interrupted=stop_reason == INTERRUPTED)
 
@@ -45,9 +44,10 @@ def locate_danger(checked: Check, policy: Policy | None, until: int | None, prog
 class _DangerSearch:
     """It keeps its results if `explore` is stopped. `bounds` has the roles whose worst downtime is wanted."""
 
-    def __init__(self, checked: Check, work: CheckJob, progress: Progress | None) -> None:
-        self.checked, self.work, self.progress = checked, work, progress
-        self.effort = min(checked.bounds["at_most"], EFFORT + REPEATS * checked.hints.branches)
+    def __init__(self, checked: Check, progress: Progress) -> None:
+        self.checked = checked
+        self.work = checked.job
+        self.limit = BranchLimit(min(checked.bounds["at_most"], EFFORT + REPEATS * checked.hints.branches), progress)
         self.failing: dict[tuple[Placement, ...], Probe] = {}
         self.is_complete = bool(checked.passed)
         self.worst: dict[str, tuple[int, Probe]] = {}
@@ -56,7 +56,7 @@ class _DangerSearch:
         if availability := checked.availability:
             known = checked.hints.bounds | availability.downtime_bounds
             for role, comes_back in availability.comes_back.items():
-                expected = work.scenario.expect.roles.get(role)
+                expected = checked.scenario.expect.roles.get(role)
                 if expected and comes_back.always is not False:
                     is_bounded = comes_back.always and bool(expected.time_limits)
                     self.bounds[role] = known.get(role) if is_bounded else None
@@ -64,7 +64,7 @@ class _DangerSearch:
     def explore(self) -> None:
         self._find_failing(self._probe_examples(self.checked))
         if self.checked.hints.has_loose_bounds:  # no run may come close, and each role makes a run slower
-            self.effort = min(self.effort, EFFORT // len(self.work.scenario.cluster.groups))
+            self.limit.remaining = min(self.limit.remaining, EFFORT // len(self.work.scenario.cluster.groups))
         if any(map(self._may_be_worse, self.bounds)):
             self._probe_periods({}, _choose_longest)
         for role in self.worst:
@@ -82,25 +82,15 @@ class _DangerSearch:
             if found == excluded or self.checked.unfinished:
                 return  # the remaining failures need several faults, or none
             excluded = found
-            rest = _exclude(self.work.scenario, excluded)
-            checked = check(rest, policy=self.work.policy, until=self.work.until, progress=self._spend)
-            if checked.interrupted:
-                raise KeyboardInterrupt
+            checked = recheck(self.work, _exclude(self.work.scenario, excluded), progress=self.limit)
             self.is_complete = bool(checked.passed)
             examples = self._probe_examples(checked)
-
-    def _spend(self, _: int = 0, left: int = 1) -> None:
-        if self.progress is not None:
-            self.progress(self.checked.schedules, left)
-        self.effort -= 1
-        if self.effort < 0:
-            raise StopSearch("too many branches")
 
     def _probe(
         self, choices: Mapping[str, int], aim: Period | None = None, others: ChoiceSource = default_choice
     ) -> Probe:
         """Make a run, and keep it if it has a longer downtime or fails in a new period."""
-        self._spend()
+        self.limit()
         probe = run_probe(self.work, choices, aim, others)
         for name, role in probe.verdict.availability.roles.items():
             is_worst = name not in self.worst or role.downtime > self.worst[name][0]
@@ -118,7 +108,7 @@ class _DangerSearch:
 
     def _list_failed(self, probe: Probe) -> set[str]:
         """Return the expectations that the run fails on every cluster that the scenario allows."""
-        uncertainty = judge_run(probe.result, self.work.scenario, self.work.policy, self.work.until)
+        uncertainty = judge_run(probe.result, self.work)
         tolerated = list_accepted_failures(self.checked.loss_windows)
         return {failure.key for failure in probe.result.verdict(uncertainty).failed if failure.untimed not in tolerated}
 

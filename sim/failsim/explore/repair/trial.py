@@ -15,6 +15,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import PinnedSource
 from failsim.explore.runs.alternatives import judge_alternatives
 from failsim.explore.runs.deadline import require_time
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.account import NO_ELEMENTS, STOPPED
 from failsim.judge.findings.lost_settings import find_unverified_copies
@@ -41,7 +42,7 @@ class Baseline:
         Raises OutOfTimeError after the command's time limit.
         """
         result = self.repeat(changed, policy)
-        alternatives = judge_alternatives(result, changed, policy or self.policy, self.until)
+        alternatives = judge_alternatives(result, Job(changed, policy or self.policy, self.until))
         return Trial(self.control, result.verdict(alternatives))
 
     def repeat(self, changed: Scenario, policy: Policy | None = None, *, traced: bool = False) -> RunResult:

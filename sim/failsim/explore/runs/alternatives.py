@@ -13,10 +13,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import PinnedSource
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import judge_only_case
-from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.explore.runs.rerun import RunResult
 from failsim.history.account import Status
 from failsim.judge.failures.uncertainty import CERTAIN, Fact, Finding, Summary, Uncertainty, compare
 from failsim.judge.verdict import Verdict
@@ -129,16 +129,16 @@ def list_texts(scenario: Scenario) -> Iterator[str]:
             yield from (command.text for command in act.commands)
 
 
-def judge_alternatives(result: RunResult, scenario: Scenario, policy: Policy | None, until: int | None) -> Uncertainty:
+def judge_alternatives(result: RunResult, job: Job) -> Uncertainty:
     """Repeat a run with the same choices on each other variant, and compare the results."""
     verdict = result.verdict()
-    own, *others = list_variants(scenario, [verdict])
+    own, *others = list_variants(job.scenario, [verdict])
     if not others:
         return CERTAIN
 
     summaries = [(own.facts, summarize_run(verdict))]
     for variant in others:
-        rerun = run_scenario(variant.apply(scenario), policy=policy, until=until, source=PinnedSource(result.taken))
+        rerun = replace(job, scenario=variant.apply(job.scenario)).rerun(PinnedSource(result.taken))
         summaries.append((variant.facts, summarize_run(rerun.verdict())))
     return compare(summaries)
 
@@ -151,13 +151,12 @@ def may_be_uncertain(scenario: Scenario) -> bool:
     return bool(scenario.assumed_checkpoints) and (has_commands or len(list_variants(scenario, [])) > 1)
 
 
-def judge_run(
-    result: RunResult, scenario: Scenario, policy: Policy | None = None, until: int | None = None
-) -> Uncertainty:
+def judge_run(result: RunResult, job: Job) -> Uncertainty:
     """Everything that is uncertain about a run: the alternatives, a guessed cluster, and changes that did not run."""
+    scenario = job.scenario
     uncertainty = CERTAIN
     if scenario.assumed_checkpoints or scenario.inferred:
-        uncertainty = judge_alternatives(result, scenario, policy, until)
+        uncertainty = judge_alternatives(result, job)
         uncertainty = uncertainty.guessed(scenario.inferred, scenario.init_command, passed=result.verdict().passed)
 
     unchecked = judge_only_case(scenario, [result.monitor], result.monitor.entries(Status.NOT_REACHED))

@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterable, Iterator
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.guided import make_guided_source
-from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
+from failsim.explore.runs.job import Job
+from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.account import Entry
 from failsim.history.events import QuorumOwner
 from failsim.history.fates import Cause, Fate
@@ -65,7 +65,7 @@ class RunFigures(Frozen, array_like=True):
     """The availability in one run: each role's downtime in microseconds, and the result of `describe_problems`.
 
     `causes`: by role and cause, the number and total length of the outages. `lost`: the number of lost changes, by
-    label or step. `fault_sets`: the faults behind the `problems`. `unlabeled`: see `list_unlabeled_losses`.
+    label or step. `fault_sets`: the faults behind the `problems`. `unlabeled`: see `Verdict.unlabeled_losses`.
     `warnings`: those about failed steps and commands that were not reached. `assumed_settings`: the assumptions
     that the run used. `partly_online`: that time, for each role that has any. `takeovers`: the roles that were
     down while a node took over the witness. Older journals lack these.
@@ -109,28 +109,23 @@ class SeedBatch(Frozen, array_like=True):
             yield seed, self.outcomes[number]
 
 
-class SweepJob(Frozen):
+class SweepJob(Job):
     """The input of a sweep, which is sent to workers.
 
     `guided`: use `failsim.explore.runs.guided`. Such runs differ from `run --seed`, so they report no seed.
     """
 
-    scenario: Scenario
-    policy: Policy | None = None
-    until: int | None = None
     guided: bool = False
 
     def run_seed(self, seed: int) -> RunResult:
         """The run of a seed: that of `failsim run --seed`, or the guided one."""
         if self.guided:
-            source = make_guided_source(self.scenario, seed, policy=self.policy, until=self.until)
-            return run_scenario(self.scenario, policy=self.policy, until=self.until, source=source)
+            return self.rerun(make_guided_source(self.scenario, seed, policy=self.policy, until=self.until))
         return run_scenario(self.scenario, seed=seed, policy=self.policy, until=self.until)
 
     def token(self, seed: int) -> str:
         """Return the replay token of a seed's run."""
-        reported_seed = None if self.guided else seed
-        return make_token(self.scenario, self.run_seed(seed), seed=reported_seed, policy=self.policy, until=self.until)
+        return self.make_token(self.run_seed(seed), None if self.guided else seed)
 
     def outcome(self, seed: int) -> Outcome:
         return self.judged(seed)[0]
@@ -139,8 +134,7 @@ class SweepJob(Frozen):
         """Return the outcome of a seed's run, its unresolved commands and ignored settings, and its availability."""
         try:
             result = self.run_seed(seed)
-            uncertainty = judge_run(result, self.scenario, self.policy, self.until)
-            verdict = result.verdict(uncertainty)
+            verdict = result.verdict(judge_run(result, self))
 
             # Unlike `check`, a sweep also counts the failures of availability as part of the outcome.
             outcome = summarize_outcome(verdict)
@@ -183,7 +177,7 @@ def _measure_run(verdict: Verdict) -> RunFigures:
         {name: _total_by_cause(role) for name, role in roles.items() if role.outages},
         _count_lost_changes(verdict),
         fault_sets,
-        list_unlabeled_losses(verdict),
+        verdict.unlabeled_losses,
         tuple(
             dict.fromkeys(
                 (
@@ -204,11 +198,6 @@ def _includes_takeover(verdict: Verdict, role: RoleAvailability) -> bool:
     """The challenge for the witness takes several seconds, which often is all that sets two failovers apart."""
     during = (event for outage in role.outages for event in select_events(verdict.history, outage))
     return any(isinstance(event, QuorumOwner) and event.owner and event.at for event in during)
-
-
-def list_unlabeled_losses(verdict: Verdict) -> tuple[str, ...]:
-    """Describe the changes of steps without a label that do not survive."""
-    return verdict.unlabeled_losses
 
 
 def _total_by_cause(role: RoleAvailability) -> dict[str, tuple[int, int]]:

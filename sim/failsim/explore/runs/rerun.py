@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.driver.core.choices import ChoiceSource, PinnedSource, picks_defaults
+from failsim.driver.core.moves import Move, note_move, record_moves
 from failsim.driver.core.tracing import TraceRecord, record_trace
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun, picks_longest
@@ -85,7 +86,7 @@ def run_scenario(
 ) -> RunResult:
     """Run the scenario to its end. `pinned`: the choices expected from `source`, by default the scenario's own."""
     start = partial(start_run, scenario, seed=seed, policy=policy, until=until, source=source, naive=naive)
-    shared: dict[object, RunResult] | None = vars(scenario).get(_SHARED)
+    shared: dict[object, tuple[RunResult, set[Move]]] | None = vars(scenario).get(_SHARED)
     is_longest = picks_longest(scenario, source)
     is_default = is_longest or picks_defaults(source)
     if shared is None or seed is not None or naive or pinned or scenario.choices or not is_default:
@@ -94,8 +95,12 @@ def run_scenario(
     # The shared run is always traced, because a later caller may need that.
     key = policy or scenario.cluster.policy, until, is_longest
     if key not in shared:
-        shared[key] = _run_to_end(start, None, traced=True)
-    return shared[key]
+        with record_moves() as moves:
+            shared[key] = _run_to_end(start, None, traced=True), moves
+    result, moves = shared[key]
+    for move in moves:  # a search that records them may come after the first use
+        note_move(*move)
+    return result
 
 
 def _run_to_end(start: Callable[..., ActiveRun], pinned: Mapping[str, int] | None, *, traced: bool) -> RunResult:

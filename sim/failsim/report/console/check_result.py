@@ -78,25 +78,35 @@ def show_check(
             _show_label(label, document, expect, replay, tokens, out)
     _show_unlabeled(document, tokens, out)
 
-    shows_nothing = not (document["writes"] or expect.depends_on_delays or "unlabeled" in document)
-    is_about_writes = document.get("changes") or not expect.stated
-    if has_commands and document["schedules"] and shows_nothing and is_about_writes:
-        out.print()
-        unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
-        print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
+    if has_commands:
+        _explain_no_writes(document, expect, out)
     out.print()
     is_brief = summary.passed and expect.depends_on_delays and not verbose  # its last line has the coverage
     if is_brief:
         summary, outage = _shorten_pass(summary, outage, document, expect)
     exploration_summary.show_availability(document, tokens, out, outage, with_coverage=not is_brief)
     _show_failures(failures, document, example, tokens, out)
+    show_summary(_with_remedy(summary, document, expect, has_commands=has_commands), out, verbose=verbose)
 
+
+def _explain_no_writes(document: Document, expect: Expect, out: Console) -> None:
+    """Say why a check that is about writes shows none."""
+    shows_nothing = not (document["writes"] or expect.depends_on_delays or "unlabeled" in document)
+    is_about_writes = document.get("changes") or not expect.stated
+    if document["schedules"] and shows_nothing and is_about_writes:
+        out.print()
+        unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
+        print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
+
+
+def _with_remedy(summary: Summary, document: Document, expect: Expect, *, has_commands: bool) -> Summary:
+    """If the search has not finished, make the next step say how to shorten it."""
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
     # Only the search for availability follows every role.
     roles = len(get_roles(document)) if expect.has_availability else 0
     if unfinished and (ways := list(suggest_smaller_search(document["bounds"], roles, has_commands=has_commands))):
-        summary = replace(summary, next_step=f"To make the check finish, {', or '.join(ways)}.")
-    show_summary(summary, out, verbose=verbose)
+        return replace(summary, next_step=f"To make the check finish, {', or '.join(ways)}.")
+    return summary
 
 
 def _show_opening(summary: Summary, example: Verdict | None, document: Document, out: Console) -> Summary:

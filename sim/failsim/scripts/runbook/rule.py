@@ -18,6 +18,7 @@ from failsim.explore.check import Check
 from failsim.explore.deciding import find_deciding
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult, make_token
 from failsim.history.account import Entry, Statement
 from failsim.history.events import Fault, NodeState, Power
@@ -307,7 +308,7 @@ def _list_deciding(decision: Decision) -> Iterator[ScenarioNote]:
     for case in decision.shown if decision.passed else decision.shown[:1]:
         own = list(takewhile(lambda event: not isinstance(event, Fault), case.verdict.history))
         if any(isinstance(event, Power) or (isinstance(event, NodeState) and event.state == "Down") for event in own):
-            yield from find_deciding(case.scenario, [{}], decision.settings.policy, skipped=("quorum.model",))
+            yield from find_deciding(Job(case.scenario, decision.settings.policy), [{}], skipped=("quorum.model",))
             # A loss of quorum fails a procedure, but is not part of the verdicts that `find_deciding` compares.
             for setting in list_assumed_settings(case.scenario, own):
                 if setting.key == "quorum.model":

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.check import Check, Shown
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import find_script_error
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits
@@ -55,7 +56,7 @@ def _estimate_worst_case(decision: Decision) -> Estimate:
     def estimate(case: CheckedCase) -> Estimate:
         if case.check is not None:
             return case.check.estimate
-        return estimate_slow_end(case.scenario, [{}], settings.policy, settings.until, only_run=case.run)
+        return estimate_slow_end(Job(case.scenario, settings.policy, settings.until), [{}], only_run=case.run)
 
     settings, main = decision.settings, decision.shown[0]
     own = estimate(main)

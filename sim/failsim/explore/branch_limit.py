@@ -1,0 +1,31 @@
+"""Progress callbacks for a search that follows another one. A search calls its callback for each branch."""
+
+from dataclasses import dataclass
+
+from failsim.explore.checker.search import Progress, StopSearch
+
+
+@dataclass
+class BranchLimit:
+    """Stops the searches that share it after `remaining` branches. It reports each branch to `progress` first."""
+
+    remaining: int
+    progress: Progress | None = None
+    stop: type[Exception] = StopSearch
+
+    def __call__(self, done: int = 0, left: int = 1) -> None:
+        if self.progress is not None:
+            self.progress(done, left)
+        self.remaining -= 1
+        if self.remaining < 0:
+            raise self.stop("too many branches")
+
+
+def hold_count(progress: Progress | None, done: int) -> Progress:
+    """Return a callback that keeps reporting `done` schedules, because those of a later search do not count."""
+
+    def watch(_: int, left: int) -> None:
+        if progress is not None:
+            progress(done, left)
+
+    return watch

@@ -1,0 +1,71 @@
+"""The commands that check every timing make the same reruns, and so report the same assumptions."""
+
+import json
+
+import pytest
+from msgspec.structs import replace
+
+import failsim
+from failsim.explore import list_order
+from failsim.explore.checker.search import AT_MOST
+from failsim.gate.scenario_tests import RunSettings
+from failsim.gate.suite_limits import STRICT_CHECK
+from failsim.gate.suite_parts import judge_test
+from failsim.limits.time_limit import Limits, check_within
+from failsim.report.result_summary import summarize_run
+
+CRASH = {"at": "10s", "fault": "crash", "node": "A"}
+FAIL = {"at": "10s", "fault": "fail", "resource": "S"}
+ON_B, ONLINE = {"resources": {"S": {"node": "B"}}}, {"resources": {"S": "Online"}}
+FAILS = "in the order C, B, A, the check fails"
+
+
+def build(step, expect, nodes="ABC", **fields):
+    resources = {"S": {"properties": {"RestartThreshold": 0}}}
+    groups = {"G": {"owner": "A", "preferred_owners": ["A"], "resources": resources}}
+    cluster = {"release": 2022, "nodes": list(nodes), "groups": groups}
+    return replace(failsim.loads(json.dumps({"cluster": cluster, "steps": [step], "expect": expect})), **fields)
+
+
+def report(scenario, settings=RunSettings(check=True, strict=True)):  # noqa: B008 - immutable
+    """Judge it as `report --check --strict` and pytest do."""
+    return judge_test(scenario, None, settings, Limits())
+
+
+def list_orders(result):
+    return [entry.why for entry in result.assumptions if entry.code == list_order.LIST_ORDER]
+
+
+@pytest.mark.parametrize("is_in_suite", [False, True])
+@pytest.mark.parametrize(
+    ("step", "expect", "nodes", "orders"),
+    [
+        (CRASH, ON_B, "ABC", [FAILS]),
+        (CRASH, ON_B, "ACB", ["in the order B, C, A, the check passes"]),
+        (CRASH, ONLINE, "ABC", []),
+        (FAIL, ON_B, "ABC", [FAILS]),
+    ],
+)
+def test_all_commands_name_the_same_deciding_order(step, expect, nodes, orders, is_in_suite):
+    scenario = build(step, expect, nodes, is_in_suite=is_in_suite)
+    results = failsim.check(scenario), check_within(scenario, None, None, AT_MOST, 1), report(scenario)
+    assert [list_orders(each) for each in results] == [orders] * 3
+    assert {each.passed for each in results} == {nodes == "ABC"}
+
+
+def test_a_report_shows_the_order_without_verbose():
+    assert any(FAILS in line for line in summarize_run(report(build(CRASH, ON_B))).list_notes())
+
+
+def test_other_orders_cost_no_search_in_a_sound_suite_or_in_init(monkeypatch):
+    monkeypatch.setattr(list_order, "check", None)
+    assert report(build(CRASH, ONLINE, is_in_suite=True)).passed
+    assert report(build(CRASH, ON_B), STRICT_CHECK).passed
+
+
+def test_a_replay_keeps_the_profile_of_its_token(tmp_path):
+    path = tmp_path / "crash.yaml"
+    cluster = {"profile": "wsfc", "nodes": ["A", "B"], "groups": {"G": {"resources": {"S": {}}}}}
+    path.write_text(json.dumps({"cluster": cluster, "steps": [CRASH]}), encoding="utf-8")
+    token = failsim.run(path, profile="nt4").replay
+    assert failsim.replay(token).replay == token
