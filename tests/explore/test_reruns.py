@@ -48,18 +48,22 @@ def list_orders(result):
 )
 def test_all_commands_name_the_same_deciding_order(step, expect, nodes, orders, is_in_suite):
     scenario = build(step, expect, nodes, is_in_suite=is_in_suite)
-    results = failsim.check(scenario), check_within(scenario, None, None, AT_MOST, 1), report(scenario)
-    assert [list_orders(each) for each in results] == [orders] * 3
-    assert {each.passed for each in results} == {nodes == "ABC"}
+    checked, limited = failsim.check(scenario), check_within(scenario, None, None, AT_MOST, 1)
+    reported = report(scenario)
+    assert list_orders(checked) == list_orders(limited) == orders
+    notes = [note.text for note in reported.deciding if note.key == list_order.LIST_ORDER]
+    assert notes == [f"Assumed: {list_order.NODE_IDS} ({order})" for order in orders]
+    assert checked.passed is limited.passed is reported.passed is (nodes == "ABC")
 
 
 def test_a_report_shows_the_order_without_verbose():
     assert any(FAILS in line for line in summarize_run(report(build(CRASH, ON_B))).list_notes())
 
 
-def test_other_orders_cost_no_search_in_a_sound_suite_or_in_init(monkeypatch):
+def test_other_orders_cost_no_search_in_an_unchanged_suite_or_in_init(monkeypatch):
     monkeypatch.setattr(list_order, "check", None)
     assert report(build(CRASH, ONLINE, is_in_suite=True)).passed
+    assert report(build(CRASH, ON_B, "ACB", is_in_suite=True, known_failures=("resources: S",))).expected_failure
     assert report(build(CRASH, ON_B), STRICT_CHECK).passed
 
 

@@ -13,8 +13,7 @@ from failsim.explore.runs.open_choices import open_choice_names
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.runs.token import decode_token, encode_token
 from failsim.gate.known_failures import doubt_excuse, find_excuse, suggest_accepting
-from failsim.history.account import Entry
-from failsim.history.notes import ScenarioNote, select_assumptions
+from failsim.history.notes import ScenarioNote, make_assumption, select_assumptions
 from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.result import decide
 from failsim.judge.wording import summarize_names
@@ -84,8 +83,12 @@ class ReportedRun(Run):
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
+        if self.check is None:
+            return self.run.deciding
+        orders = (entry for entry in self.check.assumptions if entry.code == LIST_ORDER)
         # For a part, other settings in other timings would cost several times as much as the proof.
-        return (self.run if self.check is None or self.is_part else self.check).deciding
+        settings = (self.run if self.is_part else self.check).deciding
+        return *settings, *(make_assumption(LIST_ORDER, f"{entry.text} ({entry.why})") for entry in orders)
 
     @property
     def _proven_by(self) -> str:
@@ -122,11 +125,6 @@ class ReportedRun(Run):
         checked = () if self.check is None else self.check.all_warnings
         codes = {warning.code for warning in checked}  # a check can word the same warning differently
         return *checked, *(warning for warning in self.run.all_warnings if warning.code not in codes)
-
-    @property
-    def assumptions(self) -> tuple[Entry, ...]:
-        checked = () if self.check is None else self.check.assumptions
-        return *self.run.assumptions, *(entry for entry in checked if entry.code == LIST_ORDER)
 
     @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
