@@ -56,13 +56,7 @@ def find_deciding(
     `check_again` describes a failure in any timing. It returns "" if every run passes, and None if it cannot tell.
     """
     scenario = job.scenario
-    sources: list[ChoiceSource] = []
-    stated: list[Verdict] = []
-    for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
-        sources.append(source)
-        stated.append((only_run or job.rerun(source)).verdict())
-        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
-            break
+    sources, stated = _run_examples(job, examples, only_run)
 
     def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
         # A choice that only the changed scenario pins must reach these runs too.
@@ -118,6 +112,19 @@ def _explain_new_failure(
         return not any(run.passed is None or fails(run) for run in repeat(changed))
 
     return explain_upgrade(scenario, passes, scope) if any(map(fails, stated)) else None
+
+
+def _run_examples(
+    job: Job, examples: Iterable[Timing], only_run: RunResult | None
+) -> tuple[list[ChoiceSource], list[Verdict]]:
+    """Return the choices and the verdicts of the first examples, as many as are cheap to repeat."""
+    sources, stated = [], []
+    for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
+        sources.append(source)
+        stated.append((only_run or job.rerun(source)).verdict())
+        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
+            break
+    return sources, stated
 
 
 def without_repeats(deciding: Iterable[ScenarioNote], estimate: Estimate) -> tuple[ScenarioNote, ...]:
