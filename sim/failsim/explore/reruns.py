@@ -50,6 +50,7 @@ FOR_TEST: Reruns = (*FOR_FAILURES, note_order_of_test)
 
 def check_and_rerun(
     scenario: Scenario,
+    /,
     reruns: Reruns,
     progress: Progress | None,
     on_answer: Callable[[Check], None] = lambda _: None,
