@@ -49,30 +49,6 @@ MARKS = (
 SLOW_FIXTURES = {"browser", "template"}
 """Chromium and a Wine prefix."""
 
-SLOW_SCENARIOS = {
-    "11-site-split.yaml",
-    "12-forced-quorum.yaml",
-    "array-with-quorum-disk.yaml",
-    "disk-ignores-reservations.yaml",
-    "fast-crash.yaml",
-    "heard-by-nobody.yaml",
-    "helpful-tool.yaml",
-    "killed-service.yaml",
-    "minority-gives-way.yaml",
-    "node-by-node.yaml",
-    "node-that-wakes.yaml",
-    "patch-night-too-fast.yaml",
-    "ping-pong.yaml",
-    "quarantined-edit.yaml",
-    "quorum-disk-gone.yaml",
-    "sql-certificate.yaml",
-    "sql-disaster-recovery.yaml",
-    "sql-port-change.yaml",
-    "stale-node-forms.yaml",
-    "wrong-side.yaml",
-}
-"""The scenarios of the library whose golden verdict takes long, mostly because it includes a search for a fix."""
-
 BROWSER_TESTS_IN_EVERY_RUN = {
     # playground/
     "test_both_versions_answer_as_the_native_engine_does",
@@ -141,7 +117,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     cases_so_far: Counter[str] = Counter()
     for item in items:
         fixtures = getattr(item, "fixturenames", ())
-        if SLOW_FIXTURES.intersection(fixtures) or item.path.name in SLOW_SCENARIOS:
+        if SLOW_FIXTURES.intersection(fixtures):
             item.add_marker("slow")
         if "browser" in fixtures and item.name.partition("[")[0] not in BROWSER_TESTS_IN_EVERY_RUN:
             item.add_marker("extra")

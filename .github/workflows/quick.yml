@@ -44,7 +44,7 @@ jobs:
             tests: tests/explore tests/design tests/report
           - name: The other folders
             tests: >-
-              tests scenarios --ignore tests/scripts --ignore tests/runbook --ignore tests/differential
+              tests --ignore tests/scripts --ignore tests/runbook --ignore tests/differential
               --ignore tests/explore --ignore tests/design --ignore tests/report
     steps:
       - uses: actions/checkout@v7

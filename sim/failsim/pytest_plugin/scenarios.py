@@ -21,6 +21,7 @@ from failsim.pytest_plugin.selection import SELECTION
 if TYPE_CHECKING:
     from failsim.gate.scenario_tests import ReportedRun
     from failsim.gate.suite_parts import SharedPart
+    from failsim.judge.verdict import Verdict
     from failsim.limits.shared_time import Turns
     from failsim.scenario.model import Scenario
 
@@ -121,11 +122,10 @@ class ScenarioItem(FailsimItem):
         if result.has_untried_timings:
             self.user_properties.append((ONCE, verdict.file))
 
-        actual = render_golden(verdict)
         if self.config.getoption("failsim_update"):
-            self._update(actual)
+            self._update(render_golden(verdict))
         else:
-            self._compare(actual)
+            self._compare(verdict)
 
     def _require_pass(self, result: ReportedRun) -> None:
         """Raise OutcomeError unless the result is a pass or an expected failure."""
@@ -163,7 +163,7 @@ class ScenarioItem(FailsimItem):
         aside.replace(path)
         self.user_properties.append((UPDATED, near(path)))
 
-    def _compare(self, actual: str) -> None:
+    def _compare(self, verdict: Verdict) -> None:
         from failsim.api import run  # noqa: PLC0415
         from failsim.explore.upgrade import explain_upgrade  # noqa: PLC0415
         from failsim.report.failure_text import AVAILABILITY_HEADING, render_golden  # noqa: PLC0415
@@ -172,7 +172,7 @@ class ScenarioItem(FailsimItem):
         name = near(path)
         golden_text = _read(path)
         # A missing golden verdict is an error only if its folder exists, which shows that the project uses them.
-        if golden_text == actual or (golden_text is None and not path.parent.is_dir()):
+        if golden_text is None and not path.parent.is_dir():
             return
         if golden_text is None:
             headline = f"golden verdict {name} not found; create it with 'pytest --failsim-update'"
@@ -183,18 +183,19 @@ class ScenarioItem(FailsimItem):
         def shorten(text: str) -> str:
             return text if has_outages else text.partition(AVAILABILITY_HEADING)[0]
 
-        def is_reproduced(text: str) -> bool:
+        def is_reproduced(result: Verdict) -> bool:
+            text = render_golden(result, with_fixes=False)
             return _list_compared_lines(golden_text) == _list_compared_lines(shorten(text))
 
         if not has_outages:
             note = "The golden verdict does not record outages. To add them, run 'pytest --failsim-update'."
             self.user_properties.append((NOTED, f"{near(self.path)}: {note}"))
-        if is_reproduced(actual):
+        if is_reproduced(verdict):
             return
-        if upgrade := explain_upgrade(self.scenario, lambda changed: is_reproduced(render_golden(run(changed)))):
+        if upgrade := explain_upgrade(self.scenario, lambda changed: is_reproduced(run(changed))):
             self.user_properties.append((NOTED, f"{near(self.path)}: {upgrade.text}"))
         headline = f"the result differs from {name}; to accept the change, run 'pytest --failsim-update'"
-        lines = golden_text.splitlines(), shorten(actual).splitlines()
+        lines = golden_text.splitlines(), shorten(render_golden(verdict)).splitlines()
         difference = unified_diff(*lines, name, "this run", n=1, lineterm="")
         raise OutcomeError(headline, [headline, "", *difference])
 

@@ -45,9 +45,13 @@ def summarize_writes(verdict: Verdict) -> str:
     return ", ".join(outcomes) or "no registry changes"
 
 
-def render_golden(verdict: Verdict) -> str:
-    """Return the verdict as a golden file, which contains only what a user would notice."""
-    return AVAILABILITY_HEADING.join("\n".join(lines) + "\n" for lines in (_golden(verdict), _availability(verdict)))
+def render_golden(verdict: Verdict, *, with_fixes: bool = True) -> str:
+    """Return the verdict as a golden file, which contains only what a user would notice.
+
+    Finding the fixes takes further runs, and a comparison ignores them.
+    """
+    sections = _golden(verdict, with_fixes), _availability(verdict)
+    return AVAILABILITY_HEADING.join("\n".join(lines) + "\n" for lines in sections)
 
 
 def extract_stable_lines(text: str) -> list[str]:
@@ -69,14 +73,14 @@ def extract_stable_lines(text: str) -> list[str]:
     return stable
 
 
-def _golden(verdict: Verdict) -> Iterator[str]:
+def _golden(verdict: Verdict, with_fixes: bool) -> Iterator[str]:
     begin = verdict.begin
     yield blank_unprintable(begin.scenario)
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     yield f"profile {begin.profile}, policy {begin.policy}{seed}, {format_clock(verdict.ended_at)}"
     yield "NOT AS EXPECTED" if verdict.failures else "as expected"
     yield from (f"  {blank_unprintable(failure)}" for failure in verdict.failures)
-    yield from _describe_writes(verdict.told)
+    yield from _describe_writes(verdict.told, with_fixes)
 
     if verdict.anomalies:
         yield from ("", "anomalies")
@@ -116,7 +120,7 @@ def _values(values: dict[str, object]) -> str:
     return blank_unprintable(", ".join(f"{name} = {value!r}" for name, value in values.items()) or "no values")
 
 
-def _describe_writes(writes: Collection[WriteVerdict]) -> Iterator[str]:
+def _describe_writes(writes: Collection[WriteVerdict], with_fixes: bool = True) -> Iterator[str]:
     labels = Counter(write.label for write in writes)
     for write in writes:
         cause = f" ({write.cause})" if write.cause else ""
@@ -125,6 +129,6 @@ def _describe_writes(writes: Collection[WriteVerdict]) -> Iterator[str]:
             f"{blank_unprintable(distinguish_write(write, write.label or '', labels))}: {write.fate}{cause}",
         )
         yield from (f"  {blank_unprintable(sentence)}" for sentence in write.why)
-        if write.advice:
+        if with_fixes and write.advice:
             yield f"  {blank_unprintable(write.advised.heading(write.fate))}"
             yield from (f"    {blank_unprintable(line)}" for line in write.advice)
