@@ -254,7 +254,7 @@ def _parse_boolean(word: Word, prop: str) -> bool:
 
 def parse_cluster_name(words: Sequence[Word]) -> str | None:
     """Return the name in `cluster [/cluster:]NAME ...`, or None."""
-    if len(words) > 1 and not _is_object(words[0]) and (_is_object(words[1]) or _is_switch(words[1], "cluster")):
+    if len(words) > 1 and not _is_object(words[0]) and (_is_object(words[1]) or _is_cluster_switch(words[1])):
         return words[0].text.rpartition(":")[2]
     return None
 
@@ -267,9 +267,9 @@ def _is_object(word: Word) -> bool:
     return word.text.lower() in OBJECTS or word.text.lower() in UNMODELLED_OBJECTS
 
 
-def _is_switch(word: Word, kind: str) -> bool:
+def _is_cluster_switch(word: Word) -> bool:
     typed = word.text.partition(":")[0]
-    return _match_switch(typed, (*KNOWN[kind], *UNMODELLED[kind])) is not None
+    return _match_switch(typed, (*CLUSTER, *UNMODELLED["cluster"])) is not None
 
 
 def _parse_switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
@@ -456,7 +456,7 @@ def parse_property_value(name: str, word: Word, known: Mapping[str, str]) -> Val
             return Value.dword(named)  # PowerShell converts a Boolean, but knows none of the other words
         return Value.dword(parse_number(word, setting.lowest, setting.highest, f"property {name}"))
     if kind == "list":
-        return Value.multi_sz([part.text for part in split_list(word) if part.text])
+        return Value.multi_sz([part.text for part in split_list(word)])
     if kind is None and word.text.isdecimal() and word.text.isascii() and int(word.text) < 2**32:
         return Value.dword(int(word.text))
     return Value.sz(word.text)

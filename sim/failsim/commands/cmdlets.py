@@ -33,6 +33,7 @@ from failsim.commands.arguments import (
 )
 from failsim.commands.binding import Argument, bind
 from failsim.commands.cluster_exe import (
+    FORMATS,
     parse_assignment,
     parse_dependencies,
     parse_new_name,
@@ -729,11 +730,9 @@ def _build_registry_request(given: _Arguments, view: int, *, answered: bool) -> 
             return requests.DeleteKey(target, recurse=answered or "Recurse" in given)
         case "Clear-Item":
             return requests.DeleteValues(target)
-        case "Get-Item":
-            return _query_key(target, Listing.VALUES)
         case "Get-ChildItem":
             return _query_key(target, Listing.CHILDREN, recurse="Recurse" in given)
-        case "Get-ItemProperty":
+        case "Get-Item" | "Get-ItemProperty":
             return _query_key(target, Listing.VALUES, _parse_value_name(given["Name"]) if "Name" in given else None)
         case "Copy-Item" | "Move-Item":
             destination = arguments.parse_target(given.require("Destination"), view, powershell=True)
@@ -850,11 +849,9 @@ def _parse_data(given: Given) -> Value:
         case Type.QWORD:
             return Value.qword(arguments.parse_number(word, 0, 2**64 - 1, "a QWord"))
         case Type.BINARY:
-            return Value.binary(
-                bytes(arguments.parse_number(item, 0, 255, "a byte") for item in arguments.split_list(word))
-            )
+            return FORMATS["binary"](word)
         case Type.MULTI_SZ:
-            return Value.multi_sz([item.text for item in arguments.split_list(word) if item.text])
+            return FORMATS["multistring"](word)
         case Type.EXPAND_SZ:
             return Value.expand_sz(word.text)
     return Value.sz(word.text)

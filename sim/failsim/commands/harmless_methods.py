@@ -120,4 +120,4 @@ def is_harmless_static(kind: str, method: str) -> bool:
 
 def has_local_settings(kind: str) -> bool:
     """Whether setting a static property of this type affects only the process. Any other type's setter may write."""
-    return _LOCAL_SETTINGS.fullmatch(kind.lower().removeprefix("system.")) is not None
+    return _LOCAL_SETTINGS.fullmatch(_short(kind)) is not None

@@ -31,12 +31,13 @@ START_MODES = {"forcequorum": Mode.FORCED, "fq": Mode.FORCED, "preventquorum": M
 
 def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     """Parse the arguments of `net`. Raises CommandError."""
-    if words and (words[0].text.lower() in UNRELATED_COMMANDS or [word.text.lower() for word in words] == ["start"]):
+    word = words[0] if words else Word("", 0)
+    command = word.text.lower()
+    if command in UNRELATED_COMMANDS or (command == "start" and len(words) == 1):
         return Nothing()
-    if not words or words[0].text.lower() not in ("start", "stop"):
-        word = words[0] if words else Word("", 0)
+    if command not in ("start", "stop"):
         raise word.error(f"unknown command {show('net ' + word.text)}{arguments.hint(word.text, ('start', 'stop'))}")
-    verb = ServiceVerb(words[0].text.lower())
+    verb = ServiceVerb(command)
     named = [word for word in words[1:] if word.text.lower() not in YES_SWITCHES]
     if not named:
         raise arguments.CommandError("missing service name; add one, as in 'net stop clussvc'")
@@ -49,17 +50,16 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
 
 def parse_start_mode(options: Sequence[Word]) -> Mode:
     """Return the mode that startup options of the Cluster service select. Raises CommandError."""
+    chosen = Mode.NORMAL
     for option in options:
         mode = START_MODES.get(option.text[1:].lower())
         if mode is None:
-            problem = refused(
-                show(option.text),
-                "; the Cluster service takes /forcequorum or /preventquorum",
-            )
+            problem = refused(show(option.text), "; the Cluster service takes /forcequorum or /preventquorum")
             raise option.error(problem, arguments.CommandErrorCode.NOT_MODELLED)
-        if mode is not START_MODES[options[0].text[1:].lower()]:
+        if chosen not in (Mode.NORMAL, mode):
             raise option.error("quorum cannot be both forced and prevented; remove one option")
-    return START_MODES[options[0].text[1:].lower()] if options else Mode.NORMAL
+        chosen = mode
+    return chosen
 
 
 def build_service_request(verb: ServiceVerb, service: Word, names: ClusterNames, *, force: bool = True) -> Request:

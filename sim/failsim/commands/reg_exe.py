@@ -172,7 +172,7 @@ def parse_data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
             return Value.multi_sz(_split_multi_string(word, separator))
     if re.fullmatch("[0-9a-fA-F]*", word.text) is None:
         raise word.error(f"invalid binary data {show(word.text)}; use hexadecimal digits, such as 0102ff")
-    return Value(kind, bytes.fromhex(word.text if len(word.text) % 2 == 0 else "0" + word.text))
+    return Value(kind, bytes.fromhex("0" + word.text if len(word.text) % 2 else word.text))
 
 
 def _split_multi_string(word: Word, separator: str) -> list[str]:

@@ -41,28 +41,29 @@ def parse(words: Sequence[Word], names: arguments.ClusterNames) -> Request:
     if not rest:
         return Nothing("USAGE: sc <server> [command] [service name] <option1> <option2>...")
     verb = rest.pop(0)
-    if verb.text.lower() in QUERY_VERBS or (not rest and verb.text.lower() in ("query", "queryex")):
+    command = verb.text.lower()
+    if command in QUERY_VERBS or (not rest and command in ("query", "queryex")):
         return Nothing()
     known = (*VERBS, *QUERY_VERBS, *UNMODELLED)
-    if verb.text.lower() not in known:
+    if command not in known:
         raise verb.error(f"unknown command {show('sc ' + verb.text)}{hint(verb.text, known)}")
     if not rest:
         raise verb.error(f"missing service name after 'sc {verb.text}'")
-    if verb.text.lower() == "config":
+    if command == "config":
         return _config(rest[0], rest[1:], node)
-    if verb.text.lower() == "description" and len(rest) == 2:
+    if command == "description" and len(rest) == 2:
         return SetValue(_target(rest[0], node), "Description", Value.sz(rest[1].text))
-    if verb.text.lower() == "failure" and rest[1:]:
+    if command == "failure" and rest[1:]:
         actions = unknown_value(Type.BINARY, " ".join(each.text.lower() for each in rest[1:]), "recovery actions")
         return SetValue(_target(rest[0], node), "FailureActions", actions)
-    if verb.text.lower() in UNMODELLED:
+    if command in UNMODELLED:
         problem = Reason.of("not-simulated.verb", what=f"'sc {verb.text}'", choices="start, stop, query or config")
         raise verb.error(problem, arguments.CommandErrorCode.NOT_MODELLED)
-    request = build_service_request(VERBS[verb.text.lower()], rest[0], names, force=False)
+    request = build_service_request(VERBS[command], rest[0], names, force=False)
     if isinstance(request, Nothing):
         return request
     if isinstance(request, OnNode):
-        mode = parse_start_mode(rest[1:] if verb.text.lower() == "start" else ())
+        mode = parse_start_mode(rest[1:] if command == "start" else ())
         return replace(request, node=node, wait=None, mode=mode)
     return replace(request, node=node)
 
