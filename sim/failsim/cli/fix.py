@@ -113,8 +113,8 @@ def _shift_lines(reference: re.Match[str]) -> str:
 def _list_findings(verdict: Verdict, warnings: Sequence[LineFinding]) -> tuple[list[LineFinding], Acceptance]:
     """Return the findings of a run and the further warnings, unless suppressed, and what they add to the result."""
     found = list(findings(verdict))
-    known = {(finding.location, finding.id) for finding in found}
-    found += (warning for warning in warnings if (warning.location, warning.id) not in known)
+    known = {finding.key for finding in found}
+    found += (warning for warning in warnings if warning.key not in known)
 
     suppressions = verdict.monitor.run_setup.suppressions
     shown = [finding for finding in found if not is_suppressed_warning(finding, suppressions)]

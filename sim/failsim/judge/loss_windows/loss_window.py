@@ -51,6 +51,11 @@ class LossWindow(Frozen, kw_only=True):
         """Whether it does not fail the check. Disturbances are checked one at a time, so a double failure does not."""
         return self.tolerated or self.kind is WindowKind.DOUBLE_FAILURE
 
+    @property
+    def length_rank(self) -> tuple[bool, int]:
+        """Orders windows by length. A window without a length counts as the longest."""
+        return self.length is None, self.length or 0
+
     def describe(self) -> str:
         if self.kind is WindowKind.DOUBLE_FAILURE:
             return "the change is saved, and its restore fails only if a second failure interrupts it"

@@ -107,7 +107,7 @@ def list_suppressed(runs: Iterable[Verdict], others: Iterable[LineFinding] = ())
     suppressions: Sequence[Suppression] = ()
     for run in runs:
         suppressions = run.monitor.run_setup.suppressions
-        listed = {(finding.location, finding.id) for finding, _ in suppressed}
+        listed = {finding.key for finding, _ in suppressed}
         remaining = {finding for finding in findings(run) if finding.rule not in WARNINGS}
 
         # The judge omits what is suppressed, so judge the run again without its suppressions.
@@ -115,12 +115,12 @@ def list_suppressed(runs: Iterable[Verdict], others: Iterable[LineFinding] = ())
         monitor.configure(suppressions=())
         for finding in findings(Verdict(run.history, monitor=monitor)):
             comment = find_suppression(suppressions, finding.location, finding.id)
-            if comment and finding not in remaining and (finding.location, finding.id) not in listed:
+            if comment and finding not in remaining and finding.key not in listed:
                 suppressed.append(Suppressed(finding, comment.reason))
 
     for finding in others:
         comment = find_suppression(suppressions, finding.location, finding.id)
-        if comment and all((finding.location, finding.id) != (old.location, old.id) for old, _ in suppressed):
+        if comment and all(finding.key != old.key for old, _ in suppressed):
             suppressed.append(Suppressed(finding, comment.reason))
     return tuple(sorted(suppressed, key=lambda item: item.finding.location.main_line))
 

@@ -60,6 +60,11 @@ class LineFinding(NamedTuple):
         return kinds.get(self.id, "not analyzed")
 
     @property
+    def key(self) -> tuple[Location, str]:
+        """Its line and rule id. A finding with the key of an earlier one only repeats it."""
+        return self.location, self.id
+
+    @property
     def label(self) -> str:
         """The kind with its rule id, if it has one."""
         return label_kind(self.kind, self.id) if self.id else self.kind

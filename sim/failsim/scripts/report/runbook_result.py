@@ -488,7 +488,7 @@ def _list_notes(checks: Sequence[CheckedTimings], verdict: Verdict, context: Run
     yield from (make_assumption("steps", line) for line in lines)
 
     if context.acceptance.strict and all(check.passed is not False for check in checks):
-        yield from explain_new_findings({(each.location, each.id) for each in context.acceptance.warnings})
+        yield from explain_new_findings({each.key for each in context.acceptance.warnings})
 
     if context.crashed_node is not None:
         kind = "manual failover" if context.is_failover_manual else "failover"

@@ -81,8 +81,7 @@ def _runs_block(case: CheckedCase, statement: Statement) -> bool:
     """Whether a case runs the script block that contains a command, even if the command changes nothing."""
     if case.stopped or statement.location.file:  # its account may not list the command
         return statement in case.change_statements
-    entries = *case.unresolved, *case.outcome.not_reached
-    return all(get_argument(entry.why, "entered") for entry in entries if entry.statement == statement)
+    return all(get_argument(entry.why, "entered") for entry in case.idle_entries if entry.statement == statement)
 
 
 def make_owner_note(owners: str) -> Entry:
@@ -142,7 +141,7 @@ def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
 
 def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> list[Entry]:
     """The commands that no case runs. `unresolved`: the lines that are already reported as unresolved."""
-    listed = [{entry.command for entry in (*case.outcome.not_reached, *case.unresolved)} for case in cases]
+    listed = [{entry.command for entry in case.idle_entries} for case in cases]
     # A case that stops early names only the next command, if that is inside a function or a called file.
     counted = [commands for commands, case in zip(listed, cases, strict=True) if not case.stopped] or listed
     is_repeated = _is_repeated(cases[0].scenario)
@@ -165,7 +164,7 @@ def _runs_in_catch(case: CheckedCase, entry: Entry) -> bool:
         return False
     block = replace(get_argument(entry.why, "where").statement, script=entry.location.script)
     is_entered = any(at == block for at, _ in case.run.monitor.facts.handlers)
-    return is_entered and all(other.command != entry.command for other in (*case.unresolved, *case.outcome.not_reached))
+    return is_entered and all(other.command != entry.command for other in case.idle_entries)
 
 
 _ERROR_ACTION_STOP = re.compile(r"(?i)(?:ErrorAction\w*|-EA)\W+Stop\b")
@@ -181,7 +180,7 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
     # The handler's first run decides. With more forced failures, one of them may be what stops it.
     for case in sorted(cases, key=lambda case: len(case.forced_failures)):
         failed = {asked.location.statement for asked in case.questions if asked.name in case.forced_failures}
-        for entry in (*case.unresolved, *case.outcome.not_reached):
+        for entry in case.idle_entries:
             if entry.command != write.command:
                 continue
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
@@ -214,8 +213,8 @@ def _doubt_called_handlers(cases: Sequence[CheckedCase]) -> Iterator[Entry]:
     """Yield each write of a called file that an error always skips. A case that omits the call lists only that."""
 
     def skips(case: CheckedCase, write: Entry) -> bool:
-        idle, call = (*case.unresolved, *case.outcome.not_reached), Location(write.location.called_at)
-        is_listed = any(each.command == write.command or each.location == call for each in idle)
+        call = Location(write.location.called_at)
+        is_listed = any(each.command == write.command or each.location == call for each in case.idle_entries)
         return is_listed and write.statement not in case.change_statements
 
     unreached = {entry.command for case in cases for entry in case.outcome.not_reached}

@@ -123,6 +123,11 @@ class CheckedCase:
     def unresolved(self) -> tuple[Entry, ...]:
         return tuple(entry for entry in self.outcome.unresolved if not entry.is_about_cluster)
 
+    @property
+    def idle_entries(self) -> tuple[Entry, ...]:
+        """The commands that it leaves unresolved, and then those that it does not reach."""
+        return *self.unresolved, *self.outcome.not_reached
+
     @cached_property
     def forced_failures(self) -> frozenset[str]:
         """The commands and starts that are made to fail. The normal run has none."""

@@ -123,8 +123,5 @@ def list_windows(decision: Decision) -> tuple[LossWindow, ...]:
         for window in case.windows:
             rules = window.rules if window.kind is WindowKind.PAIR else ()  # a pair has a window for each rule
             loss = window.location or window.label, rules
-            # A window without a length counts as the longest.
-            longest[loss] = max(
-                longest.get(loss, window), window, key=lambda one: (one.length is None, one.length or 0)
-            )
+            longest[loss] = max(longest.get(loss, window), window, key=lambda one: one.length_rank)
     return tuple(longest.values())

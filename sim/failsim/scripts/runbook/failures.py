@@ -62,7 +62,7 @@ class Tally:
             self.counted.append(case)
         else:
             case = self._try(answers, trial)
-        idle: set[object] = {entry.command for entry in (*case.outcome.not_reached, *case.unresolved)}
+        idle: set[object] = {entry.command for entry in case.idle_entries}
         if not self.tried:
             # A change that runs, but whose effect is uncertain, is no rollback. It rules out a pass anyway.
             ran = (each for each in case.unresolved if each.statement in case.change_statements)
@@ -271,7 +271,7 @@ def _is_consequence(entry: Entry, control: CheckedCase) -> bool:
 
 def _reaches(case: CheckedCase, write: Entry) -> bool:
     """Whether a case runs a command, or tries to. Its statement may have other commands."""
-    for entry in (*case.unresolved, *case.outcome.not_reached):
+    for entry in case.idle_entries:
         if entry.command == write.command:
             return entry in case.unresolved and entry.code not in SKIPPED
     # A case that stops does not list all that it skips.

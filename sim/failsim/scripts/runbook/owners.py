@@ -101,7 +101,7 @@ def try_other_owners(stated: Decision, search: CaseSearch, check: CheckCase | No
 
         budget[kind] -= 1
         decision = Decision(search.search(owners, check), may_stop=True)
-        if decision.check is not None and decision.check.interrupted:
+        if decision.is_interrupted:
             raise KeyboardInterrupt
         if decision.searched.left == OUT_OF_TIME:
             result.complete = False

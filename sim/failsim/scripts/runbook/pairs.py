@@ -96,7 +96,7 @@ class PairChecks:
         """Check the pairs until the time is over. `expect` learns which searches can start early."""
         if self._calm.passed is False:
             return PairSummary(refusal="the procedure fails without a disturbance")
-        if any(done.check is not None and done.check.interrupted for done in (self._calm, *self._singles.values())):
+        if any(done.is_interrupted for done in (self._calm, *self._singles.values())):
             return PairSummary(refusal="the check was interrupted")
 
         pairs, completed = self._list_pairs(), list[str]()
@@ -114,9 +114,9 @@ class PairChecks:
             self.decisions.append(decision)
             if is_complete:
                 completed.append(pair.name)
-            if self._remember(decision) or is_first_gap or decision.check.interrupted:
+            if self._remember(decision) or is_first_gap or decision.is_interrupted:
                 self.reported[pair.name] = decision
-            if decision.check.interrupted or (not is_complete and is_out_of_time()):
+            if decision.is_interrupted or (not is_complete and is_out_of_time()):
                 break
         return PairSummary(
             checked=tuple(completed),

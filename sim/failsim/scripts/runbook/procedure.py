@@ -437,16 +437,16 @@ class Procedure:
             scenario = self._build(text, cluster, self._host, inputs=inputs)
             return self.confirm_timings(self.decide(scenario, every=self.options.every))
 
-        if not is_script(self.file) or is_out_of_time() or (decision.check is not None and decision.check.interrupted):
+        if not is_script(self.file) or is_out_of_time() or decision.is_interrupted:
             return UndoCheck()
         undo = check_undo_modes(decision, self.cluster, decide_with)
-        known = {(warning.location, warning.id) for warning in removals}
-        undo.warnings = [warning for warning in undo.warnings if (warning.location, warning.id) not in known]
+        known = {warning.key for warning in removals}
+        undo.warnings = [warning for warning in undo.warnings if warning.key not in known]
         return undo
 
     def _check_disturbances(self, decision: Decision, conditions: Sequence[OwnerCondition]) -> dict[str, Decision]:
         results: dict[str, Decision] = {}
-        if decision.check is None or decision.check.interrupted:
+        if decision.check is None or decision.is_interrupted:
             return results
         with self.limits.applied(reserve=True), self._make_workers() as workers:
             checks = DisturbedChecks(
@@ -454,7 +454,7 @@ class Procedure:
             )
             for disturbance, result in checks.run(conditions, workers.expect):
                 results[disturbance] = result
-                if result.check is not None and result.check.interrupted:
+                if result.is_interrupted:
                     break
         return results
 

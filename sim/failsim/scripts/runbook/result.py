@@ -222,7 +222,7 @@ class ProcedureResult:
             if not own:
                 yield finding
             elif failing := [(disturbance, window) for disturbance, window in own if not window.accepted]:
-                disturbance, longest = max(failing, key=_rank_by_length)
+                disturbance, longest = max(failing, key=lambda named: named[1].length_rank)
                 yield finding._replace(message=f"{finding.message}; {longest.describe_under(disturbance)}")
 
     def _windows(self) -> Iterator[tuple[str, LossWindow]]:
@@ -370,14 +370,8 @@ class ProcedureResult:
 
 def _add_new(existing: Sequence[LineFinding], more: Iterable[LineFinding]) -> list[LineFinding]:
     """Append the findings whose line does not have that rule yet."""
-    known = {(finding.location, finding.id) for finding in existing}
-    return [*existing, *(finding for finding in more if (finding.location, finding.id) not in known)]
-
-
-def _rank_by_length(named: tuple[str, LossWindow]) -> tuple[bool, int]:
-    """A window without a length counts as the longest."""
-    _, window = named
-    return window.length is None, window.length or 0
+    known = {finding.key for finding in existing}
+    return [*existing, *(finding for finding in more if finding.key not in known)]
 
 
 def list_check_warnings(checks: Iterable[Check]) -> list[LineFinding]:

@@ -257,6 +257,10 @@ class Decision:
         return self.outcome.passed
 
     @property
+    def is_interrupted(self) -> bool:
+        return self.check is not None and self.check.interrupted
+
+    @property
     def finds_no_problem(self) -> bool:
         """Whether it passes, or would if its cluster were not a guess."""
         return bool(self.passed) or self.uncertainty.unconfirmed

@@ -183,7 +183,7 @@ def _check_other_modes(
     result: UndoCheck, modes: Sequence[UndoMode], own: Decision, changed: Scenario, decide_with: DecideWith
 ) -> None:
     idle = list(own.outcome.not_reached)
-    known = {(finding.location, finding.id) for case in own.cases for finding in findings(case.verdict)}
+    known = {finding.key for case in own.cases for finding in findings(case.verdict)}
     done: list[str] = []  # the modes that have run a line of their own
     tries: Counter[bool] = Counter()
     earlier_runs = len(result.decisions)
@@ -199,7 +199,7 @@ def _check_other_modes(
             result.warnings += (
                 _from_mode(mode, warning)
                 for warning in (*_list_removals(undo), *list_case_warnings(undo.cases))
-                if (warning.location, warning.id) not in known
+                if warning.key not in known
             )
             if revised := _revise_account(idle, own, undo, mode):
                 result.not_reached |= revised
@@ -207,7 +207,7 @@ def _check_other_modes(
                 done.append(mode.name)
 
     # Several modes may run the same line, and one warning is enough.
-    first = {(warning.location, warning.id): warning for warning in reversed(result.warnings)}
+    first = {warning.key: warning for warning in reversed(result.warnings)}
     result.warnings = sorted(first.values(), key=lambda warning: warning.location.main_line)
     if len(result.decisions) > earlier_runs:
         # A move explains why a local edit is lost in the undo, although it is kept in the change.
