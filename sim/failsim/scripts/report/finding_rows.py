@@ -214,15 +214,17 @@ class FindingPrinter:
             self._row(row._replace(text=f"{row.text}  [{reason.removesuffix('.')}{suffix}]"))
 
     def _row(self, row: FindingRow) -> None:
-        """Never wrapped, so that editors and `findstr` see one line."""
         where, text = self._file, row.text
         self.rows += 1
         if row.location is not None and row.location.line:
             file, line, text = locate_finding(row.location, text, self._file)
             where = f"{file}:{line}"
-        parts = ((f"{where}: ", "bold"), (row.kind, row.style), (f": {text}", ""))
-        printed = Text.assemble(*((make_printable(part, self._out), style) for part, style in parts))
-        self._out.print(printed, soft_wrap=True)
+        print_parts(self._out, (f"{where}: ", "bold"), (row.kind, row.style), (f": {text}", ""))
+
+
+def print_parts(out: Console, *parts: tuple[str, str]) -> None:
+    """Print texts, each with its style. Never wrapped, so that editors and `findstr` see one line."""
+    out.print(Text.assemble(*((make_printable(text, out), style) for text, style in parts)), soft_wrap=True)
 
 
 def _on_lines(rows: Sequence[FindingRow]) -> str:

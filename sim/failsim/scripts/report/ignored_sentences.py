@@ -26,9 +26,8 @@ def show_ignored(talk: IgnoredText, out: Console) -> None:
     """Print each sentence in full, because the important part may be at its end."""
     if talk:
         print_paragraph(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
-    for line, text in talk.items():
-        print_item(out, f"line {line}: {text}", style="dim")
-    if talk:
+        for line, text in talk.items():
+            print_item(out, f"line {line}: {text}", style="dim")
         out.print()
 
 

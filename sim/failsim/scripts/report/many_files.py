@@ -14,9 +14,10 @@ from failsim.json_types import JsonObject
 from failsim.judge.result import combine_results
 from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, format_count, summarize_names
 from failsim.report.console.summary import STYLES, show_last_line
-from failsim.report.console.terminal import make_printable, print_item, print_paragraph
+from failsim.report.console.terminal import print_item, print_paragraph
 from failsim.scripts.report.acceptance import format_tolerated
 from failsim.scripts.report.file_report import FileReport
+from failsim.scripts.report.finding_rows import print_parts
 from failsim.scripts.report.findings import TOLERATED, WARNING, LineFinding, locate_finding
 
 
@@ -97,7 +98,7 @@ def _show_heading(report: FileReport, out: Console) -> None:
     else:
         word, style = RESULT_WORDS[report.passed], STYLES[report.passed]
         text = report.reason
-    _show_line(out, (f"{report.name}: ", "bold"), (word, style), (f": {text}", ""))
+    print_parts(out, (f"{report.name}: ", "bold"), (word, style), (f": {text}", ""))
 
 
 def _list_findings(report: FileReport) -> list[LineFinding]:
@@ -112,7 +113,7 @@ def _show_findings(report: FileReport, out: Console) -> None:
         if seen[finding.rule] <= MAX_LISTED:
             file, line, message = locate_finding(finding.location, finding.message, report.file)
             style = STYLES[False if report.passed is False else None]
-            _show_line(out, (f"  {file}:{line}: ", ""), (finding.label, style), (f": {message}", ""))
+            print_parts(out, (f"  {file}:{line}: ", ""), (finding.label, style), (f": {message}", ""))
     if more := sum(max(0, count - MAX_LISTED) for count in seen.values()):
         print_paragraph(out, f"... and {more:,} more. --verbose lists them all.", indent=2)
 
@@ -120,8 +121,3 @@ def _show_findings(report: FileReport, out: Console) -> None:
         print_item(out, "The cluster is a guess. --verbose shows it; pass --cluster to confirm.")
     if report.fix:
         print_item(out, report.fix, style="bold")
-
-
-def _show_line(out: Console, *parts: tuple[str, str]) -> None:
-    """Never wrapped, so that editors and `findstr` see one line."""
-    out.print(Text.assemble(*((make_printable(text, out), style) for text, style in parts)), soft_wrap=True)

@@ -7,7 +7,7 @@ check under each disturbance, and `checks` are all of them, `result` first. With
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from io import StringIO
@@ -246,7 +246,7 @@ def _list_changes(
 ) -> tuple[list[FindingRow], list[FindingRow]]:
     """The rows of the changes that survive, if they are of interest, and those of the failures."""
     if result.run is not None:
-        failing = _list_rows_of_cases(list_failing_rows, verdict, result.others)
+        failing = _list_rows_of_cases(verdict, result.others)
         is_only_rejected = all(row.kind == "rejected" for row in failing)
         lists_surviving = result.passed is not False or is_only_rejected or verbose
     else:
@@ -313,14 +313,12 @@ def _list_rows(result: CheckedTimings) -> Iterator[FindingRow]:
     yield from (row for row in others.values() if row.location not in listed)
 
 
-def _list_rows_of_cases(
-    list_rows: Callable[[Verdict], Iterable[FindingRow]], main: Verdict, others: Sequence[Verdict]
-) -> list[FindingRow]:
-    """The rows of the main case, and those that other cases add."""
-    rows = list(list_rows(main))
+def _list_rows_of_cases(main: Verdict, others: Sequence[Verdict]) -> list[FindingRow]:
+    """The failing rows of the main case, and those that other cases add."""
+    rows = list(list_failing_rows(main))
     for run in others:
         known = {(row.location, row.text) for row in rows}
-        rows += [row for row in list_rows(run) if (row.location, row.text) not in known]
+        rows += [row for row in list_failing_rows(run) if (row.location, row.text) not in known]
     return rows
 
 

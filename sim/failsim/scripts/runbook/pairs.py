@@ -15,7 +15,7 @@ Never:    a window or a tolerated loss for a pair.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import combinations
 from typing import NamedTuple
@@ -141,7 +141,7 @@ class PairChecks:
         ]
 
         # Add each disturbance that can occur twice, and each one after a move that ended before the start.
-        repeatable = {what: act for what, act in acts.items() if not _is_permanent(act)}
+        repeatable = [what for what in acts if not _is_permanent(acts[what])]
         pairs += (Pair(f"{describe_disturbance(what)} twice", {what: acts[what]}, owners, True) for what in repeatable)
         for role in (what.removeprefix(MOVES) for what in acts if what.startswith(MOVES)):
             for node in list_other_owners(plan, role):
@@ -195,7 +195,8 @@ class PairChecks:
         known = self._known | {
             loss for window in single_windows for loss in _list_losses(window) if loss not in unmeasured
         }
-        checked, new_failures = self._search(case, pair.events, known)
+        checked = self._explore(with_disturbance(case, *pair.events))
+        new_failures = _find_new(checked, known)
 
         # An unmeasured loss that occurs makes the result inconclusive, and is no failure.
         doubts = dict.fromkeys(doubt for loss, doubt in unmeasured.items() if new_failures.pop(loss, None))
@@ -213,11 +214,6 @@ class PairChecks:
         intended = list_left(case, self._calm.settings.policy)
         windows = tuple(failure.window for failure in new_failures.values() if failure.window)
         return require_undoing(accept_stops(checked, self._calm.check), intended), windows
-
-    def _search(self, case: Scenario, acts: Sequence[Fault | Do], known: set[Loss | str]) -> tuple[Check, _Failures]:
-        """Explore a case under these acts, and return the check with its failures that are not known."""
-        checked = self._explore(with_disturbance(case, *acts))
-        return checked, _find_new(checked, known)
 
 
 class _Failure(NamedTuple):

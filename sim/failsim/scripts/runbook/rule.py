@@ -179,8 +179,7 @@ class Decision:
 
     @cached_property
     def _unfinished(self) -> tuple[str, ...]:
-        checks = (case.check for case in self.cases if case.check is not None)
-        return tuple(dict.fromkeys(line for check in checks for line in check.unfinished))
+        return tuple(dict.fromkeys(line for check in _list_checks(self.cases) for line in check.unfinished))
 
     @cached_property
     def verdict(self) -> Run:
@@ -195,12 +194,11 @@ class Decision:
         if main is None:
             return None
 
-        checks = [case.check for case in self.cases if case.check is not None]
+        checks = _list_checks(self.cases)
         unresolved = distinct_entries(uncertainty.all_unresolved)
         left = (*self._unfinished, *map(describe_unresolved, unresolved))
         # Another holder of the checkpoints repeats the same timings.
-        default = filter(conditions.has_default_holders, self.cases)
-        distinct_checks = [case.check for case in default if case.check is not None]
+        distinct_checks = _list_checks(filter(conditions.has_default_holders, self.cases))
         writes = dict(main.writes)
         for label, results in main.writes.items():
             if self._unfinished or label in uncertainty.disputed_labels:  # other timings or cases may have other fates
@@ -285,6 +283,10 @@ class Decision:
     def writes_nothing(self) -> bool:
         is_certain = not (self.searched.left or self._unfinished or self._failing)
         return is_certain and not any(case.writes or account.list_unknown(case) for case in self.cases)
+
+
+def _list_checks(cases: Iterable[CheckedCase]) -> list[Check]:
+    return [case.check for case in cases if case.check is not None]
 
 
 def _rank(case: CheckedCase, new: int) -> tuple[bool, bool, bool, int, bool]:

@@ -107,7 +107,7 @@ def _check_given_mode(
                 LineFinding(location, WARNING, f"if the change has been made: {text}", rule_ids.LOST_UNDO)
                 for location, text in _list_certain_losses(undo)
             )
-            result.warnings += _warn(mode.condition, list(_list_possible_losses(undo)))
+            result.warnings += _warn(mode.condition, _list_possible_losses(undo))
             result.warnings += (_from_mode(mode, warning) for warning in _list_removals(undo))
         return [forward]
     return []
@@ -139,8 +139,8 @@ def _check_idle_writes(
     other = _with_other_data(cluster, idle.values(), unknown=is_undo and len(idle) <= MAX_UNKNOWN_VALUES)
     for undo in _try_inputs(decide_with, other, [inputs]):
         result.decisions.append(undo)
-        result.warnings += (each._replace(id=certain) for each in _warn(condition, list(_list_certain_losses(undo))))
-        result.warnings += (each._replace(id=possible) for each in _warn(condition, list(_list_possible_losses(undo))))
+        result.warnings += _warn(condition, _list_certain_losses(undo), certain)
+        result.warnings += _warn(condition, _list_possible_losses(undo), possible)
 
 
 def _find_writes(decisions: Iterable[Decision], *, original: bool) -> dict[Cell, Write]:
@@ -262,11 +262,15 @@ def _list_removals(undo: Decision) -> list[LineFinding]:
     return list_removal_warnings([undo, *try_other_owners(undo, undo.searched.search, None, every=False).decisions])
 
 
-def _warn(condition: str, losses: Sequence[tuple[Location, str]]) -> Iterator[LineFinding]:
+def _warn(
+    condition: str, losses: Iterable[tuple[Location, str]], rule: str = rule_ids.UNSAFE_UNDO
+) -> Iterator[LineFinding]:
     """One warning for each line."""
-    for location in dict.fromkeys(location for location, _ in losses):
-        texts = list(dict.fromkeys(text for at, text in losses if at == location))
-        yield LineFinding(location, WARNING, f"{condition}: {join_with_and(texts[:3])}", rule_ids.UNSAFE_UNDO)
+    by_line: dict[Location, list[str]] = {}
+    for location, text in dict.fromkeys(losses):
+        by_line.setdefault(location, []).append(text)
+    for location, texts in by_line.items():
+        yield LineFinding(location, WARNING, f"{condition}: {join_with_and(texts[:3])}", rule)
 
 
 def _from_mode(mode: UndoMode, warning: LineFinding) -> LineFinding:
