@@ -22,6 +22,7 @@ from failsim.scripts.powershell.runtime.values import (
     OPAQUE,
     PSValue,
     Unknown,
+    first_unknown,
     has_member,
     known_prefix,
     to_ps_string,
@@ -78,14 +79,14 @@ class CommandLine:
             case "parameter":
                 self._add(f"-{argument.name}")
             case "named":
-                self._add(next((item for item in items if type(item) is Unknown), items), f"-{argument.name}:")
+                self._add(first_unknown(items) or items, f"-{argument.name}:")
             case _:
                 self._add_verbatim(argument.name)
 
     def _add_list(self, argument: Argument, written: ast.Array, source: str) -> None:
         """Add `a,b` as one argument."""
         items = _list_items(argument.value)
-        unknown = next((item for item in items if type(item) is Unknown), None)
+        unknown = first_unknown(items)
         text = ",".join(filter(None, map(known_prefix, items)))
 
         # A space beside a comma ends the argument. PowerShell 7.3 passes the source text, with its quotes and `$`.

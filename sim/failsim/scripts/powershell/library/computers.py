@@ -27,12 +27,12 @@ CMDLETS = declare(
 
 
 def _shut_down(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    line, text, here = stage.line, stage.text, shell.surroundings.node
+    here = shell.surroundings.node
     computers = unroll(stage.get("ComputerName", shell.here if item is NOTHING else item))
     nodes = {name: shell.find_node(name) if name else None for name in map(to_ps_string, computers)}
     location = shell.location()  # stopping the script discards it
     if here in nodes.values():
-        skipped.stop_script(shell, line, text)
+        skipped.stop_script(shell, stage.line, stage.text)
     timeout = as_number(stage.get("Timeout", -1))  # -1 waits without a limit
     downtime = boot_time(shell.surroundings.node_boot)
     # A timeout that ends before the node is back counts as no wait at all.
@@ -42,10 +42,10 @@ def _shut_down(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     last = True
     for name, node in reversed(nodes.items()):
         if node is None:
-            shell.pass_over(line, text, shell.surroundings.astray(name))
+            shell.pass_over_stage(stage, shell.surroundings.astray(name))
             continue
         shutdown = Shutdown(stage.command_name == "Restart-Computer", DELAY, last and (waits or here in nodes.values()))
-        command = Command(text, Tool.POWERSHELL, OnNode(NodeVerb.STOP, node, FOREVER), shutdown=shutdown)
+        command = Command(stage.text, Tool.POWERSHELL, OnNode(NodeVerb.STOP, node, FOREVER), shutdown=shutdown)
         failover.send_command(shell, stage, command, writes=False, location=location)
         last = False
 

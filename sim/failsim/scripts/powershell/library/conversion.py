@@ -109,7 +109,7 @@ def _end_to_json(shell: PSState, stage: PipelineStage) -> None:
         shell.emit(stage, unknown or depth)
         return
 
-    depth = values.to_integer(depth, int, "System.Int32")
+    depth = values.to_int(depth)
     try:
         items = [_to_json(item, depth) for item in stage.scratch]
     except values.UnknownValueError as error:

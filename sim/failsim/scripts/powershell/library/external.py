@@ -11,7 +11,7 @@ from failsim.scenario.script_protocol import Answer, Skipped
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSValue, Unknown, known_prefix, to_ps_string
+from failsim.scripts.powershell.runtime.values import PSValue, Unknown, first_unknown, known_prefix, to_ps_string
 from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.nodes import get_target
@@ -86,7 +86,7 @@ def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -
         readers = files.make_file_readers(shell)
         command = parse_program(" ".join(texts), parts, shell.names, readers, answered=False)
     except CommandError as error:
-        return any(type(word) is Unknown for word in words) or not is_unrelated_service(error)
+        return first_unknown(words) is not None or not is_unrelated_service(error)
     return not side_effects.is_read_only(command)
 
 

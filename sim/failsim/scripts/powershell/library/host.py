@@ -196,7 +196,7 @@ def push_time(shell: PSState, which: str, of: PSValue = None) -> None:
             raise values.not_modelled_error("a stopwatch whose start time was replaced")
         length = values.TimeSpan(now - started.at)
         result = length if which == "elapsed" else get(length, "TotalMilliseconds")
-    shell.run_frame().values[-1] = result
+    shell.run_frame().top = result
 
 
 def _new_span(shell: PSState, stage: PipelineStage, _: object) -> None:

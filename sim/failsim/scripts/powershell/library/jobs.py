@@ -19,6 +19,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.scenario.script_protocol import Execute, Note, Pause, Skipped
 from failsim.scripts.powershell.library.analysis import polling
 from failsim.scripts.powershell.library.declared import Take, declare
+from failsim.scripts.powershell.library.output import has_switch
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
@@ -313,10 +314,6 @@ def report_abandoned(shell: PSState, *, failed: bool) -> list[Note]:
     return notes
 
 
-def _has_switch(shell: PSState, stage: PipelineStage, prefix: str) -> bool:
-    return any(argument.name.lower().startswith(prefix) for argument in expand_arguments(shell, stage.call))
-
-
 def _list_selectors(shell: PSState, stage: PipelineStage, item: PSValue) -> Array:
     given = [argument.value for argument in expand_arguments(shell, stage.call)] if item is NOTHING else [item]
     return Array([value for argument in given for value in unroll(argument) if value is not None])
@@ -340,11 +337,11 @@ def _stop(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
             job.put("*final", "Stopped")
             job.put("*output", Array([Unknown("depends on how far a stopped job got")]))
             _mark_ended(job)
-    shell.write([*selected] if _has_switch(shell, stage, "pa") else [], stage.out)
+    shell.write([*selected] if has_switch(shell, stage, "pa") else [], stage.out)
 
 
 def _remove(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    for job in _find_jobs_to_end(shell, stage, item) if _has_switch(shell, stage, "f") else ():
+    for job in _find_jobs_to_end(shell, stage, item) if has_switch(shell, stage, "f") else ():
         record_stop(stage, job)
     for job in _selected_jobs(shell, stage, _list_selectors(shell, stage, item)):
         job.put("*listed", False)

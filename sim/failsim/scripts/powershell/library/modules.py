@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from itertools import takewhile
 from pathlib import PureWindowsPath
 
+from failsim.commands.arguments import has_wildcards
 from failsim.files.supplied import ALL_SCRIPTS
 from failsim.scripts.environment import is_same_path
 from failsim.scripts.powershell.library.external import report_skipped
@@ -70,7 +71,7 @@ def list_scripts(shell: PSState, stage: PipelineStage) -> bool:
     r"""Run `Get-ChildItem FOLDER\*.ps1` if all scripts in the folder are supplied. Return whether they are."""
     given = stage.arguments
     complete = [name.removesuffix(ALL_SCRIPTS) for name in shell.surroundings.files if name.endswith(ALL_SCRIPTS)]
-    paths = values.unroll(given.get("Path", given.get("LiteralPath")))
+    paths = values.unroll(stage.get_path())
     if not (complete and paths and given.keys() <= _LISTING) or ("Include" in given and not given.get("Recurse")):
         return False
 
@@ -82,8 +83,7 @@ def list_scripts(shell: PSState, stage: PipelineStage) -> bool:
         folder, leaf = (path, "") if patterns else ntpath.split(path)
         folder, wanted = shell.located.resolve(folder), patterns or [leaf]
         is_complete = any(is_same_path(parent, known) for parent in _list_folders(folder) for known in complete)
-        has_wildcard = set(folder) & set("*?[")
-        if wanted != [ALL_SCRIPTS] or not is_complete or has_wildcard or shell.disks.below(folder, shell.here):
+        if wanted != [ALL_SCRIPTS] or not is_complete or has_wildcards(folder) or shell.disks.below(folder, shell.here):
             return False
         scripts += _find_scripts(shell, folder, recurse=bool(given.get("Recurse")))
 

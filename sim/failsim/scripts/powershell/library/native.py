@@ -75,7 +75,7 @@ _DELEGATED = (requests.Nothing, requests.QueryKey, requests.CompareKeys, request
 def begin(shell: PSState, stage: PipelineStage, name: str, piped: bool) -> None:
     """Build the program's command line."""
     line = CommandLine(shell, stage, name)
-    unknown = next((word for word in reversed(line.known) if type(word) is Unknown), None)
+    unknown = values.first_unknown(reversed(line.known))
     stage.arguments = {
         "Words": [*line.words],
         "Known": line.known,

@@ -45,6 +45,10 @@ def find_argument(shell: PSState, stage: PipelineStage, name: str) -> list[PSVal
     return []
 
 
+def has_switch(shell: PSState, stage: PipelineStage, prefix: str) -> bool:
+    return any(argument.name.lower().startswith(prefix) for argument in expand_arguments(shell, stage.call))
+
+
 def _buffer_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     items = [item]
     if item is values.NOTHING:
@@ -61,7 +65,7 @@ def _out_grid_view(shell: PSState, stage: PipelineStage) -> None:
 def _out_string(shell: PSState, stage: PipelineStage) -> None:
     lines = [format_for_console(item) for item in stage.scratch if item is not None]
     unknown: list[PSValue] = [line for line in lines if type(line) is Unknown]
-    has_stream_switch = any(argument.name.lower().startswith("s") for argument in expand_arguments(shell, stage.call))
+    has_stream_switch = has_switch(shell, stage, "s")
     if not (unknown or has_stream_switch):
         lines = ["".join(f"{line}\r\n" for line in lines)]
     assumed = values.find_assumed(stage.scratch)

@@ -20,6 +20,7 @@ from failsim.history.account import STOPPED
 from failsim.scenario.script_protocol import Execute, ParallelCopy, Query, Skipped
 from failsim.scripts.powershell.library import jobs, modules, outcomes
 from failsim.scripts.powershell.library.analysis import pipeline_coverage, skipped
+from failsim.scripts.powershell.library.analysis.traits import walk_all
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage, unknown_output
 from failsim.scripts.powershell.library.output import find_argument
@@ -342,7 +343,7 @@ _ALWAYS_SET = re.compile_nocase(r"null|env:.*|\w+preference")
 @lru_cache(maxsize=256)
 def _list_using(code: Code) -> tuple[str, ...]:
     """Return what follows each `$using:` in a block, such as `port` or `env:TEMP`."""
-    nodes = (node for statement in code.whole.nodes for node in statement.walk())
+    nodes = walk_all(code.whole.nodes)
     names = [node.name.partition(":") for node in nodes if isinstance(node, ast.Variable | ast.Splat)]
     # The default values of parameters are not among the statements.
     names += (step.name.partition(":") for step in (code.defaults or code).steps if isinstance(step, GetOp))

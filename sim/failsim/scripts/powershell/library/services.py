@@ -108,17 +108,16 @@ def _resolve_service(shell: PSState, given: PSValue, *, display: bool) -> _Selec
 
 def _can_model(shell: PSState, stage: PipelineStage, selected: _Selected) -> bool:
     """Return whether a change to these services can be modelled. If not, or if more may match, it is unresolved."""
-    line, text = stage.line, stage.text
     if selected.doubt:
         why = as_variant(selected.doubt, "effect")
         if not get_kind(why):
             why = prefix_reason(f"service {show(selected.name)} may affect the cluster:", why, "uncertain-service")
-        shell.pass_over(line, text, why)
+        shell.pass_over_stage(stage, why)
     elif not selected.services:
         stage.is_harmless = True
     elif shell.find_node(selected.machine or ".") != shell.here:
         problem = unsupported(stage.command_name, " for a service on another computer")
-        shell.pass_over(line, text, needs_edit_reason(problem, f"use 'Invoke-Command {selected.machine} {{ ... }}'"))
+        shell.pass_over_stage(stage, needs_edit_reason(problem, f"use 'Invoke-Command {selected.machine} {{ ... }}'"))
         return False
     return bool(selected.services)
 

@@ -35,7 +35,7 @@ from failsim.scripts.powershell.library.sql_server import dbatools, smo, wmi
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, Unknown, to_ps_string, unroll
+from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, first_unknown, to_ps_string, unroll
 from failsim.syntax.reason import Reason, unsupported
 
 __all__ = ["BEGIN", "CMDLETS", "FINISH", "OWN_BINDING", "QUIET", "TAKE", "UNSIMULATED_READS"]
@@ -62,7 +62,7 @@ def _if_allowed(take: Take, shell: PSState, stage: PipelineStage, item: PSValue)
     for kind, name, value, _ in expand_arguments(shell, stage.call):
         words += [f"-{name}"] if kind in ("parameter", "named") else []
         if kind != "parameter":
-            words.append(None if any(type(item) is Unknown for item in unroll(value)) else to_ps_string(value))
+            words.append(None if first_unknown(unroll(value)) else to_ps_string(value))
     stage.is_harmless = is_harmless(stage.command_name, words, declared=shell.surroundings.inputs.harmless)
     if stage.is_harmless:
         take(shell, stage, item)

@@ -45,11 +45,6 @@ def decide_change(shell: PSState, asked: Execute) -> None:
         sender.ask = asked
 
 
-def decide_return_value(shell: PSState, text: str) -> bool:
-    """Return whether a WMI method fails by returning an error code, which it may do instead of throwing."""
-    return outcomes.ask(shell, text, is_caught=False, is_trial=True)
-
-
 def excuse_undo(shell: PSState, answer: Answer) -> None:
     """Accept that a rollback finds nothing to undo, because the change has failed.
 

@@ -240,7 +240,7 @@ def _format_csv(items: list[PSValue], delimiter: str) -> str:
     objects = [item for item in items if isinstance(item, PSObject)]
     if len(objects) < len(items):
         not_simulated = Unknown(depends_on_unsupported("CSV output for values without properties"))
-        raise UnknownValueError(next((item for item in items if type(item) is Unknown), not_simulated))
+        raise UnknownValueError(first_unknown(items) or not_simulated)
 
     columns = [name for name, _ in objects[0].pairs()] if objects else []
     rows = [columns, *(map(item.get_text, columns) for item in objects)]

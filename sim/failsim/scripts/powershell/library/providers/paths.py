@@ -207,8 +207,7 @@ def _split_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         drive, _, rest = to_ps_string(path).partition("\\")
         parts = {"Qualifier": drive, "NoQualifier": f"\\{rest}", "Leaf": leaf}
         part = next((part for switch, part in parts.items() if stage.get(switch)), parent)
-        assumed = values.find_assumed([path])
-        shell.emit(stage, values.mark_assumed(part, assumed) if assumed else part)
+        shell.emit(stage, values.mark_like(path, part))
 
 
 LOCATION_CMDLETS = ("Set-Location", "Push-Location", "Pop-Location")

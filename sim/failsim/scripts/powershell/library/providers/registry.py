@@ -80,6 +80,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
+    first_unknown,
     not_modelled_error,
     to_ps_string,
     unroll,
@@ -167,9 +168,8 @@ def _resolve_modelled_key(shell: PSState, stage: PipelineStage, path: PSValue) -
     key, given = resolve_key(shell, path), stage.arguments
     for name, value in given.items():
         is_needed = name in _MUST_BE_KNOWN or (key is None and name in ("Name", "Value", "ItemType"))
-        for item in unroll(value):
-            if is_needed and type(item) is Unknown:
-                raise UnknownValueError(item)
+        if is_needed and (unknown := first_unknown(unroll(value))):
+            raise UnknownValueError(unknown)
     if key is None:
         return None
 
@@ -386,8 +386,7 @@ def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
 
 
 def _get_value_names(stage: PipelineStage) -> list[str]:
-    given = stage.get("Name")
-    return [] if given is None else list(map(unknown_registry.to_placeholder, unroll(given)))
+    return list(map(unknown_registry.to_placeholder, stage.get_list("Name")))
 
 
 def _edit_values_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: CmdletObject | None) -> None:

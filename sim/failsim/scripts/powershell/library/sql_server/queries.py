@@ -21,7 +21,15 @@ from failsim.scripts.powershell.runtime.binding import bind, cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.identities import get_template
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Hashtable, PSValue, ScriptError, Unknown, to_ps_string, unroll
+from failsim.scripts.powershell.runtime.values import (
+    Hashtable,
+    PSValue,
+    ScriptError,
+    Unknown,
+    first_unknown,
+    to_ps_string,
+    unroll,
+)
 from failsim.scripts.sql_routes import ConnectError, connect_engine
 from failsim.scripts.tsql.interpreter import SqlInterpreter
 from failsim.scripts.tsql.procedures import NotAnalyzedError
@@ -98,9 +106,8 @@ def write_replicas(shell: PSState, stage: PipelineStage, server: str, query: str
 def _require_texts(value: PSValue) -> list[str]:
     """Return the items of an argument as text. Raises NotAnalyzedError if one is unknown."""
     items = [] if value is None else unroll(value)
-    for item in items:
-        if type(item) is Unknown:
-            raise NotAnalyzedError(effect_reason(item.why))
+    if unknown := first_unknown(items):
+        raise NotAnalyzedError(effect_reason(unknown.why))
     return list(map(to_ps_string, items))
 
 

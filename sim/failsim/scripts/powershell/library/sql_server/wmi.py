@@ -8,8 +8,7 @@ from typing import TypeGuard
 from failsim.commands.arguments import show
 from failsim.commands.reasons import needs_edit_reason
 from failsim.scripts import questions
-from failsim.scripts.powershell.library import service_filters, services
-from failsim.scripts.powershell.library.analysis import rollbacks
+from failsim.scripts.powershell.library import outcomes, service_filters, services
 from failsim.scripts.powershell.library.declared import Take
 from failsim.scripts.powershell.library.sql_server import smo_objects, wmi_classes, wmi_query
 from failsim.scripts.powershell.library.sql_server import wmi_provider as provider
@@ -253,7 +252,8 @@ def _call(shell: PSState, of: PSObject, name: str, given: list[PSValue], text: s
         value if type(value) is Unknown else values.convert(field.type, value)
         for field, value in zip(method.fields, given or method.given, strict=False)
     ]
-    if method.name != "StartService" and rollbacks.decide_return_value(shell, text):
+    # A WMI method may fail by returning an error code instead of throwing.
+    if method.name != "StartService" and outcomes.ask(shell, text, is_caught=False, is_trial=True):
         shell.prove()
         return _make_result(1)
     inspect(shell, _call_then, target, instance, method, passed, text)

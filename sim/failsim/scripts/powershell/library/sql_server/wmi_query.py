@@ -67,7 +67,7 @@ class _Condition:
         deciding = word == "or"
         if deciding in operands:
             return deciding
-        return next((operand for operand in operands if type(operand) is Unknown), not deciding)
+        return values.first_unknown(operands) or not deciding
 
     def _term(self) -> bool | Unknown:
         if self._takes("not"):
