@@ -308,7 +308,7 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 
 
 def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None:
-    is_reachable = shell.answer is None or not shell.answer.error
+    is_reachable = not shell.reply.error
     if is_reachable and node != shell.here:
         is_reachable = not ask_access_failure(shell.location(), stage.text, node, shell.call_path())
         outcomes.report_if_seen(shell)
@@ -382,8 +382,7 @@ def _remote_then(
     machine: tuple[str, int | None],
 ) -> None:
     computer, number = machine
-    answer = shell.answer
-    if answer is not None and answer.error:
+    if shell.reply.error:
         text = f"[{node}] Connecting to remote server {node} failed."
         shell.complain(ScriptError("NetworkPathNotFound,PSSessionStateBroken", text), stage.error_action)
         stage.failure_reason = Reason(f"the command fails: {text}", f"run it while {node} is up", STOPPED)

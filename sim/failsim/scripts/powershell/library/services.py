@@ -322,8 +322,8 @@ def _make_timeout(status: str) -> ScriptError:
 
 def _controlled_then(shell: PSState) -> None:
     """Unlike the cmdlets, the methods fail if the service is already in the requested state."""
-    if shell.answer is not None and shell.answer.error:
-        raise ScriptError("InvalidOperationException", shell.answer.output, "System.InvalidOperationException")
+    if shell.reply.error:
+        raise ScriptError("InvalidOperationException", shell.reply.output, "System.InvalidOperationException")
 
 
 def _make_status(*, runs: bool) -> PSValue:
@@ -332,10 +332,10 @@ def _make_status(*, runs: bool) -> PSValue:
 
 def _is_running(shell: PSState, service: str, node: str) -> bool:
     """Return whether the answer to a status query shows that the service runs on a node."""
-    answer = shell.answer
-    if answer is not None and answer.view is not None:
+    answer = shell.reply
+    if answer.view is not None:
         return node in answer.view.running.get(service, ())
-    if answer is None or not answer.things:
+    if not answer.things:
         return False
 
     status = answer.things[0]

@@ -233,17 +233,16 @@ def _resolved_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: Cm
 
 def _queried_key(shell: PSState, thing: CmdletObject | None) -> CmdletObject | None:
     """Return the key that a wildcard matched, or else the queried key; None if it does not exist."""
-    answer = shell.answer
-    return thing or (answer.things[0] if answer is not None and answer.things else None)
+    return thing or next(iter(shell.reply.things), None)
 
 
 def _require_key(shell: PSState, key: KeyPath, thing: CmdletObject | None, stage: PipelineStage) -> CmdletObject | None:
     """Return the key that a cmdlet reads. If it is missing, report an error or output Unknown, and return None."""
-    queried, answer = _queried_key(shell, thing), shell.answer
+    queried = _queried_key(shell, thing)
     if queried is not None:
         return queried
 
-    failure = answer.output if answer is not None and answer.error not in (None, NOT_FOUND_ERROR) else ""
+    failure = shell.reply.output if shell.reply.error not in (None, NOT_FOUND_ERROR) else ""
     # The simulated registry lacks the key, but a real server may have it.
     exists = not failure and paths.unlisted_key_exists(shell, key)
     if type(exists) is Unknown and (decided := _decide_existence(shell, stage, key)) is not None:

@@ -17,7 +17,7 @@ def inspect(shell: PSState, then: Then[*Args], *arguments: *Args) -> None:
 
 
 def current_view(shell: PSState) -> ClusterView:
-    view = None if shell.answer is None else shell.answer.view
+    view = shell.reply.view
     assert view is not None
     return view
 
