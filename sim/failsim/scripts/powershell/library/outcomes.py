@@ -160,7 +160,7 @@ def ask(shell: PSState, text: str, *, is_caught: bool, is_trial: bool = False) -
 
 def report_if_seen(shell: PSState) -> None:
     """Report a command whose error may be caught or recorded, or whose output is collected."""
-    is_collected = any(type(frame) is CallFrame and frame.outs[-1] is not None for frame in shell.frames)
+    is_collected = any(frame.out is not None for frame in shell.open_calls())
     if is_collected or _is_recorded(shell) or has_handler(shell) or _stops_caller(shell):
         questions.report_result_check(may_fail=True)
 
@@ -294,14 +294,13 @@ def reaches_rollback(shell: PSState) -> bool:
     """Whether an error that is thrown now could reach a handler that changes something."""
     return any(
         frame.source.inventory.within(_list_handlers(frame)) & shell.evidence_of(frame.source).suspects
-        for frame in shell.frames
-        if type(frame) is CallFrame
+        for frame in shell.open_calls()
     )
 
 
 def reaches_fallback(shell: PSState) -> bool:
     """Whether the script could continue after an error that is thrown now, or choose a change in a `finally` block."""
-    traits, frames = get_traits(shell), [frame for frame in shell.frames if type(frame) is CallFrame]
+    traits, frames = get_traits(shell), shell.open_calls()
     for node in walk_all(node for frame in frames for node in _list_guard_nodes(frame, "finally")):
         calls_function = isinstance(node, ast.Command) and traits.defines(ast.constant_name(node.name))
         if (calls_function or isinstance(node, ast.If | ast.Switch)) and Trait.OTHER in traits.of([node]).traits:
@@ -332,7 +331,7 @@ def decide_query(shell: PSState, stage: PipelineStage) -> bool:
 
     Without a handler, it may fail as a last resort if the script expects that: it silences the error or tests for it.
     """
-    traits, frames = get_traits(shell), [frame for frame in shell.frames if type(frame) is CallFrame]
+    traits, frames = get_traits(shell), shell.open_calls()
     handlers = (node for frame in frames for node in _list_handlers(frame))
     # The output of a `try` statement may be collected, as in `$node = try { ... } catch { 'NODE1' }`.
     guards = ((frame, block) for frame in frames for block in frame.open if isinstance(block, GuardBlock))

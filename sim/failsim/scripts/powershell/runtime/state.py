@@ -263,6 +263,10 @@ class PSState:
         frame = next((frame for frame in reversed(self.frames) if type(frame) is CallFrame and frame.at), None)
         return Location(1) if frame is None else frame.source.location(frame.offset)
 
+    def open_calls(self) -> list[CallFrame]:
+        """Return the frames of all running code, outermost first."""
+        return [frame for frame in self.frames if type(frame) is CallFrame]
+
     def call_path(self) -> list[int]:
         """The next instruction of each open call."""
         return [frame.at for frame in self.frames if type(frame) is CallFrame]

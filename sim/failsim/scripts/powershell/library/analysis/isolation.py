@@ -68,7 +68,7 @@ def _is_quiet(shell: PSState) -> bool:
     if stage is None or stage.command_name in ("program", "function", "Start-Process") or shell.is_in_try():
         return False
     stages = [each for each in shell.stages() if each.call is not None]
-    scopes = (frame.scope for frame in shell.frames if type(frame) is CallFrame)
+    scopes = (frame.scope for frame in shell.open_calls())
     preferences = [shell.variable("ErrorActionPreference", scope) for scope in scopes]
     if not all(isinstance(each, str | None) for each in preferences):
         return False
@@ -82,9 +82,9 @@ def _is_quiet(shell: PSState) -> bool:
 def _describe(trail: Trail, shell: PSState, identity: str, question: Question, known: KnownAnswers) -> Asked:
     reads_errors, reads_files = _find_inputs(get_traits(shell), shell.code.source)
     fields = [getattr(shell, name) for name in PSState.__slots__ if name not in _NOT_COUNTED]
-    fields.append([frame.source.identity for frame in shell.frames if type(frame) is CallFrame])
+    fields.append([frame.source.identity for frame in shell.open_calls()])
     # If the script cannot read `$Error`, each such list counts as visited, which leaves its contents out of the key.
-    processes = *shell.processes.values(), *(frame.process for frame in shell.frames if type(frame) is CallFrame)
+    processes = *shell.processes.values(), *(frame.process for frame in shell.open_calls())
     visited = {} if reads_errors or shell.surroundings.files else {id(process.errors): 0 for process in processes}
     reads_files = reads_files or bool(shell.surroundings.files)
     fields.append([(at, content if reads_files else content is None) for at, content in shell.disks.files.items()])

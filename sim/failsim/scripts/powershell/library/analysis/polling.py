@@ -17,7 +17,6 @@ from failsim.scripts.powershell.library.analysis.tallies import (
 from failsim.scripts.powershell.library.analysis.traits import QUIET, ScriptTraits, Trait, get_traits, walk_all
 from failsim.scripts.powershell.runtime import identities, values
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
-from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
 from failsim.syntax.powershell import nodes as ast
@@ -29,7 +28,7 @@ _ENDS_JOB = ("stop-job", "spjb", "remove-job", "rjb")
 
 def take_snapshot(shell: PSState) -> Iterator[tuple[str, str]]:
     """Yield the name and a description of each variable, and of the place in the script."""
-    calls = [frame for frame in shell.frames if type(frame) is CallFrame]
+    calls = shell.open_calls()
     yield _PLACE, str([frame.at for frame in calls])
     for frame in calls:
         for name, value in frame.scope.variables.items():
@@ -49,7 +48,7 @@ def _describe(value: object, depth: int) -> object:
 
 
 def _list_open_loops(shell: PSState) -> list[Node]:
-    blocks = (block for frame in shell.frames if type(frame) is CallFrame for block in frame.open)
+    blocks = (block for frame in shell.open_calls() for block in frame.open)
     return [node for block in blocks if isinstance(block, LoopBlock) for node in block.body.loop]
 
 
@@ -67,10 +66,9 @@ def is_limited_wait(shell: PSState, changed: frozenset[str]) -> bool:
 
 def forget_counts(shell: PSState, changed: frozenset[str]) -> None:
     """Make the counts of an unlimited wait unknown if the script tests them, because a real job may take longer."""
-    trees = [evidence.source.inventory.script for evidence in shell.evidence.values()]
     tallies = set(map(strip_scope_prefix, find_compared_tallies(shell, _list_open_loops(shell)[-1:])))
     shell.timed_variables |= tallies & changed  # a list or a table stays known, because it holds more than its count
-    for name in find_compared_sources(trees, get_traits(shell)):
+    for name in find_compared_sources(get_traits(shell)):
         scope = shell.scope.holder(name)
         if name in changed and scope and isinstance(scope.variables[name], int | float):
             unknown = values.Unknown("depends on how long a background job runs")

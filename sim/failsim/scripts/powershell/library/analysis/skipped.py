@@ -169,13 +169,13 @@ class EffectAnalysis:
                 self._record_target(node.operand)
             case ast.MethodCall():
                 self._walk_method_call(node)
-                self.hands = self.hands or is_output
+                self.hands |= is_output
             case ast.ScriptBlock(script=script):
                 self.parameters |= {"_", "psitem", "args", *(parameter.name.lower() for parameter in script.parameters)}
                 self._walk_all(script.body, is_output=is_output)
                 self._walk_all(script.blocks, is_output=is_output)
             case _:
-                self.hands = self.hands or is_output
+                self.hands |= is_output
                 self._walk_all(node.parts(), is_output=False)
 
     def _walk_try(self, node: ast.Try, *, is_output: bool) -> None:
@@ -251,7 +251,7 @@ class EffectAnalysis:
         function = None if type(called) is Unknown else self.scope.function(to_ps_string(called).lower())
         if function is not None and self._depth > _MAX_DEPTH:  # not analyzed, so it may change anything
             self._record_change(node)
-            self.hands = self.hands or is_output
+            self.hands |= is_output
         elif function is not None:
             self._walk_function(function, is_output=is_output)
         elif isinstance(name, ast.ScriptBlock):
@@ -264,7 +264,7 @@ class EffectAnalysis:
                 self._record_change(node)
             if side_effects.can_move_registry_location(self.shell, side_effects.cmdlet_name(known), words):
                 self.sets.add(_LOCATION)
-            self.hands = self.hands or (is_output and ALIASES.get(known.lower(), known) not in _SILENT)
+            self.hands |= is_output and ALIASES.get(known.lower(), known) not in _SILENT
         self._walk_all(parts, is_output=is_output)
 
     def _is_about(self, words: Sequence[PSValue]) -> bool:
@@ -277,7 +277,7 @@ class EffectAnalysis:
     def _walk_function(self, code: Code, *, is_output: bool) -> None:
         """Analyze a called function. The result is cached until more of its variables may be unknown."""
         if code.number in self.seen:
-            self.hands = self.hands or is_output
+            self.hands |= is_output
             return
         open_names = {*self.parameters, *self.sets, *(parameter.name.lower() for parameter in code.parameters)}
 
@@ -292,7 +292,7 @@ class EffectAnalysis:
 
         self.changes.update(inner.changes)
         self.sets |= {name for name in inner.sets if name.startswith(("script:", "global:"))}
-        self.hands = self.hands or (is_output and inner.hands)
+        self.hands |= is_output and inner.hands
         if "script" in inner.jumps:
             self.jumps.setdefault("script", inner.jumps["script"])
 

@@ -36,18 +36,17 @@ def find_compared_tallies(shell: PSState, loop: Sequence[Node]) -> list[str]:
     grown = {(strip_scope_prefix(name), member): name for name, member in _list_grown(loop)}
     if not grown:
         return []
-    trees = [evidence.source.inventory.script for evidence in shell.evidence.values()]
     traits = get_traits(shell)
+    trees = traits.scripts
     # The size of another list is a limit if the simulated rounds cannot reach it.
     known = {name: shell.scope.holder(name) for name in _find_variables(trees)}
     lists = {name: scope.variables[name] for name, scope in known.items() if scope}
     long_lists = {name for name, value in lists.items() if isinstance(value, list) and len(value) > 1}
-    flows = list(_list_flows(trees, traits))
+    flows = list(_list_flows(traits))
     literals = {name for targets, value in flows if _is_literal(value) for name in targets}
     long_lists |= literals.difference(lists, dict(_list_grown(trees)))  # these get their values after the loop
     parts = list(_list_compared(trees, long_lists - {name for name, _ in grown}))
-    called = [ast.constant_name(part.name) for part in parts if isinstance(part, ast.Command)]
-    parts += walk_all(function for name in called for function in traits.get_definitions(name))
+    parts += walk_all(traits.list_called(parts))
     measured = _find_variables(list(filter(_is_size, parts)))  # also `@($old).Count`
     variables = _find_variables(parts)
     for targets, value in [*reversed(flows), *flows]:  # a function precedes its call
@@ -61,12 +60,11 @@ def find_compared_tallies(shell: PSState, loop: Sequence[Node]) -> list[str]:
     return sorted({name for tally, name in grown.items() if tally in compared} - {""})
 
 
-def _list_flows(nodes: Sequence[Node], traits: ScriptTraits) -> Iterator[tuple[set[str], Node]]:
+def _list_flows(traits: ScriptTraits) -> Iterator[tuple[set[str], Node]]:
     """Yield variables with the source of their value, as in `$total = $old.Count`."""
-    for node in walk_all(nodes):
+    for node in walk_all(traits.scripts):
         if isinstance(node, ast.Assignment):
-            called = (ast.constant_name(part.name) for part in node.value.walk() if isinstance(part, ast.Command))
-            for source in (node.value, *(function for name in called for function in traits.get_definitions(name))):
+            for source in (node.value, *traits.list_called(node.value.walk())):
                 yield _find_variables([node.target]), source
         elif isinstance(node, ast.Switch):
             yield {"_"}, node.subject
@@ -104,12 +102,11 @@ def find_compared_counters(loop: Sequence[Node]) -> list[str]:
     return [name for name in find_counters(loop) if name in compared]
 
 
-def find_compared_sources(trees: Sequence[Node], traits: ScriptTraits) -> list[str]:
+def find_compared_sources(traits: ScriptTraits) -> list[str]:
     """Return the variables that a script compares to a limit, also indirectly, as after `$minutes = $count / 60`."""
-    parts = list(_list_compared(trees))
-    called = [ast.constant_name(part.name) for part in parts if isinstance(part, ast.Command)]
-    variables = _find_variables([*parts, *(function for name in called for function in traits.get_definitions(name))])
-    flows = list(_list_flows(trees, traits))
+    parts = list(_list_compared(traits.scripts))
+    variables = _find_variables([*parts, *traits.list_called(parts)])
+    flows = list(_list_flows(traits))
     for targets, value in [*reversed(flows), *flows]:
         if targets & variables:
             variables |= _find_variables([value])

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from enum import Flag, auto
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from failsim.commands.cmdlet_specs import ALIASES
@@ -119,7 +119,7 @@ class ScriptTraits:
     """The analysis of the texts that a script has run so far."""
 
     def __init__(self, sources: tuple[Compiler, ...]) -> None:
-        self._sources = sources
+        self.scripts = [source.inventory.script for source in sources]
         self.reads_files = any(_READS_FILE.search(source.bare) for source in sources)
         self.hides_effects = any(_HIDES_EFFECTS.search(source.bare) for source in sources)
         self._functions: dict[str, list[ast.Script]] = defaultdict(list)
@@ -130,13 +130,17 @@ class ScriptTraits:
         self._summaries: dict[int, tuple[Node, Summary]] = {}
         self._calling: set[str] = set()
         self._depth = 0
-        self._relevant: frozenset[str] | None = None
 
     def defines(self, name: str) -> bool:
         return name in self._functions
 
     def get_definitions(self, name: str) -> list[ast.Script]:
         return self._functions.get(name, [])
+
+    def list_called(self, nodes: Iterable[Node]) -> list[ast.Script]:
+        """Return the script's functions that the commands among these nodes call."""
+        names = (ast.constant_name(node.name) for node in nodes if isinstance(node, ast.Command))
+        return [function for name in names for function in self.get_definitions(name)]
 
     def of(self, nodes: Iterable[Node]) -> Summary:
         return _merge(map(self._summarize, nodes))
@@ -248,20 +252,22 @@ class ScriptTraits:
 
     def is_relevant(self, variable: str) -> bool:
         """Whether a variable's value may reach anything but a message."""
-        if self._relevant is None:
-            flows: dict[str | None, set[str]] = defaultdict(set)
-            for source in self._sources:
-                self._trace(source.inventory.points[0].node, flows)
-
-            # Follow the flows backward from everything that is not a variable.
-            relevant: set[str] = set()
-            waiting = list(flows[None])
-            while waiting:
-                if (name := waiting.pop()) not in relevant:
-                    relevant.add(name)
-                    waiting += flows[name]
-            self._relevant = frozenset(relevant)
         return strip_scope_prefix(variable) in self._relevant
+
+    @cached_property
+    def _relevant(self) -> set[str]:
+        flows: dict[str | None, set[str]] = defaultdict(set)
+        for script in self.scripts:
+            self._trace(script, flows)
+
+        # Follow the flows backward from everything that is not a variable.
+        relevant: set[str] = set()
+        waiting = list(flows[None])
+        while waiting:
+            if (name := waiting.pop()) not in relevant:
+                relevant.add(name)
+                waiting += flows[name]
+        return relevant
 
     def _trace(self, script: Node, flows: dict[str | None, set[str]]) -> None:
         """Record the variables that flow into each variable. Those under None flow into something else.
