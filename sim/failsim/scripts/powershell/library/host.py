@@ -100,9 +100,9 @@ def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     given = (stage.arguments[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.arguments)
     text = get_message(next(given, item))
     name = get_message(stage.get("ErrorId", text))
-    is_shown = shell.preference(stage.error_action) not in _SILENT
-    shell.complained |= is_shown
-    report_handler(REPORTED if shell.preference(stage.error_action) == "continue" else None, shell.location())
+    action = shell.preference(stage.error_action)
+    shell.complained |= action not in _SILENT
+    report_handler(REPORTED if action == "continue" else None, shell.location())
     record = stage.get("ErrorRecord", stage.get("Message"))
     if values.is_object(record, "System.Management.Automation.ErrorRecord") and _keeps_record(shell, stage):
         shell.add_to_error_variables(record, shell.frames)
@@ -200,14 +200,12 @@ def push_time(shell: PSState, which: str, of: PSValue = None) -> None:
 
 
 def _new_span(shell: PSState, stage: PipelineStage, _: object) -> None:
-    given = {name: value for name, value in stage.arguments.items() if value is not None}
-    if ends := given.keys() & {"Start", "End"}:
+    if ends := [name for name in ("Start", "End") if stage.get(name) is not None]:
         shell.then(_span_then, stage, ask=None if len(ends) == 2 else TimeQuery())
         return
 
-    units = given.keys() & {"Days", "Hours", "Minutes", "Seconds"}
-    counts = {unit.lower(): expect(convert("double", given[unit]), float) for unit in units}
-    length = sum(counts.get(unit, 0) * size for unit, size in values.TIME_UNITS.items())
+    units = values.TIME_UNITS.items()  # one that is not given converts to 0
+    length = sum(expect(convert("double", stage.get(unit.title())), float) * size for unit, size in units)
     if not math.isfinite(length):
         raise ScriptError("CannotConvertArgumentNoMessage", "The New-TimeSpan length is not a finite number.", BINDING)
     shell.emit(stage, values.TimeSpan(round(length)))

@@ -241,13 +241,12 @@ def _call_instance(shell: PSState, frame: CallFrame, of: PSValue, name: str, giv
     low = name.lower()
     element_type = getattr(of, "of", "")  # of an array or a list
     _reject_lost_method(of, name)
-    if isinstance(of, PSObject) and services.has_method(of, low):
-        services.call_method(shell, frame, of, low, given, text)
-    elif isinstance(of, PSObject) and smo.has_method(of, low):
-        smo.call_method(shell, frame, of, low, given, text)
-    elif isinstance(of, PSObject) and wmi.has_method(of, low):
-        wmi.call_method(shell, frame, of, low, given, text)
-    elif low == "contains" and len(given) == 1 and element_type in members.NAMED_COLLECTIONS:
+    for model in (services, smo, wmi):
+        if isinstance(of, PSObject) and model.has_method(of, low):
+            model.call_method(shell, frame, of, low, given, text)
+            return
+
+    if low == "contains" and len(given) == 1 and element_type in members.NAMED_COLLECTIONS:
         # `$wmi.Services.Contains('MSSQLSERVER')` is true or unknown, but never false: the real collection may have
         # elements that are not simulated.
         element = members.get_by_index(of, to_ps_string(given[0]))

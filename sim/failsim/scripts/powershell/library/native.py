@@ -99,12 +99,13 @@ def run_with_piped_input(shell: PSState, stage: PipelineStage) -> None:
     known = stage.get_list("Known")
     unknown = stage.arguments["Unknown"]
     piped = bool(stage.arguments["Reads"])
+    tool = side_effects.command_name(words[0])
 
-    if side_effects.command_name(words[0]) in _WINDOWED and not _feeds_pipe(shell, stage):
+    if tool in _WINDOWED and not _feeds_pipe(shell, stage):
         shell.then(PSState.set_status, shell.status)  # it does not set $LASTEXITCODE
         jobs.start_job(shell, stage, listed=False)
 
-    if side_effects.command_name(words[0]) in _QUERY_CMDLETS:
+    if tool in _QUERY_CMDLETS:
         if may_change_state(shell, known, piped=piped):
             _import_queries().start(shell, stage)
             return
@@ -121,7 +122,7 @@ def run_with_piped_input(shell: PSState, stage: PipelineStage) -> None:
     # Otherwise the command is reported, and the script continues as if it had succeeded.
     if type(unknown) is not Unknown:
         run(shell, stage, words)
-    elif not unknown.is_mistake and _is_certutil_edit(words):
+    elif not unknown.is_mistake and tool == "certutil" and any(map(certutil_exe.EDIT.fullmatch, words)):
         run(shell, stage, [_fill_placeholder(identify(word)) for word in known])
     elif not may_change_state(shell, known, piped=piped):
         _run_with_unknowns(shell, stage, words, unknown)
@@ -165,10 +166,6 @@ def _fill_placeholder(word: PSValue) -> str:
         return to_ps_string(word)
     label = describe(word).replace('"', "").removeprefix(word.begins)
     return word.begins + unknown_text(word.identity, label)
-
-
-def _is_certutil_edit(words: Sequence[str]) -> bool:
-    return side_effects.command_name(words[0]) == "certutil" and any(map(certutil_exe.EDIT.fullmatch, words))
 
 
 def _parse_command(shell: PSState, stage: PipelineStage, line: str, texts: Sequence[str]) -> requests.Command:

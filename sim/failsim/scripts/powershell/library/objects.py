@@ -64,9 +64,11 @@ def _for_each(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     process = stage.arguments["Process"]
     if isinstance(process, ScriptBlock):
         shell.call_block(process, values.nothing_to_null(item), stage.out)
-    elif process is not None and item is None and not stage.what_if:
+    elif process is None or stage.what_if:
+        return
+    elif item is None:
         shell.emit(stage, None)
-    elif process is not None and item is not NOTHING and not stage.what_if:
+    elif item is not NOTHING:
         _use_member(shell, stage, item, to_ps_string(process))
 
 
@@ -152,10 +154,11 @@ def _where(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         shell.call_block(condition, item, output)
         return
 
-    jobs.refresh(shell, item, to_ps_string(condition))
-    value = members.get(item, to_ps_string(condition))
+    name = to_ps_string(condition)
+    jobs.refresh(shell, item, name)
+    value = members.get(item, name)
     test = stage.get_text("Test")
-    if test.endswith(("like", "match")) and members.get_member_or_key(item, to_ps_string(condition)) is NOTHING:
+    if test.endswith(("like", "match")) and members.get_member_or_key(item, name) is NOTHING:
         value = values.Array()  # these operators enumerate empty output
     try:
         result = operators.binary(test, value, stage.arguments["Value"]) if test else value

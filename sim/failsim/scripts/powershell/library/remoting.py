@@ -25,11 +25,20 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage, unknown_output
 from failsim.scripts.powershell.library.output import find_argument
 from failsim.scripts.powershell.library.validation import validate
-from failsim.scripts.powershell.runtime import frames, parameter_sets, values
+from failsim.scripts.powershell.runtime import parameter_sets, values
 from failsim.scripts.powershell.runtime.binding import COMMON, Argument, cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.scripts.powershell.runtime.compiler import Code
 from failsim.scripts.powershell.runtime.coverage import SkipCause
+from failsim.scripts.powershell.runtime.frames import (
+    CallFrame,
+    Continuation,
+    PipelineFrame,
+    PipelineStage,
+    Scope,
+    ShellProcess,
+    end_parallel,
+)
 from failsim.scripts.powershell.runtime.instructions import GetOp
 from failsim.scripts.powershell.runtime.parameters import bind_parameters, binding_error
 from failsim.scripts.powershell.runtime.serialization import copy_argument
@@ -56,7 +65,7 @@ _PARALLEL_CALLS = "*parallel calls"
 """The internal variable that counts the parallel calls that have run a command."""
 
 
-def _list_machines(stage: frames.PipelineStage) -> list[tuple[str, int | None]]:
+def _list_machines(stage: PipelineStage) -> list[tuple[str, int | None]]:
     """Return the name and session id of each computer in `-ComputerName` and `-Session`."""
     sessions = (value for value in stage.get_list("Session") if isinstance(value, PSObject))
     return [_to_machine(value) for value in (*stage.get_list("ComputerName"), *sessions)]
@@ -73,7 +82,7 @@ def resolve_node_name(shell: PSState, name: str) -> str | None:
     return shell.find_node(name)
 
 
-def _rejects_empty_name(shell: PSState, stage: frames.PipelineStage) -> bool:
+def _rejects_empty_name(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether `-ComputerName` is given but empty, which does not mean this computer, and report it."""
     names = stage.get_list("ComputerName")
     if "ComputerName" not in stage.arguments or (names and all(map(to_ps_string, names))):
@@ -86,7 +95,7 @@ def _rejects_empty_name(shell: PSState, stage: frames.PipelineStage) -> bool:
     return True
 
 
-def new_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
+def new_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if _is_other_endpoint(shell, stage) or _rejects_empty_name(shell, stage):
         return
     opened: list[PSValue] = []
@@ -94,14 +103,14 @@ def new_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> N
         if outcomes.decide_connection(shell, stage, shell.find_node(name)):
             continue
         number = len(shell.processes)
-        shell.processes[number] = frames.ShellProcess()
+        shell.processes[number] = ShellProcess()
         opened.append(
             PSObject(SESSION, text=name, Id=number, ComputerName=name, State="Opened", Name=stage.get("Name", name))
         )
     shell.write(opened, stage.out)
 
 
-def _remove_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
+def _remove_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Remove-PSSession`. If the session is unknown, treat all sessions as closed."""
     arguments = [
         argument.value
@@ -120,7 +129,7 @@ def _remove_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) 
             jobs.record_stop(stage, job)
 
 
-def _import_session(shell: PSState, stage: frames.PipelineStage, _: object) -> None:
+def _import_session(shell: PSState, stage: PipelineStage, _: object) -> None:
     why = needs_edit_reason(unsupported("importing commands from a remote session"), "run them with Invoke-Command")
     report_stage(shell, stage, why)
 
@@ -128,7 +137,7 @@ def _import_session(shell: PSState, stage: frames.PipelineStage, _: object) -> N
 _DEFAULT_ENDPOINT = re.compile_nocase(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?")
 
 
-def _is_other_endpoint(shell: PSState, stage: frames.PipelineStage) -> bool:
+def _is_other_endpoint(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether -ConfigurationName selects a 32-bit or custom endpoint, and report it as unresolved."""
     name = stage.get_text("ConfigurationName")
     if _DEFAULT_ENDPOINT.fullmatch(name):
@@ -138,7 +147,7 @@ def _is_other_endpoint(shell: PSState, stage: frames.PipelineStage) -> bool:
     return True
 
 
-def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
+def invoke_command(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run the block on each computer in turn, marked as parallel if it really is. Raises ScriptError."""
     block = stage.get("ScriptBlock")
     if "FilePath" in stage.arguments:
@@ -183,7 +192,7 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
         shell.then(PSState.flush, writer, buffer, writer.out)
     if len(machines) > 1 and stage.get_text("ThrottleLimit") != "1":
         shell.root.variables.setdefault(_PARALLEL_CALLS, 0)
-        shell.then(frames.end_parallel, [])
+        shell.then(end_parallel, [])
 
     for name, number in reversed(machines):  # the last one scheduled runs first
         node = shell.find_node(name)
@@ -195,14 +204,14 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
         writer.out = buffer
 
 
-def _invoke_locally(shell: PSState, stage: frames.PipelineStage, block: ScriptBlock, given: list[PSValue]) -> None:
+def _invoke_locally(shell: PSState, stage: PipelineStage, block: ScriptBlock, given: list[PSValue]) -> None:
     if len(block.code.named) > 1:
         raise binding_error("a local Invoke-Command accepts only one of 'begin', 'process' and 'end'")
-    shell.call(block.code, shell.scope if stage.get("NoNewScope") else frames.Scope(shell.scope), stage.out)
+    shell.call(block.code, shell.scope if stage.get("NoNewScope") else Scope(shell.scope), stage.out)
     pass_arguments(shell, stage, given)
 
 
-def pass_arguments(shell: PSState, stage: frames.PipelineStage, given: list[PSValue]) -> None:
+def pass_arguments(shell: PSState, stage: PipelineStage, given: list[PSValue]) -> None:
     """Bind and validate the `-ArgumentList` of the block that is about to start. Raises ScriptError."""
     frame = shell.run_frame()
     bound = bind_parameters(frame.scope, frame.code, list(given), {})
@@ -214,20 +223,20 @@ def pass_arguments(shell: PSState, stage: frames.PipelineStage, given: list[PSVa
         validate(shell, parameter, frame.scope.variables[parameter.key], stage.line)
 
 
-def _find_writer_to_buffer(stage: frames.PipelineStage) -> frames.PipelineStage | None:
+def _find_writer_to_buffer(stage: PipelineStage) -> PipelineStage | None:
     """Return the command whose output must wait until the remote code has ended, if there is one.
 
     Remote code does not wait for later commands of the pipeline, and cannot handle their errors or their `exit`.
     `Where-Object` and `Out-Null` stay connected, because they tell a remote cmdlet which output matters.
     """
-    while type(stage.out) is frames.PipelineStage:
+    while type(stage.out) is PipelineStage:
         if stage.out.command_name not in ("Where-Object", "Out-Null"):
             return stage
         stage = stage.out
     return None
 
 
-def _invoke_elsewhere(shell: PSState, stage: frames.PipelineStage, block: ScriptBlock, name: str) -> None:
+def _invoke_elsewhere(shell: PSState, stage: PipelineStage, block: ScriptBlock, name: str) -> None:
     """Handle a computer name that leads to no simulated node. Raises Unwind."""
     why = shell.surroundings.astray(name)
     changes = bool(skipped.EffectAnalysis(shell, shell.scope).of(block.code.whole).changes)
@@ -254,8 +263,8 @@ def find_parallel_copy(shell: PSState, *, is_command: bool) -> ParallelCopy | No
     """Return the copy of a parallel block that is running. A block that has only made queries has none."""
     if _PARALLEL_CALLS not in shell.root.variables:
         return None
-    waiting = (frame for frame in shell.frames if type(frame) is frames.Continuation)
-    end = next((frame for frame in waiting if frame.function is frames.end_parallel), None)
+    waiting = (frame for frame in shell.frames if type(frame) is Continuation)
+    end = next((frame for frame in waiting if frame.function is end_parallel), None)
     if end is None:
         return None
 
@@ -270,7 +279,7 @@ def find_parallel_copy(shell: PSState, *, is_command: bool) -> ParallelCopy | No
     return ParallelCopy(number[0], copies_left)
 
 
-def _query_other_server(shell: PSState, stage: frames.PipelineStage, block: ScriptBlock, name: str) -> None:
+def _query_other_server(shell: PSState, stage: PipelineStage, block: ScriptBlock, name: str) -> None:
     """Skip a block that only reads on a computer outside the cluster. Its outcome and its output are unknown."""
     shell.prove()
     pipeline_coverage.record_unrun_blocks(shell, stage, (block.code,), shell.surroundings.astray(name))
@@ -278,7 +287,7 @@ def _query_other_server(shell: PSState, stage: frames.PipelineStage, block: Scri
         shell.emit(stage, unknown_output(f"Invoke-Command on {name}"))
 
 
-def enter_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
+def enter_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
     if skipped.find_next_change(shell, stage.line) is not None:
         piped = "NODE" if item is NOTHING else to_ps_string(item)
@@ -288,7 +297,7 @@ def enter_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) ->
         report_stage(shell, stage, needs_edit_reason(problem, fix))
 
 
-def test_connection(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
+def test_connection(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Test-Connection`, `Test-NetConnection` or `Test-WSMan`. Only cluster nodes give a known result."""
     if _rejects_empty_name(shell, stage):
         return
@@ -307,7 +316,7 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 """No port, RPC, SMB and WinRM: the services that remote commands are assumed to reach on every node."""
 
 
-def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None:
+def _tested_then(shell: PSState, stage: PipelineStage, node: str) -> None:
     is_reachable = not shell.reply.error
     if is_reachable and node != shell.here:
         is_reachable = not ask_access_failure(shell.location(), stage.text, node, shell.call_path())
@@ -318,13 +327,8 @@ def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None
     elif stage.get("Quiet") or stage.get_text("InformationLevel").lower().startswith("q"):
         shell.emit(stage, is_reachable)
     elif is_reachable or stage.command_name == "Test-NetConnection":
-        properties = (
-            ("ComputerName", node),
-            ("Address", node),
-            ("PingSucceeded", is_reachable),
-            ("TcpTestSucceeded", is_reachable),
-        )
-        shell.emit(stage, PSObject("PingStatus", (*properties, ("StatusCode", 0)), node))
+        tests = dict.fromkeys(("PingSucceeded", "TcpTestSucceeded"), is_reachable)
+        shell.emit(stage, PSObject("PingStatus", (), node, ComputerName=node, Address=node, **tests, StatusCode=0))
     else:
         text = f"Testing connection to computer '{node}' failed."
         error = ScriptError("TestConnectionException", text, "System.Net.NetworkInformation.PingException")
@@ -350,13 +354,13 @@ def _list_using(code: Code) -> tuple[str, ...]:
     return tuple(dict.fromkeys(name for prefix, _, name in names if name and prefix.lower() == "using"))
 
 
-def make_remote_scope(shell: PSState, code: Code | None = None) -> frames.Scope:
+def make_remote_scope(shell: PSState, code: Code | None = None) -> Scope:
     """Return the scope for a remote block, with copies of the caller's values as `$using:NAME`.
 
     It also has `caller:NAME` for each variable that the caller has set, to recognize a forgotten `$using:`.
     """
-    scope = frames.Scope(None)
-    outer: frames.Scope | None = shell.scope
+    scope = Scope(None)
+    outer: Scope | None = shell.scope
     while outer is not None:
         for name, value in outer.variables.items():
             scope.variables.setdefault(f"caller:{name}", None if value is None else True)
@@ -375,7 +379,7 @@ def make_remote_scope(shell: PSState, code: Code | None = None) -> frames.Scope:
 
 def _remote_then(
     shell: PSState,
-    stage: frames.PipelineStage,
+    stage: PipelineStage,
     block: ScriptBlock,
     given: list[PSValue],
     node: str,
@@ -392,7 +396,7 @@ def _remote_then(
         pipeline_coverage.record_unrun_blocks(shell, stage, (block.code,), why)
         return
 
-    process = frames.ShellProcess() if number is None else shell.processes.setdefault(number, frames.ShellProcess())
+    process = ShellProcess() if number is None else shell.processes.setdefault(number, ShellProcess())
     if process.closed:
         report_stage(shell, stage, "the remote session is already closed")
         return
@@ -415,8 +419,8 @@ def _remote_then(
 
 
 def run_in_process(
-    shell: PSState, process: frames.ShellProcess, code: Code, scope: frames.Scope, out: Any, remote: RemoteBlock
-) -> frames.CallFrame:
+    shell: PSState, process: ShellProcess, code: Code, scope: Scope, out: Any, remote: RemoteBlock
+) -> CallFrame:
     """Run code in another PowerShell process. `$?` starts as true; the caller's is set when its pipeline ends."""
     frame = shell.call(code, scope, out)
     frame.process, shell.succeeded = process, True
@@ -443,14 +447,14 @@ def forward_error(shell: PSState, record: PSObject, below: int | None = None) ->
         caller = shell.processes[None] if outer is None else shell.frames[outer[0]].process
         caller.remember(record)
         shell.add_to_error_variables(record, shell.frames[:depth])
-    next(pipe for pipe in reversed(shell.frames[:depth]) if type(pipe) is frames.PipelineFrame).succeeded = False
+    next(pipe for pipe in reversed(shell.frames[:depth]) if type(pipe) is PipelineFrame).succeeded = False
     if block.action == "continue":
         forward_error(shell, record, depth)  # the caller may be a job or a remote block itself
     elif block.action in ("stop", "1"):
         why = "an earlier error stops Invoke-Command, so this command may or may not run"
         for inner in shell.frames[depth:]:
             shell.abandon(inner, SkipCause(Reason(why, code=STOPPED), known=False))
-        shell.frames[depth:] = [frames.Continuation(PSState.throw, (record,))]
+        shell.frames[depth:] = [Continuation(PSState.throw, (record,))]
         skipped.report_unreached(shell, frame, why)
 
 

@@ -30,7 +30,7 @@ from failsim.scripts.powershell.library import (
     variables,
 )
 from failsim.scripts.powershell.library.declared import CMDLETS, Take
-from failsim.scripts.powershell.library.providers import dotnet_registry, drives, files, paths, registry
+from failsim.scripts.powershell.library.providers import drives, files, paths, registry
 from failsim.scripts.powershell.library.sql_server import dbatools, smo, wmi
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.frames import PipelineStage
@@ -52,7 +52,7 @@ _MODULES = (
 
 def _merge(table: str) -> dict[str, Callable[..., None]]:
     """Join the tables of handlers with this name. A later module overrides an earlier one."""
-    modules = (wmi, output, smo, dotnet_registry, *_MODULES)
+    modules = (wmi, output, *_MODULES)
     return {name: handler for module in modules for name, handler in vars(module).get(table, {}).items()}
 
 

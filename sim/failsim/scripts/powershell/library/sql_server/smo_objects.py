@@ -6,6 +6,7 @@ Assumed:  any other `Alter()` clears the marks, and `Refresh()` discards them.
 """
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import TypeGuard
 
 from failsim.commands.reasons import NEEDS_EDIT
@@ -36,15 +37,16 @@ class Fields(Frozen, Instance):
     named: tuple[tuple[str, Field], ...]
 
 
+@dataclass(slots=True, eq=False, repr=False)
 class Assignment:
     """An assignment that `Alter()` of `owner` would save. `owner` is None after `Refresh()` has discarded it."""
 
-    __slots__ = ("field", "is_saved", "location", "owner", "text", "value")
-
-    def __init__(self, owner: PSObject, field: Field, value: PSValue, location: Location, text: str) -> None:
-        self.owner: PSObject | None = owner
-        self.field, self.value, self.location, self.text = field, value, location, text
-        self.is_saved = False
+    owner: PSObject | None
+    field: Field
+    value: PSValue
+    location: Location
+    text: str
+    is_saved: bool = False
 
 
 def make_object(kind: str, parent: PSObject | None, text: str | None = None, /, **properties: PSValue) -> PSObject:
