@@ -11,7 +11,7 @@ from failsim.playground.actions import NODES, QUORUMS, VALUE_NAME
 from failsim.playground.messages import CHECKPOINT, EventKind, Frame, Server, Service
 from failsim.playground.pictures import draw
 from failsim.playground.votes import VoteCounter
-from failsim.registry import KeyTree
+from failsim.registry import EMPTY, KeyTree
 from failsim.report.picture.follower import Follower
 
 _SERVICES: dict[str, Service] = {
@@ -31,7 +31,7 @@ def to_frames(history: Sequence[events.AnyEvent]) -> tuple[Frame, ...]:
 
 
 def _read_port(key: KeyTree | None) -> str | None:
-    value = None if key is None else key.value(VALUE_NAME)
+    value = (key or EMPTY).value(VALUE_NAME)
     return None if value is None else value.show(12)
 
 

@@ -127,17 +127,17 @@ def without_classes(tree: KeyTree) -> KeyTree:
     return tree
 
 
-_ENDS = {Type.SZ: 2, Type.EXPAND_SZ: 2, Type.MULTI_SZ: 4}
+_ENDS: dict[int, int] = {Type.SZ: 2, Type.EXPAND_SZ: 2, Type.MULTI_SZ: 4}
 """The terminator length in bytes, by type."""
 
 
 def with_end(value: Value) -> Value:
     """Return a string or multi-string value with its missing final null added; other values unchanged."""
-    wanted = bytes(_ENDS[Type(value.type)]) if value.type in _ENDS else b""
+    wanted = bytes(_ENDS.get(value.type, 0))
     if not wanted or len(value.data) % 2 or value.data.endswith(wanted) or value.data == b"\0\0":
         return value
     # A list that ends with one null needs one more. Otherwise the whole terminator is missing.
-    return Value(value.type, value.data + b"\0\0" * (1 if value.data.endswith(b"\0\0") else len(wanted) // 2))
+    return Value(value.type, value.data + (b"\0\0" if value.data.endswith(b"\0\0") else wanted))
 
 
 def common(keys: Iterable[KeyPath]) -> KeyPath:

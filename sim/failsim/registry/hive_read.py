@@ -24,8 +24,6 @@ from failsim.registry.names import upcase
 from failsim.registry.tree import EMPTY, KeyTree, NameMap
 from failsim.registry.values import Value
 
-_NO_VALUES: NameMap[Value] = NameMap()
-_NO_KEYS: NameMap[KeyTree] = NameMap()
 _CORRUPT = "the hive is corrupt: "
 
 _NO_CELL, _IN_USE, _FREE, _VISITED = range(4)
@@ -214,7 +212,7 @@ class _Reader:
                 self._subkeys(key_list, key_count, cell)
                 next_parents += [cell] * key_count
             has_values = value_count and not flags & hive.PREDEFINED
-            values = self._values(value_list, value_count, cell) if has_values else _NO_VALUES
+            values = self._values(value_list, value_count, cell) if has_values else EMPTY.values
             rows.append((values, first_subkey, key_count, self._class(fields, cell)))
         return next_parents
 
@@ -359,7 +357,7 @@ class _Reader:
         for number in range(len(rows) - 1, -1, -1):
             values, first, count, class_name = rows[number]
             if not count:
-                trees[number] = KeyTree(values, _NO_KEYS, class_name)
+                trees[number] = KeyTree(values, EMPTY.keys, class_name)
                 continue
             entries = {upcase(names[each]): (names[each], trees[each]) for each in range(first, first + count)}
             if len(entries) != count or "" in entries:
@@ -373,18 +371,17 @@ class _Reader:
         """Check that the subkeys are sorted by uppercased UTF-16 unit and that their hashes match."""
         before = b""
         for number, name in enumerate(folded, first):
-            units = hive.by_units(name)
+            cell, written, units = self.places[number], self.names[number], hive.by_units(name)
             if units <= before:
-                self._fail(self.places[number], f"the subkey {self.names[number]!r} is out of order")
+                self._fail(cell, f"the subkey {written!r} is out of order")
             before = units
             if len(units) > 2 * hive.KEY_NAME_LIMIT:
-                problem = f"a key name has {len(units) // 2} characters; the limit is {hive.KEY_NAME_LIMIT}"
-                self._fail(self.places[number], problem)
+                self._fail(cell, f"a key name has {len(units) // 2} characters; the limit is {hive.KEY_NAME_LIMIT}")
             kind, hint = self.hints[number][:2], self.hints[number][2:]  # the list's signature, then its hint
             if kind == b"lh" and hint != hive.name_hash(name):
-                self._fail(self.places[number], f"the name hash of subkey {self.names[number]!r} is wrong")
-            if kind == b"lf" and hint != hive.name_hint(self.names[number]):
-                self._fail(self.places[number], f"the name hint of subkey {self.names[number]!r} is wrong")
+                self._fail(cell, f"the name hash of subkey {written!r} is wrong")
+            if kind == b"lf" and hint != hive.name_hint(written):
+                self._fail(cell, f"the name hint of subkey {written!r} is wrong")
 
     def _check_security(self) -> None:
         """Validate each key's security cell; in strict mode, also the ring and the reference counts."""

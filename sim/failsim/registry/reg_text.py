@@ -47,7 +47,6 @@ _CLASSES = ("SOFTWARE", "Classes")  # what HKEY_CLASSES_ROOT shows
 _ANSI_TYPES = (Type.EXPAND_SZ.value, Type.MULTI_SZ.value)  # whose bytes are ANSI in a REGEDIT4 file
 
 _ANSI = texts.decode_ansi(bytes(range(256)))
-_TO_ANSI = codecs.charmap_build(_ANSI)
 _ANSI_REMOVED = dict.fromkeys(map(ord, _ANSI))  # for str.translate: leaves what code page 1252 does not have
 
 _LINE_END = re.compile(r"\r\n|\n|\r")
@@ -208,8 +207,7 @@ class _Reader:
         """Return a warning that shows how the first non-ASCII word was decoded."""
         number, line = next((number, line) for number, line in enumerate(self.lines, 1) if not line.isascii())
         at = next(at for at, char in enumerate(line) if not char.isascii())
-        word = re.match(r"\w*", line[at:])
-        shown = _short(line[at:] if word is None else re.split(r"\W", line[:at])[-1] + word[0])
+        shown = _short(re.split(r"\W", line[:at])[-1] + re.split(r"\W", line[at:])[0])
         return Remark(number, at + 1, f"the file is ANSI; assumed code page {self.code_page}, which gives {shown}")
 
     def _fail(self, at: int, message: str) -> NoReturn:
@@ -302,16 +300,16 @@ class _Reader:
         root, *names = self.line[start:end].split("\\")
         if not self.strict:
             names = [name for name in names if name]
-        if root.upper() != _ROOT:
-            full = _SHORT_ROOTS.get(root.upper(), root)
-            if root.upper() in _SHORT_ROOTS:
-                self._fail(start, f".reg files do not accept the abbreviation '{root}'; write {full}")
-            if full.upper() not in _SHORT_ROOTS.values():
+        upper = root.upper()
+        if upper != _ROOT:
+            if upper in _SHORT_ROOTS:
+                self._fail(start, f".reg files do not accept the abbreviation '{root}'; write {_SHORT_ROOTS[upper]}")
+            if upper not in _SHORT_ROOTS.values():
                 self._fail(start, f"unknown root key {_short(root)}; start the key with {_ROOT}\\")
             if self.strict:
                 self._fail(start, f"root key '{root}' is not supported; only {_ROOT} is simulated")
-            if full.upper() != _SHORT_ROOTS["HKCR"]:
-                self.elsewhere.setdefault(full.upper(), []).append(self.number)
+            if upper != _SHORT_ROOTS["HKCR"]:
+                self.elsewhere.setdefault(upper, []).append(self.number)
                 return None
             names = [*_CLASSES, *names]
         at = start + len(root) + 1
@@ -466,7 +464,7 @@ def _short(text: str) -> str:
 def in_view(file: RegFile, view: int = NATIVE) -> RegFile:
     """Return the file with the keys that its lines really reach in the 64- or 32-bit view (`views.physical`)."""
     entries = tuple(replace(entry, key=physical(entry.key, view)) for entry in file.entries)
-    return RegFile(file.version, entries, file.remarks)
+    return replace(file, entries=entries)
 
 
 def apply_reg(tree: KeyTree, file: RegFile) -> KeyTree:
@@ -530,13 +528,10 @@ def write_changes(entries: Iterable[RegEntry], *, version: int = 5) -> bytes:
         if entry.key != open_key:
             lines += ["", f"[{_key_text(entry.key)}]"]
             open_key = entry.key
-        match entry:
-            case RegCreate():
-                pass
-            case RegSet():
-                lines += _value_lines(entry, version)
-            case RegDeleteValue():
-                lines.append(f"{_name_text(entry)}=-")
+        if isinstance(entry, RegSet):
+            lines += _value_lines(entry, version)
+        elif isinstance(entry, RegDeleteValue):
+            lines.append(f"{_name_text(entry)}=-")
     return _encoded("\r\n".join((*lines, "", "")), version)
 
 
@@ -586,7 +581,7 @@ def _quotable(text: str, version: int) -> bool:
 
 def _ansi_data(entry: RegSet) -> bytes:
     try:
-        return codecs.charmap_encode(entry.value.data.decode("utf-16-le"), "strict", _TO_ANSI)[0]
+        return texts.encode_text(entry.value.data.decode("utf-16-le"), "cp1252")
     except UnicodeError as error:
         broken = repr(error.object[error.start]) if isinstance(error, UnicodeEncodeError) else "the invalid text"
         what = f"the value {entry.name!r} of {entry.key.hklm}"
@@ -608,7 +603,7 @@ def _encoded(text: str, version: int) -> bytes:
     if version == 5:
         return codecs.BOM_UTF16_LE + text.encode("utf-16-le", "surrogatepass")
     try:
-        return codecs.charmap_encode(text, "strict", _TO_ANSI)[0]
+        return texts.encode_text(text, "cp1252")
     except UnicodeEncodeError as error:
         broken = text[error.start]
         raise ValueError(f"a REGEDIT4 file cannot store {broken!r} (U+{ord(broken):04X}); use version 5") from None

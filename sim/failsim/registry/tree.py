@@ -132,9 +132,8 @@ class NameMap(Generic[T]):
 
     def _with_branch(self, slot: int, branch: NameMap[T] | None) -> NameMap[T]:
         before = self._branches[slot]
-        node: NameMap[T] = NameMap()
+        node: NameMap[T] = NameMap(None, self._level)
         node._branches = (*self._branches[:slot], branch, *self._branches[slot + 1 :])
-        node._level = self._level
         node._size = self._size + (0 if branch is None else branch._size) - (0 if before is None else before._size)
         return node
 
@@ -223,13 +222,6 @@ def _crc(folded: str) -> int:
     return crc32(folded.encode("utf-16-le", "surrogatepass"))
 
 
-def _fork(branches: tuple[NameMap[T] | None, ...], level: int) -> NameMap[T]:
-    node: NameMap[T] = NameMap()
-    node._branches, node._level = branches, level
-    node._size = sum(branch._size for branch in branches if branch is not None)
-    return node
-
-
 def _node(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
     """Build the canonical node: a leaf if the entries are few or no hash bits remain, else a fork."""
     if len(entries) <= _LEAF or level == _LEVELS:
@@ -237,7 +229,10 @@ def _node(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
     parts: list[dict[str, tuple[str, T]]] = [{} for _ in range(1 << _BITS)]
     for folded, entry in entries.items():
         parts[_slot(folded, level)][folded] = entry
-    return _fork(tuple(_node(part, level + 1) if part else None for part in parts), level)
+    fork: NameMap[T] = NameMap(None, level)
+    fork._branches = tuple(_node(part, level + 1) if part else None for part in parts)
+    fork._size = len(entries)
+    return fork
 
 
 def _framed(data: bytes) -> bytes:
