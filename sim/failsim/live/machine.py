@@ -102,8 +102,7 @@ class LiveMachine:
         """Return the registry as accessed by an operator or a resource's process, however started."""
         if by == OPERATOR:
             return RegistryProxy(self, self._system)
-        if by not in self.applications:
-            self.start_process(by)
+        self.start_process(by)
         return RegistryProxy(self, self.applications[by])
 
     @property

@@ -65,8 +65,7 @@ class ForkServer:
         """Fork a worker that runs the module's `main(connection, *arguments)`. Return its pid and connection."""
         connection = self._send_command(_FORK)
         connection.send((module, arguments))
-        (pid,) = ask(connection, "pid")
-        return pid, connection
+        return ask(connection, "pid"), connection
 
     def kill(self, pid: int) -> None:
         """Send SIGKILL to a worker and wait until it is reaped."""
@@ -94,8 +93,7 @@ class Worker:
 
     def ask(self, *request: object) -> Any:
         """Send a request and return the reply. Raises Win32Error, WorkerGoneError."""
-        self.tell(*request)
-        return self.wait_for_reply()
+        return ask(self.connection, *request)
 
     def tell(self, *request: object) -> None:
         """Send a request without waiting for the reply. Raises WorkerGoneError."""
@@ -228,7 +226,7 @@ def _work(connection: Connection) -> None:
     try:
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
         module, arguments = connection.recv()
-        serve_request(connection, lambda _: (os.getpid(),))
+        serve_request(connection, lambda _: os.getpid())
         with contextlib.suppress(EOFError, OSError, WorkerGoneError):
             importlib.import_module(module).main(connection, *arguments)
         status = 0

@@ -67,23 +67,24 @@ class WineRegistry:
 
     # --- built-in keys ------------------------------------------------------------------------------------
 
-    def _share(self, key: KeyPath) -> None:
-        """Make the key and its ancestors visible, and record the built-in contents of those that Wine has."""
+    def _list_hidden(self, key: KeyPath) -> Iterator[KeyPath]:
+        """Yield the hidden built-in keys on the path, from the top. Share each before you ask for the next."""
         for depth in range(1, len(key) + 1):
             parent, child = KeyPath(key.names[: depth - 1]), KeyPath(key.names[:depth])
             if child.folded[-1] not in self._shared[parent].keys:
                 return  # not built in, so neither is any key below it
             if child not in self._shared:
-                self._shared[child] = BuiltinNames(self._agent, child)
+                yield child
+
+    def _share(self, key: KeyPath) -> None:
+        """Make the key and its ancestors visible, and record the built-in contents of those that Wine has."""
+        for hidden in self._list_hidden(key):
+            self._shared[hidden] = BuiltinNames(self._agent, hidden)
 
     def _require_visible(self, key: KeyPath) -> KeyPath:
         """Return the key, or raise Win32Error FILE_NOT_FOUND if it is a hidden built-in key."""
-        for depth in range(1, len(key) + 1):
-            parent, child = KeyPath(key.names[: depth - 1]), KeyPath(key.names[:depth])
-            if child.folded[-1] not in self._shared[parent].keys:
-                break
-            if child not in self._shared:
-                raise Win32Error(Win32.FILE_NOT_FOUND, key.hklm)
+        if any(self._list_hidden(key)):
+            raise Win32Error(Win32.FILE_NOT_FOUND, key.hklm)
         return key
 
     # --- reading ------------------------------------------------------------------------------------------
