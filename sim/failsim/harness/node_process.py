@@ -19,7 +19,7 @@ from failsim.harness.session import Session, SimulationError
 from failsim.history import events
 from failsim.history.account import Location
 from failsim.history.events import Cell, cell
-from failsim.registry import KeyPath, KeyTree, Value, Win32
+from failsim.registry import EMPTY, KeyPath, KeyTree, Value, Win32
 from failsim.scenario.loading.registry_calls import RegistryCall
 from failsim.winreg.conversion import to_error
 from failsim.winreg.process import is_standard_library
@@ -126,8 +126,7 @@ class NodeProcess:
             self._seen[cell(key, name)] = self._get_value(key, name)
 
     def _get_value(self, key: KeyPath, name: str) -> Value | None:
-        tree = self.read(self.node, key)
-        return None if tree is None else tree.value(name)
+        return (self.read(self.node, key) or EMPTY).value(name)
 
     def write(self, request: RegistryCall) -> None:
         location, key, reread = find_caller(), request.target.key, False

@@ -130,9 +130,15 @@ def _replace(table: dict[str, Any], name: str, value: object) -> None:
     table[name] = value
 
 
+def get_package(module_globals: dict[str, Any]) -> str:
+    """Return the name of a module's top-level package."""
+    name: str = module_globals.get("__name__", "")
+    return name.partition(".")[0]
+
+
 def is_standard_library(module_globals: dict[str, Any]) -> bool:
     """The name alone does not decide: the user's `profile.py` or `secrets.py` must not get the real module."""
-    if module_globals.get("__name__", "").partition(".")[0] not in sys.stdlib_module_names:
+    if get_package(module_globals) not in sys.stdlib_module_names:
         return False
     file = module_globals.get("__file__")
     return file is None or Path(file).is_relative_to(Path(inspect.__file__).parent)

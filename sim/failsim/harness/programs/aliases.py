@@ -19,6 +19,11 @@ _dispatchers: dict[int, Any] = {}
 """By the `id` of the original, because a module's values may be unhashable."""
 
 
+def get_globals(module: object) -> dict[str, Any]:
+    """`vars` would load a lazy module."""
+    return object.__getattribute__(module, "__dict__") if issubclass(type(module), ModuleType) else {}
+
+
 def get_original(module: ModuleType, name: str) -> Any:
     """The harness may be imported while freezegun is active."""
     value = getattr(module, name)
@@ -61,8 +66,8 @@ class _Aliases:
             if self._searched.get(title) == id(module):
                 continue
             self._searched[title] = id(module)
-            if issubclass(type(module), ModuleType) and not title.startswith(("failsim.", "_pytest.")):
-                names = object.__getattribute__(module, "__dict__")  # `vars` would load a lazy module
+            if not title.startswith(("failsim.", "_pytest.")):
+                names = get_globals(module)
                 for name, value in names.copy().items():
                     if id(value) in _dispatchers:
                         self._names.append((names, name, value, _dispatchers[id(value)]))

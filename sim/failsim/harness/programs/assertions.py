@@ -5,10 +5,9 @@ from functools import lru_cache
 from importlib.machinery import SourceFileLoader
 from types import CodeType
 
-from failsim.harness.node_process import find_caller
+from failsim.harness.node_process import find_caller, is_installed
 from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, current
-from failsim.harness.programs.termination import Killed
 from failsim.history.notes import FAILED_ASSERT
 
 _get_code = SourceFileLoader.get_code
@@ -17,7 +16,7 @@ _get_code = SourceFileLoader.get_code
 def report_failure() -> None:
     if process := current():
         where = str(find_caller())
-        process.session.findings.add(FAILED_ASSERT, where, f"{where}: an assert failed in {process.name}.")
+        process.findings.add(FAILED_ASSERT, where, f"{where}: an assert failed in {process.name}.")
 
 
 @lru_cache(256)
@@ -36,6 +35,6 @@ def compile_program(source: bytes, path: str) -> CodeType:
 
 @replaces(SourceFileLoader, "get_code")
 def _load_code(_process: ProgramProcess, loader: SourceFileLoader, name: str) -> CodeType | None:
-    if loader.path.startswith(Killed.spared) or "-packages" in loader.path:
+    if is_installed(loader.path):
         return _get_code(loader, name)
     return compile_program(loader.get_data(loader.path), loader.path)

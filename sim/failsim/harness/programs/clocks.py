@@ -28,7 +28,7 @@ _READS_CLOCK = "reads the real clock"
 def warn_if_frozen(process: ProgramProcess) -> None:
     if is_frozen(time.monotonic):
         message = f"freezegun controls the clocks of {process.name}, so they ignore simulated time; remove freeze_time"
-        process.session.findings.add(RISKY_SETTING, "freezegun", message)
+        process.findings.add(RISKY_SETTING, "freezegun", message)
 
 
 def _sleep(process: ProgramProcess, seconds: float) -> None:

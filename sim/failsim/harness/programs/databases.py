@@ -65,7 +65,7 @@ def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *pa
         try:
             name = _RealCursor(connection).execute(f"select {match['name']}{unused}", *parameters).fetchall()[0][0]
         except sqlite3.Error:  # ATTACH also takes an identifier
-            if process.session.storage.has_folders and not re.fullmatch(rf"\w+|{_QUOTED}", match["name"].strip()):
+            if process.storage.has_folders and not re.fullmatch(rf"\w+|{_QUOTED}", match["name"].strip()):
                 process.refuse(
                     f"{find_caller()}: this form of ATTACH or VACUUM INTO is not simulated; pass the path as ?"
                 )
@@ -73,7 +73,7 @@ def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *pa
         audit(process, "sqlite3.connect", (name,))
         if isinstance(connection, _Connection) and isinstance(name, str) and not is_read_only_database(name):
             path = outside(os.path.realpath, parse_database_name(name))
-            if path in process.session.storage.journal.databases:  # not one in memory
+            if path in process.storage.journal.databases:  # not one in memory
                 connection.failsim_writable |= {path}
 
 
@@ -98,7 +98,7 @@ def _following_syncs(connection: Any, statement: str = "") -> Iterator[None]:
     if _CHANGES_ROWS.match(statement) and connection.in_transaction:  # it cannot commit, and reading the files is slow
         yield
         return
-    cache, writer = process.session.storage.cache, get_writer(process)
+    cache, writer = process.storage.cache, get_writer(process)
     level = connection.failsim_synchronous if writer else _FULL
     synced = [] if level == _OFF else [""]  # the suffixes of the files in which a change means a sync
     if level >= _FULL and cache.has_commits(file.path):  # the log does not cover an unsynced copy of the database
@@ -121,7 +121,7 @@ def _following_syncs(connection: Any, statement: str = "") -> Iterator[None]:
 
 def _report_point(process: ProgramProcess, connection: Any, *, is_extra: bool = False) -> None:
     """Report a commit as a crash point, with what a simulated crash cannot show (sqlite.org/pragma.html)."""
-    name, findings, mode = connection.failsim_file.name, process.session.findings, ""
+    name, findings, mode = connection.failsim_file.name, process.findings, ""
     if process.resource:
         with suppress(sqlite3.Error):  # another connection has locked the database
             mode = os.fsdecode(_RealCursor(connection).execute("pragma journal_mode").fetchall()[0][0]).upper()
@@ -197,7 +197,7 @@ def _follow(method: str) -> Callable[..., Any]:
             _follow_other_files(process, connection, *arguments)
         if process and process.outcome is None:
             for path in sorted(getattr(connection, "failsim_writable", ())):
-                outside(remember_again, process.session.storage, path)
+                outside(remember_again, process.storage, path)
         if not (file and file.mount and process):
             return function(*arguments, **keywords)
 
@@ -364,7 +364,7 @@ def closing_databases(process: ProgramProcess) -> Iterator[None]:
     writable = sorted({name for each in connections for name in each.failsim_writable})
     files = [file for each in connections if (file := each.failsim_file) and file.path in writable]
     groups = [[Path(file.path + suffix) for suffix in ("-wal", "-journal", "")] for file in files if file.mount]
-    journal, restored = process.session.storage.journal, Journal()
+    journal, restored = process.storage.journal, Journal()
     with Journal.unobserved():
         unfinished = (group for group in groups if group[0].exists() or group[1].exists())
         before = {path: path.read_bytes() for group in unfinished for path in group if path.exists()}

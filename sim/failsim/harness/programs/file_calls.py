@@ -65,7 +65,7 @@ class Place(NamedTuple):
 
 def locate(process: ProgramProcess, name: Any, *, creates: bool = False) -> Place:
     """Raises FileNotFoundError if the path is on a disk that the node cannot use."""
-    storage = process.session.storage
+    storage = process.storage
     if not isinstance(name, str | bytes | os.PathLike):
         return Place(name, name)
     text = os.fsdecode(name)
@@ -87,7 +87,7 @@ def can_use(process: ProgramProcess, mount: Mount) -> bool:
             f"{find_caller()}: {resource} uses a file on {mount.disk}, but does not depend on that disk, so it can "
             f"start before the disk is online, and run after it is offline. Add {mount.disk} to its 'depends_on'."
         )
-        process.session.findings.add(MISSING_DEPENDENCY, f"{resource}: {mount.disk}", message)
+        process.findings.add(MISSING_DEPENDENCY, f"{resource}: {mount.disk}", message)
     return is_online_on(cluster, mount.disk, process.node)
 
 
@@ -106,7 +106,7 @@ def _naming(*places: Place) -> Iterator[None]:
 def report_change(process: ProgramProcess, verb: str, target: str, *, is_extra: bool = False) -> None:
     """This is a crash point, at which the process can end. The verb is a part of its name, so it must not change."""
     if process.resource:
-        process.session.storage.on_change(process.resource, process.node, verb, target, is_extra)
+        process.storage.on_change(process.resource, process.node, verb, target, is_extra)
 
 
 def get_writer(process: ProgramProcess) -> Writer | None:
@@ -116,7 +116,7 @@ def get_writer(process: ProgramProcess) -> Writer | None:
 
 def _prepare_change(process: ProgramProcess, path: str, *, is_new: bool = False) -> None:
     """Call this before the contents of a shared file change."""
-    cache = process.session.storage.cache
+    cache = process.storage.cache
     if writer := get_writer(process):
         outside(cache.prepare_change, path, writer, is_new=is_new)
     else:
@@ -134,7 +134,7 @@ def _redirect(function: Callable[..., Any], process: ProgramProcess, *arguments:
     if not arguments and "path" not in keywords:
         return function(**keywords)
     place = locate(process, arguments[0] if arguments else keywords.pop("path"))
-    outside(restoring.claim_status, process.session.storage, place.path)
+    outside(restoring.claim_status, process.storage, place.path)
     with _naming(place):
         return function(place.path, *arguments[1:], **keywords)
 
@@ -148,7 +148,7 @@ def _measure_disk(function: Callable[..., Any], process: ProgramProcess, path: A
 def _read_status(function: Callable[..., Any], process: ProgramProcess, path: Any, **keywords: Any) -> os.stat_result:
     status = _redirect(function, process, path, **keywords)
     file = process.local(OpenFiles).get(path) if isinstance(path, int) else locate(process, path)
-    return process.session.storage.times.convert(status, process.now, is_shared=bool(file and file.mount))
+    return process.storage.times.convert(status, process.now, is_shared=bool(file and file.mount))
 
 
 def _set_times(
@@ -156,13 +156,13 @@ def _set_times(
 ) -> None:
     _redirect(function, process, path, times, **keywords)
     status = stat(locate(process, path).path, follow_symlinks=keywords.get("follow_symlinks", True))
-    process.session.storage.times.record(status, None if times or "ns" in keywords else process.now)
+    process.storage.times.record(status, None if times or "ns" in keywords else process.now)
 
 
 def date_change(process: ProgramProcess, file: Any, *, is_new: bool = False) -> None:
     """Give a real path or a descriptor the simulated time."""
     with suppress(OSError):  # it is removed
-        process.session.storage.times.record(stat(file), process.now, is_new=is_new)
+        process.storage.times.record(stat(file), process.now, is_new=is_new)
 
 
 def _date_folders(process: ProgramProcess, *entries: Place) -> None:
@@ -203,7 +203,7 @@ def _remove(function: Callable[..., None], process: ProgramProcess, path: Any, *
         function(place.path, **keywords)
     _date_folders(process, place)
     if place.mount:
-        process.session.storage.cache.forget(place.path)
+        process.storage.cache.forget(place.path)
         report_change(process, "removed", place.name)
 
 
@@ -215,14 +215,14 @@ def _rename(function: Callable[..., None], process: ProgramProcess, src: Any, ds
     if kind != "link" and (code := find_refusal(process, source.path, target.path, replaces=kind == "replace")):
         raise make_error(code, os.fspath(src), os.fspath(dst))
     # Only a copy reaches another volume (Microsoft, "MoveFileExW"). `shutil.move` makes one after this error.
-    if outside(process.session.storage.are_on_different_disks, os.fsdecode(source.path), os.fsdecode(target.path)):
+    if outside(process.storage.are_on_different_disks, os.fsdecode(source.path), os.fsdecode(target.path)):
         with _naming(source):
             os.lstat(source.path)  # a missing file has its own error
         raise make_error(17, os.fspath(src), os.fspath(dst))
     with _naming(source, target):
         function(source.path, target.path, **keywords)
     _date_folders(process, source, target)
-    cache = process.session.storage.cache
+    cache = process.storage.cache
     if target.mount:
         cache.rename(str(source.path), target.path, is_link=kind == "link")
     elif source.mount and kind != "link":
@@ -288,13 +288,13 @@ class _Listing:
 
 def _scan_folder(process: ProgramProcess, path: Any = ".") -> Any:
     place = locate(process, path)
-    outside(restoring.claim_listing, process.session.storage, place.path, has_sizes=True)
+    outside(restoring.claim_listing, process.storage, place.path, has_sizes=True)
     return _Listing(place) if isinstance(path, str | os.PathLike) else _scan(_like(path, place.path))
 
 
 def _list_folder(function: Callable[..., list[str]], process: ProgramProcess, path: Any = ".") -> list[str]:
     place = locate(process, path)
-    outside(restoring.claim_listing, process.session.storage, place.path)
+    outside(restoring.claim_listing, process.storage, place.path)
     return [_like(path, entry.name) for entry in _Listing(place)] if place.mount else function(_like(path, place.path))
 
 
@@ -454,13 +454,13 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
             check_log_read(process, file.path)
         return function(*arguments)
 
-    outside(restoring.remember_again, process.session.storage, file.path)
+    outside(restoring.remember_again, process.storage, file.path)
     if verb == "synced":  # a real sync would only take time
         check_sync(descriptor)
         _sync(process, file)
         return None
 
-    cache = process.session.storage.cache
+    cache = process.storage.cache
     if file.mount:
         _prepare_change(process, file.path)
     elif not file.writes_through:
@@ -482,7 +482,7 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
 
 def _sync(process: ProgramProcess, file: OpenFile) -> None:
     """Record that the file's data is on its disk."""
-    cache = process.session.storage.cache
+    cache = process.storage.cache
     if file.mount:
         outside(cache.sync, file.path)
     else:
@@ -510,9 +510,8 @@ _replace_all(os, _list_folder, "listdir")
 replace_everywhere(os, "fstat", lambda process, fd: _read_status(fstat, process, fd))
 _replace_all(os, _read_status, "stat", "lstat")
 _replace_all(os, _set_times, "utime")
-_replace_all(os, _redirect, "access", "chdir", "chmod")
+_replace_all(os, _redirect, "access", "chdir", "chmod", "readlink", "listxattr", "getxattr", "setxattr")
 _replace_all(os, _measure_disk, "statvfs")
-_replace_all(os, _redirect, "readlink", "listxattr", "getxattr", "setxattr")
 _replace_all(os, partial(_change_folder, "created"), "mkdir")
 _replace_all(os, partial(_change_folder, "removed"), "rmdir")
 _replace_all(os, _make_link, "symlink")

@@ -148,7 +148,7 @@ def _follow_test(event: str, paths: list[str]) -> None:
 
 def _refuse_unseen(process: ProgramProcess, event: str, name: str) -> None:
     """Refuse a change to a shared file that would have no crash point."""
-    is_database, is_shared = event == "sqlite3.connect", process.session.storage.is_shared
+    is_database, is_shared = event == "sqlite3.connect", process.storage.is_shared
     name = parse_database_name(name) if is_database else name
     normalize = _normalize_link if event in _ON_LINKS else _normalize
     if not outside(is_shared, name):
@@ -167,7 +167,7 @@ def _follow_program(process: ProgramProcess, event: str, arguments: tuple[Any, .
         # A folder must be back before its files are listed, and a file can change through its new link.
         _prepare(process, outside(_normalize_link, arguments[0]), os.O_WRONLY)
     targets = outside(lambda: list(_list_targets(event, arguments)))
-    if process.session.storage.has_folders and any(flags & WRITES for _, flags in targets):
+    if process.storage.has_folders and any(flags & WRITES for _, flags in targets):
         names = arguments[1:2] if event == "os.symlink" else arguments[: 2 if event in _COPIES else 1]
         for name in names:
             _refuse_unseen(process, event, os.fsdecode(name))
@@ -179,7 +179,7 @@ def _follow_program(process: ProgramProcess, event: str, arguments: tuple[Any, .
             local_files.note_rename(process, source, target)
         return
     if event == "sqlite3.connect" and targets:
-        process.session.storage.journal.databases.add(targets[0][0])
+        process.storage.journal.databases.add(targets[0][0])
     for path, flags in targets:
         version = get_version(path)
         if version and (flags & os.O_EXCL or (version[0] and _is_read(flags))):
@@ -195,11 +195,11 @@ def _is_read(flags: int) -> bool:
 def _prepare(process: ProgramProcess, path: str, flags: int) -> None:
     """Give the program the file without another simulation's change, and make sure that its own can be undone."""
     report_foreign_code()
-    storage = process.session.storage
+    storage = process.storage
     outside(restoring.claim, storage, path, is_read=_is_read(flags))
     if _is_read(flags) and outside(restoring.is_held_elsewhere, storage, path):
         message = f"{find_caller()}: another simulation has changed {path}, which is still open. Close both first."
-        process.session.findings.add(LEAKED_STATE, path, message)
+        process.findings.add(LEAKED_STATE, path, message)
     if flags & WRITES:
         outside(storage.journal.remember, path)
 
@@ -215,7 +215,7 @@ def _watch(exists: Any) -> Any:
     def test(path: Any, **keywords: Any) -> Any:
         process = current()
         if process:
-            outside(restoring.claim_status, process.session.storage, path)
+            outside(restoring.claim_status, process.storage, path)
         is_found = exists(path, **keywords)
         if is_found and process and is_programs(sys._getframe(1)) and not isinstance(path, int):
             real_path = outside(_normalize, path)

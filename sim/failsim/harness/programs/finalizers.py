@@ -22,7 +22,7 @@ from logging import Logger, LogRecord
 from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
-from failsim.harness.programs.imports import get_globals
+from failsim.harness.programs.aliases import get_globals
 from failsim.harness.programs.ownership import Objects
 from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, current, outside
@@ -40,7 +40,7 @@ _disposing: list[int] = []
 def check_change() -> None:
     """Call this before a real change, such as to a file. It raises an error in what an ended process has left."""
     process = current()
-    if get_ident() in _disposing or (process and process.session.storage.has_ended):
+    if get_ident() in _disposing or (process and process.storage.has_ended):
         raise OSError("the simulated process has ended")
 
 

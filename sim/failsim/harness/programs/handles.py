@@ -16,6 +16,7 @@ from weakref import WeakKeyDictionary
 from failsim.harness.programs.finalizers import collect_remains
 from failsim.harness.programs.process import ProgramProcess, current
 from failsim.harness.programs.windows import PASSED_THROUGH, is_private
+from failsim.winreg.process import get_package
 
 EVENTS = {"socket.bind", "fcntl.flock", "fcntl.lockf", "msvcrt.locking"}
 _open = open
@@ -86,7 +87,7 @@ def _is_for_program() -> bool:
     for frame, _ in walk_stack(sys._getframe()):
         if is_private(frame):
             return True
-        if frame.f_globals.get("__name__", "").partition(".")[0] not in PASSED_THROUGH:
+        if get_package(frame.f_globals) not in PASSED_THROUGH:
             break
     return False
 

@@ -29,6 +29,7 @@ from typing import Any
 
 from failsim.harness.node_process import is_installed
 from failsim.harness.programs import msvcrt
+from failsim.harness.programs.aliases import get_globals
 from failsim.harness.programs.process import OWNER, ProgramProcess, current
 from failsim.harness.programs.state import Globals
 from failsim.harness.programs.termination import Killed
@@ -42,11 +43,6 @@ _ALWAYS_PRIVATE = ("schedule",)
 
 _copies: defaultdict[str, list[tuple[ModuleType, str]]] = defaultdict(list)
 """By the name of a stand-in, the globals into which libraries have imported it."""
-
-
-def get_globals(module: object) -> dict[str, Any]:
-    """`vars` would load a lazy module."""
-    return object.__getattribute__(module, "__dict__") if issubclass(type(module), ModuleType) else {}
 
 
 def _is_users(spec: ModuleSpec | None) -> bool:

@@ -75,7 +75,7 @@ class ProgramCode:
         try:
             yield
         finally:
-            outside(self.process.session.storage.journal.note_run)
+            outside(self.process.storage.journal.note_run)
 
     def _run(self) -> None:
         process = self.process

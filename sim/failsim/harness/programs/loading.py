@@ -19,6 +19,7 @@ from failsim.harness.programs.state import isolate
 from failsim.harness.programs.windows import is_programs
 from failsim.harness.pywin32.libraries import redirect_libraries
 from failsim.harness.pywin32.win32serviceutil import ServiceFramework, host_service
+from failsim.winreg.process import get_package
 
 _TARGETS = "pass the path of a script, the name of a module on sys.path, or 'module:callable'"
 
@@ -65,7 +66,7 @@ def run_main(process: ProgramProcess) -> None:
         process.refuse(f"{where}: {error}; {remedy} pass stand_ins={{{error.name!r}: Mock()}}")
     except Exception as error:
         *_, (innermost, _) = traceback.walk_tb(error.__traceback__)
-        package = innermost.f_globals.get("__name__", "").partition(".")[0]
+        package = get_package(innermost.f_globals)
         if isinstance(error, ImportError) and error.name == "six.moves":
             error.add_note("Note: for winreg, pass stand_ins={'six.moves.winreg': failsim.winreg}.")
         elif package == "ctypes":

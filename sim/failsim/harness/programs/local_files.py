@@ -78,7 +78,7 @@ def note_rename(process: ProgramProcess, source: str, target: str) -> None:
     file = _find_file(process.session, source)
     note_write(process, source, os.O_WRONLY)
     note_write(process, target, os.O_WRONLY | os.O_TRUNC)
-    if not outside(process.session.storage.is_shared, source):
+    if not outside(process.storage.is_shared, source):
         writers = file.writers | {process.node}
         _files[process.session][target] = _File(target, file.is_log, process.node, _get_data_version(source), writers)
 
@@ -98,10 +98,10 @@ def forget(path: str) -> None:
 
 
 def check_read(process: ProgramProcess, path: str) -> None:
-    findings, writers = process.session.findings, _find_file(process.session, path).writers
+    findings, writers = process.findings, _find_file(process.session, path).writers
     writer = min(writers - {process.node, _EARLIER_SIMULATION}, default=None)
-    if writer and not outside(process.session.storage.is_shared, path):
-        path = outside(process.session.storage.find_windows_name, path) or path
+    if writer and not outside(process.storage.is_shared, path):
+        path = outside(process.storage.find_windows_name, path) or path
         message = (
             f"{find_caller()}: {process.node} reads {path}, which {writer} wrote. A local file does not move with "
             f"the role, so in production, {process.node} would not see that write. "

@@ -30,6 +30,7 @@ from typing import Any
 from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.programs.windows import PASSED_THROUGH, is_programs
 from failsim.harness.storage.folders import Mount
+from failsim.winreg.process import get_package
 
 IS_SIMULATED = sys.platform != "win32"
 
@@ -91,7 +92,7 @@ def list_handles(process: ProgramProcess, status: os.stat_result) -> Iterator[Op
 def _is_own_call(caller: FrameType) -> bool:
     """Libraries see the real system, and may have chosen a call that works only there. So may `tempfile`."""
     for frame, _ in walk_stack(caller):
-        package = frame.f_globals.get("__name__", "").partition(".")[0]
+        package = get_package(frame.f_globals)
         if package == "tempfile" or package not in PASSED_THROUGH:
             return package != "tempfile" and is_programs(frame)
     return False

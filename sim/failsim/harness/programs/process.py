@@ -31,6 +31,7 @@ from failsim.harness.session import Session, SimulationError
 from failsim.history.notes import LEAKED_STATE
 from failsim.registry import KeyPath
 from failsim.scenario.times import MAX_TIME
+from failsim.winreg.process import get_package
 
 State = TypeVar("State")
 
@@ -75,14 +76,14 @@ def report_foreign_code() -> str:
         if OWNER in frame.f_globals and frame.f_globals[OWNER]() is not process:
             code = frame.f_code
         elif code:
-            package = frame.f_globals.get("__name__", "").partition(".")[0]
+            package = get_package(frame.f_globals)
             library = "LIBRARY" if package in (*sys.stdlib_module_names, "__main__", "failsim") else repr(package)
             where = f"{Path(code.co_filename).name}:{code.co_firstlineno}"
             message = (
                 f"{where}: {code.co_name} belongs to another process, but runs on {process.node}, because failsim "
                 f"shares libraries between processes. Pass private=[{library}] to the Program."
             )
-            process.session.findings.add(LEAKED_STATE, where, message)
+            process.findings.add(LEAKED_STATE, where, message)
             return message
     return ""
 
@@ -130,6 +131,7 @@ class ProgramProcess:
 
     def __init__(self, program: Program, session: Session, node: str, resource: str | None, seed: str) -> None:
         self.program, self.session, self.node, self.resource = program, session, node, resource
+        self.storage, self.findings = session.storage, session.findings
         self.name = f"the application of {resource}" if resource else str(program.target)
         self.system = _System(session, node, application=resource, is_program=True)
         self.initial_uptime = session.uptimes[node]

@@ -59,7 +59,7 @@ class Lock:
 
     def _wait_for_signal(self, process: ProgramProcess) -> None:
         """Warn while the wait is open, because the test or the process can end before it counts as a deadlock."""
-        notes, where, start = process.session.findings.notes, str(find_caller()), process.now
+        notes, where, start = process.findings.notes, str(find_caller()), process.now
         message = (
             f"{where}: {process.name} waits for a lock that the same thread holds. This is a deadlock unless another "
             f"thread releases the lock. To find out, let it run for {_SIGNAL_SECONDS} more seconds."

@@ -21,6 +21,7 @@ from failsim.harness.programs.patches import replace, replaces
 from failsim.harness.programs.process import current
 from failsim.harness.programs.real_effects import is_users
 from failsim.harness.pywin32.modules import get_process, refuse
+from failsim.winreg.process import get_package
 
 SIGBREAK = 21
 _BUILDS = {
@@ -45,12 +46,12 @@ def is_programs(frame: FrameType) -> bool:
     if process is None:
         return False
     package = str(process.program.target).replace(":", ".").partition(".")[0]
-    return is_users(frame) or frame.f_globals.get("__name__", "").partition(".")[0] in (package, "__main__")
+    return is_users(frame) or get_package(frame.f_globals) in (package, "__main__")
 
 
 def is_private(frame: FrameType) -> bool:
     """Return whether this code ends with its process: the program's own, or that of a `private` library."""
-    process, package = current(), frame.f_globals.get("__name__", "").partition(".")[0]
+    process, package = current(), get_package(frame.f_globals)
     return is_programs(frame) or bool(process and package in process.program.private)
 
 

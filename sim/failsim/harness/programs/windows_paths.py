@@ -20,7 +20,7 @@ from failsim.harness.storage.folders import WINDOWS_PATH
 
 def _is_windows_path(process: ProgramProcess, path: object) -> bool:
     text = os.fspath(path) if isinstance(path, os.PathLike) else path
-    return process.session.storage.has_folders and isinstance(text, str) and bool(WINDOWS_PATH.match(text))
+    return process.storage.has_folders and isinstance(text, str) and bool(WINDOWS_PATH.match(text))
 
 
 def _apply(name: str, usual: Callable[..., Any], process: ProgramProcess, *paths: Any, **keywords: Any) -> Any:

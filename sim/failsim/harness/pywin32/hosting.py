@@ -27,7 +27,7 @@ class Host:
         if code and self._is_stopping:
             process = get_process()
             message = f"{process.name} stopped on {process.node} with the error {code!r}"
-            process.session.findings.add(ABNORMAL_EXIT, process.name, message)
+            process.findings.add(ABNORMAL_EXIT, process.name, message)
 
     def run(self, service_class: Any, *arguments: str) -> None:
         process = get_process()

@@ -117,5 +117,4 @@ class WriteCache:
 
     def take(self, boots: Collection[Boot]) -> dict[str, bytes]:
         """Return the contents to which files return if these systems lose power."""
-        lost = [path for path, (writer, _) in self._synced.items() if writer.boot in boots]
-        return {path: self._synced.pop(path)[1] for path in lost}
+        return {path: self._synced.pop(path)[1] for path in self.list_unsynced(boots)}
