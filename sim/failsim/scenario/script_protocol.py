@@ -293,6 +293,20 @@ def relocate_request(asked: ShellRequest, caller: Location) -> ShellRequest:
     return asked
 
 
+def attribute_request(asked: ShellRequest, line: int, label: str, node: str) -> ShellRequest:
+    """A nested shell's request, with the line and label of the command that started it. `node`: where it runs."""
+    match asked:
+        case Execute():
+            return replace(asked, label=label, node=asked.node or node)
+        case Query():
+            return replace(asked, node=asked.node or node)
+        case Print():
+            return replace(asked, label=label)
+        case Skipped():
+            return replace(asked, line=line)
+    return asked
+
+
 NOT_FOUND_ERROR = "ERROR_FILE_NOT_FOUND"
 """The error for a missing registry key or value."""
 

@@ -44,6 +44,7 @@ from failsim.scenario.script_protocol import (
     ScriptEnd,
     ShellRequest,
     Skipped,
+    attribute_request,
     relocate_request,
 )
 from failsim.scripts import private_properties, questions
@@ -440,20 +441,13 @@ class BatchInterpreter(BatchState):
                     self.write(output, self.out)
                 self.answer = Answer()
                 return None
-            case Print():
-                return replace(request, label=label)
             case Execute(command=command) if rollbacks.decide_change(self, command, command.text, self.inner_line):
                 # The nested script decides how it continues, and with which exit code.
                 self.answer = Answer(1, Win32.ACCESS_DENIED.title, "The command is assumed to fail.")
                 return None
             case Execute():
                 self.failed = self.failed and is_read_only(request.command)
-                return replace(request, label=label, node=request.node or self.node)
-            case Query():
-                return replace(request, node=request.node or self.node)
-            case Skipped():
-                return replace(request, line=self.inner_line)
-        return request
+        return attribute_request(request, self.inner_line, label, self.node)
 
     def _finish_inner(self, machine: NestedShell, end: ScriptEnd) -> None:
         """Take the exit code and the output of a nested shell."""

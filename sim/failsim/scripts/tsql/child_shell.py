@@ -49,16 +49,8 @@ class ChildShell:
         """Return the next request; None at the end."""
         request = self.machine.resume(answer if self.has_started else None)
         self.has_started = True
+        if isinstance(request, protocol.ScriptEnd):
+            return None
         line = self.step.called_at or self.step.line
-        match request := protocol.relocate_request(request, locate(self.step)):
-            case protocol.ScriptEnd():
-                return None
-            case protocol.Execute():
-                return replace(request, label=f"line {line}", node=request.node or self.node)
-            case protocol.Query():
-                return replace(request, node=request.node or self.node)
-            case protocol.Print():
-                return replace(request, label=f"line {line}")
-            case protocol.Skipped():
-                return replace(request, line=line)
-        return request
+        request = protocol.relocate_request(request, locate(self.step))
+        return protocol.attribute_request(request, line, f"line {line}", self.node)
