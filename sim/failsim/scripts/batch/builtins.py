@@ -33,6 +33,7 @@ from failsim.scripts.batch.state import (
     BatchState,
     CommandTask,
     LoopVariables,
+    ScriptFrame,
     UnknownStatus,
     explain_unknown_value,
     file_name,
@@ -214,10 +215,12 @@ def _endlocal(shell: BatchState, *_: object) -> None:
 # --- jumps and calls ------------------------------------------------------------------------------------------
 
 
-def _find_label(lines: tuple[str, ...], label: str, after: int) -> int | None:
+def _find_label(script: ScriptFrame, label: str) -> int | None:
     """Return the index of the next line with this label, wrapping around to the start."""
-    places = [at for at, line in enumerate(lines) if line.lstrip(BLANK).startswith(":") and parse_label(line) == label]
-    later = [at for at in places if at >= after]
+    places = [
+        at for at, line in enumerate(script.lines) if line.lstrip(BLANK).startswith(":") and parse_label(line) == label
+    ]
+    later = [at for at in places if at >= script.at]
     return min(later or places, default=None)
 
 
@@ -231,7 +234,7 @@ def _goto(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
         shell.leave(script)
         return None
 
-    at = _find_label(script.lines, label, script.at)
+    at = _find_label(script, label)
     if at is None and len(shell.frames) > 1:
         shell.miss_current(Reason(f"label ':{label}' not found", "correct the label name"))
         return _exit(shell, "/b 1", line)
@@ -265,7 +268,7 @@ def _call(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
 
     if rest.startswith(":") and script is not None:
         label = parse_label(words[0])
-        at = len(script.lines) if label == "eof" else _find_label(script.lines, label, script.at)
+        at = len(script.lines) if label == "eof" else _find_label(script, label)
         if at is None:
             shell.status = 1
             shell.miss_current(Reason(f"label ':{label}' not found", "correct the label name"))
@@ -371,7 +374,6 @@ def run_if(shell: BatchState, node: If, letters: LoopVariables) -> ShellRequest 
 def _evaluate_condition(shell: BatchState, test: IfCondition, left: str, right: str) -> bool | str:
     """Evaluate a condition. If the result is unknown, return the placeholder that it depends on."""
     value = (shell.look(decode_assumed(left)) or "") if test.what == "defined" else ""
-    status = shell.status.mark if isinstance(shell.status, UnknownStatus) else str(shell.status)
     if UNKNOWN.search(left + right + value) or any(_is_end_of_date(shell, text) for text in (left, right, value)):
         return skipped.find_placeholder(shell, left, right, value)
     match test.what:
@@ -381,8 +383,9 @@ def _evaluate_condition(shell: BatchState, test: IfCondition, left: str, right: 
             return bool(value)
         case "errorlevel":
             shell.consult_status()
-            number = arithmetic.parse_integer(status)
-            return status if number is None else number >= (arithmetic.parse_integer(left) or 0)
+            if isinstance(shell.status, UnknownStatus):
+                return shell.status.mark
+            return shell.status >= (arithmetic.parse_integer(left) or 0)
         case "cmdextversion":
             return (arithmetic.parse_integer(left) or 0) <= 2
 

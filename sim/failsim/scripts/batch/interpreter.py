@@ -399,7 +399,7 @@ class BatchInterpreter(BatchState):
             report = Skipped(line, text.strip(), _explain_no_arguments(text), script.location(line))
             has_default = expansion.has_default(text, script.lines)
             if expansion.needs_arguments(text) and not has_default:
-                self.waiting = (*self.waiting, report)
+                self.waiting += (report,)
                 # The empty argument keeps later lines from being reported too.
                 self.stack[-1] = replace(script, at=after, arguments=(*script.arguments, ""))
                 self.pending_report = None
@@ -453,7 +453,7 @@ class BatchInterpreter(BatchState):
         """Take the exit code and the output of a nested shell."""
         if not end.accounted:
             entry = Entry(Status.UNRESOLVED, self.location(self.inner_line), "powershell", UNACCOUNTED)
-            self.waiting = (*self.waiting, Note(entry))
+            self.waiting += (Note(entry),)
         # `powershell -Command` exits with 1 if its last command has failed, but `-File` does not (as recorded in 7).
         status = end.status or int(end.last_failed and not self.inner_file)
         self.inner, self.answer, self.status = None, Answer(), status

@@ -148,15 +148,15 @@ def loop_over_text(shell: BatchState, loop: For, text: str, letters: LoopVariabl
 def _list_line_rounds(shell: BatchState, loop: For, text: str) -> Iterator[Rounds | None]:
     """Yield the rounds of each line. A stored value is part of one line; other unknown text has any number."""
     options = loop.options.strip().strip('"')
-    skip = re.search(r"skip=(\d+)", options, re.IGNORECASE)
-    comment = re.search(r"eol=(.)", options, re.IGNORECASE)
-    wanted = re.search(r"tokens=([\d,*-]+)", options, re.IGNORECASE)
-    delimiters = re.search(r"delims=(.*)", options, re.IGNORECASE)
 
-    skipped_lines = int(skip[1]) if skip else 0
-    comment_char = comment[1] if comment else ";"
-    tokens = wanted[1] if wanted else "1"
-    delims = re.split(_NEXT_OPTION, delimiters[1], flags=re.IGNORECASE)[0] if delimiters else " \t"
+    def option(pattern: str, default: str) -> str:
+        found = re.search(pattern, options, re.IGNORECASE)
+        return found[1] if found else default
+
+    skipped_lines = int(option(r"skip=(\d+)", "0"))
+    comment_char = option(r"eol=(.)", ";")
+    tokens = option(r"tokens=([\d,*-]+)", "1")
+    delims = re.split(_NEXT_OPTION, option(r"delims=(.*)", " \t"), flags=re.IGNORECASE)[0]
     count = len(_parse_token_numbers(tokens))  # of loop variables
     if tokens.endswith("*"):
         count += 1  # one more gets the rest of the line
@@ -227,9 +227,6 @@ def _select_tokens(line: str, tokens: str, delims: str) -> list[str] | None:
     has_token = any(0 < number <= len(spans) for number in picked)
     if tokens.endswith("*"):
         next_field = picked[-1] if picked else 0
-        rest = ""
-        if next_field < len(spans):
-            start, _ = spans[next_field]
-            rest = line[start:]
+        rest = line[spans[next_field][0] :] if next_field < len(spans) else ""
         return [*values, rest] if has_token or rest else None
     return values if has_token else None

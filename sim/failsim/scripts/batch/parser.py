@@ -387,14 +387,11 @@ class _Parser:
         if self.is_at_line_end():
             raise BatchSyntaxError("expected a command after the 'if' condition")
 
-        if self.peek() != "(":
-            return If(test, self.parse_chain(in_block), None, line, order)
-        then = self.parse_block(in_block)
-        self.skip(" \t")
-        if self.peek_word() != "else":
-            return If(test, self.parse_chain(in_block, first=then), None, line, order)
+        block = self.parse_block(in_block) if self.peek() == "(" else None
+        if block is None or self.peek_word() != "else":
+            return If(test, self.parse_chain(in_block, first=block), None, line, order)
         self.at += len("else")
-        return If(test, then, self.parse_chain(in_block), line, order)
+        return If(test, block, self.parse_chain(in_block), line, order)
 
     def parse_comparison(self, negated: bool, folded: bool) -> IfCondition:
         left = self.read_operand()

@@ -33,7 +33,7 @@ _CALCULATED = re.compile(r"(\w+)\s*[-+*/%&^|<>]*=")
 def find_placeholder(shell: BatchState, *texts: str) -> str:
     """Return a placeholder for the first unknown or assumed value in the texts; empty if there is none."""
     mark = unknowns.DOUBTFUL.search("".join(texts))
-    return "" if mark is None else unknowns.unknown(unknowns.decode_placeholder_index(mark[0]))
+    return "" if mark is None else unknowns.without_identity(mark[0])
 
 
 def skip_branch(shell: BatchState, mark: str, *nodes: Node | None) -> None:
@@ -48,18 +48,12 @@ def skip_branch(shell: BatchState, mark: str, *nodes: Node | None) -> None:
             # `if "%HOUR:~0,1%"==" " set HOUR=0%HOUR:~1,1%`: HOUR is an assumed value either way.
             is_assumed = unknowns.is_only_assumed(text[assignment.end() :])
             if not (is_assumed and unknowns.is_only_assumed(shell.look(assignment[1]) or "")):
-                for name in list_assigned_names(text):
+                names = _CALCULATED.findall(text) if "/a" in assignment[0].lower() else [assignment[1]]
+                for name in names:
                     shell.set(name, unknown_value)
         elif may_change_or_jump(shell, text):
             report = Skipped(line, unknowns.format_with_unknowns(text), reason, shell.location(line))
-            shell.waiting = (*shell.waiting, report)
-
-
-def list_assigned_names(text: str) -> list[str]:
-    """Return the variables that a command sets; none if it is not `set`."""
-    if (assignment := _SETS.match(text)) is None:
-        return []
-    return _CALCULATED.findall(text) if "/a" in assignment[0].lower() else [assignment[1]]
+            shell.waiting += (report,)
 
 
 def _list_simple_commands(*nodes: Node | None) -> list[tuple[int, str]]:
@@ -77,13 +71,10 @@ def may_change_or_jump(shell: BatchState, text: str) -> bool:
 
 
 def _is_change(shell: BatchState, text: str) -> bool:
-    """Whether a command is a program that can change something."""
-    return is_program(text) and side_effects.can_program_change_state(shell, text)
-
-
-def is_program(text: str) -> bool:
-    """Built-in commands and `D:` are not programs."""
-    return bool(text) and not (BUILTIN_NAME.match(text) or DRIVE.fullmatch(unknowns.decode_assumed(text)))
+    """Whether a command is a program that can change something. Built-in commands and `D:` are not programs."""
+    if not text or BUILTIN_NAME.match(text) or DRIVE.fullmatch(unknowns.decode_assumed(text)):
+        return False
+    return side_effects.can_program_change_state(shell, text)
 
 
 def _unexpanded(line: str) -> str:

@@ -708,7 +708,7 @@ class BatchState:
         self._drop_task(script, why, failed=True)
         self.replace_frame(replace(script, at=len(script.lines)))
         if unreached_change is not None:
-            self.waiting = (*self.waiting, unreached_change)
+            self.waiting += (unreached_change,)
 
     def loop_over(
         self, loop: For, rounds: tuple[LoopVariables, ...], letters: LoopVariables, is_open: bool = False

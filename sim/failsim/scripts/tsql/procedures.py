@@ -26,12 +26,10 @@ from failsim.windows.known_keys import HIDDEN_DATA
 
 _REGISTRY = re.compile(r"xp_(instance_)?reg(read|write|deletevalue|deletekey|addmultistring|removemultistring)")
 _ARGUMENTS = {
-    "read": ("rootkey", "key", "value_name", "value"),
+    **dict.fromkeys(("read", "addmultistring", "removemultistring"), ("rootkey", "key", "value_name", "value")),
     "write": ("rootkey", "key", "value_name", "type", "value"),
     "deletevalue": ("rootkey", "key", "value_name"),
     "deletekey": ("rootkey", "key"),
-    "addmultistring": ("rootkey", "key", "value_name", "value"),
-    "removemultistring": ("rootkey", "key", "value_name", "value"),
 }
 _AGENT = "sp_set_sqlagent_properties"
 _AGENT_SETTINGS = {
