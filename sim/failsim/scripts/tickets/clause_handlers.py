@@ -21,7 +21,7 @@ from failsim.scripts.tickets.cluster_actions import (
     parse_wait,
 )
 from failsim.scripts.tickets.command_text import is_performed_by
-from failsim.scripts.tickets.context import COMMON_NOUN, TicketContext
+from failsim.scripts.tickets.context import COMMON_NOUN, LineHandler, TicketContext
 from failsim.scripts.tickets.current_node import NodeTracker
 from failsim.scripts.tickets.document.attachments import REG_FILE_NAME
 from failsim.scripts.tickets.document.layout import CODE
@@ -83,12 +83,11 @@ _STARTS = re.compile_nocase(r"\b(?:start|online|up|resume|back|again)\b")
 _TYPE_IT = re.compile_nocase(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*")
 
 
-class ClauseHandler:
+class ClauseHandler(LineHandler):
     """Handler for clauses. Remembers the last `role`, `.reg` `file` and checkpointed key (`replicated`)."""
 
     def __init__(self, notes: TicketContext, placing: NodeTracker, file: str) -> None:
-        self.context, self.page, self.names = notes, notes.page, notes.names
-        self.notes = notes  # the released name of `context`
+        super().__init__(notes)
         self.placing = placing
         self.sql = SqlToolHandler(notes, placing)
         self.role: tuple[Entity, ...] = ()

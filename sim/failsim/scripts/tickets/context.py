@@ -442,6 +442,14 @@ class TicketContext:
     leave, spare = report_line, skip_contingency
 
 
+class LineHandler:
+    """Base of the handlers, which share one context."""
+
+    def __init__(self, notes: TicketContext) -> None:
+        self.context, self.page, self.names = notes, notes.page, notes.names
+        self.notes = notes  # the released name of `context`
+
+
 def _may_be_hexadecimal(number: str, page: TicketLayout, at: int) -> bool:
     """Return whether the ticket mentions hexadecimal and this line does not mark the number as decimal."""
     line = page.at(at)

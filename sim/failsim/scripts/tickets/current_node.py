@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from failsim.scripts.tickets.cluster_actions import is_unconditional
-from failsim.scripts.tickets.context import TicketContext
+from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.entities import tokenize
 from failsim.scripts.tickets.items import select_commands
 from failsim.scripts.tickets.node_mentions import ANY, OTHER, find_target_nodes, is_location_only
@@ -39,12 +39,11 @@ _AGAIN = re.compile_nocase(
 _REMAINING = re.compile_nocase(r"\b(?:other|remaining)\b")
 
 
-class NodeTracker:
+class NodeTracker(LineHandler):
     """Tracker of the current node. `meant`: the nodes mentioned last, to which `that node` refers."""
 
     def __init__(self, notes: TicketContext) -> None:
-        self.context, self.page, self.names = notes, notes.page, notes.names
-        self.notes = notes  # the released name of `context`
+        super().__init__(notes)
         self.meant: tuple[str, ...] = ()
 
     def place(self, sentence: str) -> bool:

@@ -21,7 +21,7 @@ from failsim.scripts.tickets.clauses import split_clauses, strip_inner_periods
 from failsim.scripts.tickets.cluster_actions import has_cluster_action, is_repeated_below, parse_actions
 from failsim.scripts.tickets.command_text import is_performed_by
 from failsim.scripts.tickets.commentary_classifier import find_set_value_names
-from failsim.scripts.tickets.context import CONTINGENCY_TAG, UNSURE, TicketContext
+from failsim.scripts.tickets.context import CONTINGENCY_TAG, UNSURE, LineHandler, TicketContext
 from failsim.scripts.tickets.contingency import NOT_ONLINE, UNDOING, find_end_of_steps, is_failed_start, split_condition
 from failsim.scripts.tickets.current_node import NodeTracker
 from failsim.scripts.tickets.document.boilerplate import is_boilerplate
@@ -201,7 +201,7 @@ def _negate(claim: Precondition) -> tuple[Precondition]:
     return (replace(claim, denied=not claim.denied),)
 
 
-class SentenceHandler:
+class SentenceHandler(LineHandler):
     """Handler for sentences. `placing` tracks the current node, and `clauses` handles clauses without a command.
 
     `plan_end`: the line after the contingency plan. `is_descriptive`: the section is headed Symptoms or Cause.
@@ -210,8 +210,8 @@ class SentenceHandler:
     """
 
     def __init__(self, notes: TicketContext, placing: NodeTracker, steps: ClauseHandler) -> None:
-        self.context, self.page, self.names = notes, notes.page, notes.names
-        self.notes, self.steps = notes, steps  # the released names of `context` and `clauses`
+        super().__init__(notes)
+        self.steps = steps  # the released name of `clauses`
         self.placing, self.clauses = placing, steps
         self.plan_end = self.introduces = self.steps_end = 0
         self.is_descriptive = self.is_backout = False

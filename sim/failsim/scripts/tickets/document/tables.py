@@ -1,7 +1,7 @@
 """Handling of tables in a ticket: steps with their nodes, values with their new data, and form fields."""
 
 from failsim.scripts.tickets.clause_handlers import ClauseHandler
-from failsim.scripts.tickets.context import TicketContext
+from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.contingency import ContingencyPlan
 from failsim.scripts.tickets.document.layout import find_inline_commands
 from failsim.scripts.tickets.items import UnclassifiedClause, UnparsedInstruction, starts_with_command
@@ -24,7 +24,7 @@ _ABOVE_TABLE = re.compile(r"|#.*|[^|\t]*[a-z][.:]")  # an empty line, a heading 
 _DITTO = re.compile_nocase(r"(?:same|ditto|as above)\b.*|\"|")
 
 
-class TableHandler:
+class TableHandler(LineHandler):
     """Handler for the rows of a table, which it gets one at a time. `at` is a row's line, from 0.
 
     `context` collects the results, `sentences` reads a cell with commands in prose, and `clauses` any other prose.
@@ -34,8 +34,8 @@ class TableHandler:
     """
 
     def __init__(self, notes: TicketContext, steps: ClauseHandler, sentences: SentenceHandler) -> None:
-        self.context, self.page, self.names = notes, notes.page, notes.names
-        self.notes, self.steps = notes, steps  # the released names of `context` and `clauses`
+        super().__init__(notes)
+        self.steps = steps  # the released name of `clauses`
         self.clauses, self.sentences = steps, sentences
         self.columns: list[str] = []
         self.heads: list[str] = []

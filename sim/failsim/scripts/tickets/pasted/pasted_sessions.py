@@ -6,19 +6,18 @@ from failsim.commands.arguments import find_name
 from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import apply_prompt_location
 from failsim.history.events import NO_COMMAND
-from failsim.scripts.tickets.context import TicketContext, makes_change
+from failsim.scripts.tickets.context import LineHandler, TicketContext, makes_change
 from failsim.scripts.tickets.items import Instruction, Precondition, UnparsedInstruction, starts_with_command
 from failsim.scripts.tickets.node_mentions import OUTSIDE
 from failsim.scripts.tickets.pasted import terminal_output
 from failsim.scripts.tickets.pasted.continuations import join_command
 
 
-class SessionHandler:
+class SessionHandler(LineHandler):
     """Session state. `shown`: a prompt was seen. `asked`: a host name query came last. `key`: the current key."""
 
     def __init__(self, notes: TicketContext) -> None:
-        self.context, self.page, self.names = notes, notes.page, notes.names
-        self.notes = notes  # the released name of `context`
+        super().__init__(notes)
         self.shown = self.asked = False
         self.key = ""
 

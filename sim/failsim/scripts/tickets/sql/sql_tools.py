@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from copy import copy
 
 from failsim.scripts.tickets.clauses import split_clauses, split_sentences
-from failsim.scripts.tickets.context import TicketContext
+from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.current_node import NodeTracker
 from failsim.scripts.tickets.items import (
     Instruction,
@@ -95,7 +95,7 @@ def is_setting_name(word: str) -> bool:
     return _SETTING.fullmatch(word) is not None
 
 
-class SqlToolHandler:
+class SqlToolHandler(LineHandler):
     """Handler for the sentences about the tools. `inside`: no other tool has been named since.
 
     `unsaved`: the last change, until OK is clicked. `wanted`: the report for each subject that still needs a value.
@@ -103,8 +103,8 @@ class SqlToolHandler:
     """
 
     def __init__(self, notes: TicketContext, placing: NodeTracker) -> None:
-        self.context, self.page, self.placing = notes, notes.page, placing
-        self.notes = notes  # the released name of `context`
+        super().__init__(notes)
+        self.placing = placing
         self.selection = Selection()
         self.inside = False
         self.last_used: tuple[int, tuple[str, ...]] = (0, ())
@@ -182,7 +182,7 @@ class SqlToolHandler:
         text = normalize(text)
 
         purpose = _PURPOSE.match(text)
-        names = self.context.names
+        names = self.names
         words = read_words(text, names) or read_words(to_imperative(text, names.nodes), names)
         nodes = [word.text for word in words or () if word.kind is Kind.NODE]
         if not words or len(nodes) > 1 or not (opens or self.inside or _SETTING.search(text)):
@@ -223,7 +223,7 @@ class SqlToolHandler:
     def act(self, at: int, step: SqlStep, *, checks: bool) -> None:
         """Record a step. `checks`: its sentence says "make sure", so it may only verify an earlier one."""
         # As the nodes for `take`, None means the current ones, and () that the step names none.
-        has_replicas = bool(self.context.names.replica_services)  # then every step depends on its node
+        has_replicas = bool(self.names.replica_services)  # then every step depends on its node
         if isinstance(step.action, ServiceControl):
             self.context.take(at, _describe(step), None if has_replicas else (), sql=step)
             return
@@ -246,7 +246,7 @@ class SqlToolHandler:
     def _is_same_change(self, earlier: object, step: SqlStep) -> bool:
         if not isinstance(earlier, SqlStep) or earlier.action != step.action:
             return False
-        if self.context.names.replica_services and earlier.server != step.server:
+        if self.names.replica_services and earlier.server != step.server:
             return False
         return earlier.instance == step.instance or not (earlier.instance and step.instance)
 
@@ -268,12 +268,12 @@ class SqlToolHandler:
 
     def navigate(self, text: str) -> bool:
         """Follow the pages in a navigation step that has other words too. Return False if it may do more."""
-        words = read_words(text, self.context.names, lenient=True) or ()
+        words = read_words(text, self.names, lenient=True) or ()
         if re.search(rf"{UNSUPPORTED}|\b(?:each|every)\b", text, re.IGNORECASE):
             return False
         if any(word.kind in (Kind.VALUE, Kind.SWITCH) or word.meaning in _CHANGING for word in words):
             return False
-        reading = Reading(copy(self.selection), self.context.names)
+        reading = Reading(copy(self.selection), self.names)
         try:
             reading.read(words, text)
         except NotUnderstoodError:
