@@ -355,20 +355,24 @@ def _resume_nodes(text: str, nodes: list[Entity]) -> list[ClusterAction]:
     return [ClusterAction(f"Resume-ClusterNode -Name {node.name}{option}", True) for node in nodes]
 
 
+_NODE_COMMANDS = {
+    **dict.fromkeys(("drain", "pause drain"), "Suspend-ClusterNode -Name {} -Drain"),
+    **dict.fromkeys(sorted(_RESTART), r"shutdown /r /m \\{}"),
+    **dict.fromkeys(("shut down", "shutdown", "power off"), r"shutdown /s /t 0 /m \\{}"),
+    **dict.fromkeys(("start", "boot", "power on", "turn on"), "Start-ClusterNode -Name {}"),
+}
+"""The command for each action on a node, by its verb and rest. `{}` is the node's name."""
+
+
 def _parse_node_action(verb: str, rest: str, nodes: list[Entity], names: ClusterNames) -> list[ClusterAction] | None:
     """Parse an action on nodes: `drain DB1`, `reboot DB1`, `shut down DB1` or `power on DB1`."""
     # `Fail over to DB2` names no role, so it is understood only if the cluster has just one.
     if verb in _MOVE and rest in ("to", "over to") and len(nodes) == len(names.groups) == 1:
         return _move_roles([Entity("Group", names.groups[0])], nodes)
-    if (verb, rest) in (("drain", ""), ("pause", "drain"), ("pause", ", drain")):
-        return [ClusterAction(f"Suspend-ClusterNode -Name {node.name} -Drain", True) for node in nodes]
-    if verb in _RESTART and not rest:
-        return [ClusterAction(f"shutdown /r /m \\\\{node.name}", False) for node in nodes]
-    if (verb, rest) in (("shut", "down"), ("shutdown", ""), ("power", "off")):
-        return [ClusterAction(f"shutdown /s /t 0 /m \\\\{node.name}", False) for node in nodes]
-    if (verb, rest) in (("start", ""), ("boot", ""), ("power", "on"), ("turn", "on")):
-        return [ClusterAction(f"Start-ClusterNode -Name {node.name}", True) for node in nodes]
-    return None
+    command = _NODE_COMMANDS.get(f"{verb} {rest}".rstrip())
+    if command is None:
+        return None
+    return [ClusterAction(command.format(node.name), not command.startswith("shutdown")) for node in nodes]
 
 
 def parse_checkpoint_change(text: str, names: ClusterNames, about: Sequence[Entity], key: str) -> str | None:

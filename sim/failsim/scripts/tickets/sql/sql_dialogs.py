@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.scripts.tickets.items import ParameterEdit, ServiceControl, SqlAction
-from failsim.scripts.tickets.sql.sql_words import Kind, Word, list_instance_names
+from failsim.scripts.tickets.sql.sql_words import SERVICE_VERBS, Kind, Word, list_instance_names
 from failsim.sql_server.display_names import BOXES, Box, SqlTool
 from failsim.sql_server.settings import PROTOCOLS, SETTINGS, Setting, SettingData, address_setting, static_port
 
@@ -76,7 +76,7 @@ class Reading:
         has_verb = False
         for phrase in _split_phrases(words):
             own_verb = next((word.meaning for word in phrase if word.kind is Kind.VERB), "")
-            if own_verb in ("restart", "stop", "start") and not in_tool:
+            if own_verb in SERVICE_VERBS and not in_tool:
                 raise NotUnderstoodError  # it may mean the whole role, or the node
             has_verb = has_verb or bool(own_verb)
             verb = own_verb or verb
@@ -95,25 +95,26 @@ class Reading:
         selection = self.selection
         places = [word for word in phrase if word.kind in (Kind.PAGE, Kind.SERVICE, Kind.SERVER, Kind.TOOL)]
         objects = [word for word in phrase if word.kind in _OBJECTS]
+        kinds = {word.kind for word in phrase}
         for word in phrase:
             self._select(word)
 
-        if any(word.kind is Kind.SWITCH for word in objects):
+        if Kind.SWITCH in kinds:
             self._edit_parameters(verb, [word.text for word in objects if word.kind is not Kind.PARAMETERS], phrase)
         elif [word.kind for word in objects] == [Kind.OK] and verb in ("", "click"):
             self.saves, selection.box, selection.buttons = True, "", ("yes",)
-        elif verb in ("restart", "stop", "start") and not objects:
+        elif verb in SERVICE_VERBS and not objects:
             self._control_service(verb)
         elif verb == "close" and not objects:
-            self.closes = any(word.kind is Kind.TOOL for word in places)
+            self.closes = Kind.TOOL in kinds
         elif objects:
-            self._edit_box(verb, objects, static=any(word.kind is Kind.STATIC for word in phrase))
+            self._edit_box(verb, objects, static=Kind.STATIC in kinds)
         elif verb == "type" and [word.text[-4:] for word in places] == [".msc"]:
             return  # in the Run dialog box
-        elif verb in _EDITS and any(word.kind is Kind.VERB for word in phrase):
-            self._read_bare_verb(verb, bare=not places)
         elif verb in _EDITS and places:
             raise NotUnderstoodError  # `disable Named Pipes and SQL Server Agent`
+        elif verb in _EDITS and Kind.VERB in kinds:
+            self._read_bare_verb(verb)
 
     def _select(self, word: Word) -> None:
         """Update the selection if the word names a tool, a page, an IP address, a server or a service."""
@@ -146,11 +147,9 @@ class Reading:
             if not selection.service:
                 selection.tool = SqlTool.MANAGER
 
-    def _read_bare_verb(self, verb: str, *, bare: bool) -> None:
+    def _read_bare_verb(self, verb: str) -> None:
         """Handle a button or menu item, or a verb that refers to the selection: `click Enable`, `clear it`."""
         selection = self.selection
-        if not bare:
-            raise NotUnderstoodError
         if verb in selection.buttons:  # `click Add` after typing a parameter, which is already recorded
             selection.buttons = ()
         elif verb == "remove" and selection.switch:

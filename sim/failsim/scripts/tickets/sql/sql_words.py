@@ -44,6 +44,7 @@ class Word(NamedTuple):
     text: str
 
 
+SERVICE_VERBS = ("restart", "stop", "start")
 VERB_CLASSES = {
     "click": r"(?:right|double|left)[ -]?click|click|select|choose|pick|press|hit|tick|check(?= the \w+ ?box| limit)",
     "go": "open(?: up)?|fire up|launch|run|search|go|navigate|browse|expand|scroll|locate|find|point"
@@ -56,7 +57,7 @@ VERB_CLASSES = {
     "set": "set|change|edit|modify|update|replace|switch|increase|raise|lower|reduce|configure|assign|leave",
     "add": "add|append",
     "remove": "remove|delete|clear(?: out)?|erase|blank out|empty(?= the| tcp)",
-    **{verb: verb for verb in ("restart", "stop", "start")},
+    **{verb: verb for verb in SERVICE_VERBS},
 }
 
 _FILLERS = (
@@ -189,4 +190,4 @@ def read_words(text: str, names: ClusterNames, *, lenient: bool = False) -> list
 def is_dialog_step(text: str) -> bool:
     """Return whether a step only works the pages and buttons of the tools, and controls no service."""
     words = read_words(normalize(text), ClusterNames((), (), ())) or ()
-    return bool(words) and not any(word.meaning in ("restart", "stop", "start") for word in words)
+    return bool(words) and not any(word.meaning in SERVICE_VERBS for word in words)
