@@ -21,7 +21,7 @@ from failsim.commands.transcript import COMMENT
 from failsim.scripts.tickets.cluster_actions import has_cluster_action
 from failsim.scripts.tickets.context import REGISTRY_EDIT, ParsedTicket
 from failsim.scripts.tickets.document.layout import TicketLayout
-from failsim.scripts.tickets.items import Instruction, Precondition, UnparsedInstruction, select_commands
+from failsim.scripts.tickets.items import Instruction, ParsedStep, Precondition, UnparsedInstruction, select_commands
 from failsim.scripts.tickets.node_mentions import OWNER, find_target_nodes, has_owner_or_passive_ref
 from failsim.syntax import lazy_re as re
 
@@ -80,9 +80,7 @@ _BACKWARDS = re.compile_nocase(
 )
 
 
-def check_ambiguity(
-    reading: ParsedTicket, page: TicketLayout, names: ClusterNames, node: str
-) -> list[Instruction | UnparsedInstruction]:
+def check_ambiguity(reading: ParsedTicket, page: TicketLayout, names: ClusterNames, node: str) -> list[ParsedStep]:
     """Return the parsed steps, followed by the ambiguities. `node` is the default node for commands."""
     checker = _AmbiguityChecker(reading, page, names)
     return [*reading.steps, *checker.of_nodes(node), *checker.of_order(), *checker.of_labels()]

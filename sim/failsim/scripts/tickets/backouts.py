@@ -19,7 +19,14 @@ from failsim.scripts.tickets.context import REGISTRY_EDIT, Backout, ParsedTicket
 from failsim.scripts.tickets.contingency import UNDOING, ContingencyPlan, is_failed_start
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.document.outline import STEP_MARKER
-from failsim.scripts.tickets.items import Instruction, UnclassifiedClause, UnparsedInstruction, select_commands
+from failsim.scripts.tickets.items import (
+    Instruction,
+    ParsedStep,
+    UnclassifiedClause,
+    UnparsedInstruction,
+    format_commands,
+    select_commands,
+)
 from failsim.scripts.tickets.missed_changes import MAYBE_ROLLBACK, SETTLE_SENTENCE
 from failsim.scripts.tickets.node_mentions import OWNER
 from failsim.scripts.tickets.registry_edits import RegeditState, find_key_mention
@@ -92,7 +99,7 @@ class BackoutReader:
 
     def __init__(self, change: TicketContext, parse: ExcerptParser) -> None:
         self.change, self.parse = change, parse
-        self.commands = select_commands(change.out)
+        self.commands = change.commands
         self.edits = [self._describe_edit(each) for each in self.commands if REGISTRY_EDIT.match(each.text)]
         # A change is backed out where it was made.
         self.nodes = tuple(dict.fromkeys(node for edit in self.edits for node in edit.command.nodes))
@@ -122,7 +129,7 @@ class BackoutReader:
         for plan in self.change.plans:
             end = max(plan.lines, default=plan.at) + 1
             if plan.is_step and any(edit.command.line > end for edit in self.edits):
-                commands = "\n".join(each.text for each in select_commands(self._parse_lines(plan).out))
+                commands = self._parse_lines(plan).every
                 is_stopped = is_performed_by("stop", commands) and not is_performed_by("restart", commands)
                 if is_stopped or is_performed_by("move", commands):
                     remedy = "put the steps that depend on it below a heading such as 'Backout'"
@@ -143,7 +150,7 @@ class BackoutReader:
                     introduction = ". ".join(text for at, text in plan.lines.items() if at + 1 < first)
                     has_failed |= is_failed_start(introduction, self.change.names, follows_start=False)
                 # A section that starts the role without stopping it expects to find it down, whatever its heading says.
-                commands = "\n".join(each.text for each in select_commands(reading.steps))
+                commands = format_commands(reading.steps)
                 only_starts = is_performed_by("start", commands) and not is_performed_by("stop", commands)
                 # `3. Revert: set Debug to 0` has its place among the steps, like a step with a condition.
                 is_item = self.change.page.is_marked(plan.at) and bool(whole.lines.get(whole.at))
@@ -223,9 +230,7 @@ class BackoutReader:
         overlooked = tuple(line for line in reading.overlooked if line.why != MAYBE_ROLLBACK)
         return reading._replace(talk=talk, overlooked=overlooked, unchecked=tuple(unchecked.items()))
 
-    def _complete_edit(
-        self, edit: Instruction, before: list[Instruction], page: TicketLayout
-    ) -> Instruction | UnparsedInstruction:
+    def _complete_edit(self, edit: Instruction, before: list[Instruction], page: TicketLayout) -> ParsedStep:
         """Give an edit its data and its nodes, or report that they are unclear. `before`: the backout's commands."""
         step = self.change.page.step(edit.line - 1)
         if prose := _match_prose_edit(edit, page):
@@ -268,7 +273,7 @@ def _split_plan(plan: ContingencyPlan, context: TicketContext) -> list[Contingen
         return [
             replace_plan(plan, lines=plan.lines | {at: text for inner in labeled for at, text in inner.lines.items()})
         ]
-    if not context.plans or any(each.line <= context.plans[0].at + 1 for each in select_commands(context.out)):
+    if not context.plans or any(each.line <= context.plans[0].at + 1 for each in context.commands):
         return []
 
     first, *later = context.plans
@@ -303,7 +308,7 @@ def _match_prose_edit(edit: Instruction, page: TicketLayout) -> re.Match[str] | 
     return None if edit.text in page.lines[edit.line - 1] else _PROSE_EDIT.fullmatch(edit.text)
 
 
-def _is_undo_caption(item: Instruction | UnparsedInstruction, page: TicketLayout) -> bool:
+def _is_undo_caption(item: ParsedStep, page: TicketLayout) -> bool:
     if isinstance(item, Instruction) and _match_prose_edit(item, page):
         below = page.behind(item.line - 1).split("\n")
         return page.at(item.line - 1).rstrip("* ").endswith(":") and any(map(REGISTRY_EDIT.match, below))
@@ -322,4 +327,4 @@ def _may_edit(command: Instruction) -> bool:
 
 
 def _may_change(plan: ContingencyPlan, context: TicketContext) -> bool:
-    return bool(UNDOING.search(" ".join(plan.lines.values()))) or any(map(_may_edit, select_commands(context.out)))
+    return bool(UNDOING.search(" ".join(plan.lines.values()))) or any(map(_may_edit, context.commands))

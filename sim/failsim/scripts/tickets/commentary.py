@@ -20,7 +20,7 @@ from failsim.scripts.tickets.commentary_classifier import (
 )
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.document.outline import FENCE
-from failsim.scripts.tickets.items import Instruction, UnclassifiedClause, find_changes
+from failsim.scripts.tickets.items import Instruction, UnclassifiedClause, find_changes, format_commands
 from failsim.scripts.tickets.lexicon import CHANGE_VERBS, make_word_set
 from failsim.syntax import lazy_re as re
 
@@ -172,7 +172,7 @@ def is_command_lead_in(said: UnclassifiedClause, page: TicketLayout, following: 
     """
     # `lines` has the line of the first command, if any. It counts from 1, and `at` and `below` from 0.
     at, lines = said.line - 1, [command.line for command in following[:1]]
-    commands = "\n".join(command.text for command in following)
+    commands = format_commands(following)
     _, after = page.paragraph(at, "")
     below = next((line for line in range(after, len(page)) if page.at(line) and not FENCE.match(page.at(line))), None)
     if said.line not in lines and (below is None or below + 1 not in lines):

@@ -34,12 +34,14 @@ from failsim.scripts.tickets.items import (
     TSQL_CALL,
     ClassifierGuess,
     Instruction,
+    ParsedStep,
     Precondition,
     SqlQuery,
     SqlStep,
     UnclassifiedClause,
     UnparsedInstruction,
     find_changes,
+    format_commands,
     has_literal_dollar,
     select_commands,
 )
@@ -114,7 +116,7 @@ class ParsedTicket(NamedTuple):
     `unchecked`, only in a backout: the lines that are ignored although they may undo something, each with the reason.
     """
 
-    steps: list[Instruction | UnparsedInstruction]
+    steps: list[ParsedStep]
     talk: list[UnclassifiedClause]
     apart: frozenset[int]
     guesses: tuple[tuple[int, ClassifierGuess], ...] = ()
@@ -162,7 +164,7 @@ class TicketContext:
         self.about: tuple[Entity, ...] = ()
         self.not_run: str | None = None
         self.given: tuple[Precondition, ...] = ()
-        self.out: list[Instruction | UnparsedInstruction] = []
+        self.out: list[ParsedStep] = []
         self.talk: list[UnclassifiedClause] = []
         self.apart: set[int] = set()
         self.spared: set[int] = set()
@@ -264,13 +266,13 @@ class TicketContext:
 
     def has_moved(self, at: int) -> bool:
         """Return whether a role has moved since a node was last called the active or the passive one."""
-        moves = [command.line for command in select_commands(self.out) if is_performed_by("move", command.text)]
+        moves = [command.line for command in self.commands if is_performed_by("move", command.text)]
         if not moves:
             return False
         return not any(map(node_mentions.has_owner_or_passive_ref, self.page.lines[moves[-1] - 1 : at + 1]))
 
     @property
-    def last_item(self) -> Instruction | UnparsedInstruction | None:
+    def last_item(self) -> ParsedStep | None:
         return self.out[-1] if self.out else None
 
     def report_line(self, at: int, why: str, remedy: str = "") -> None:
@@ -324,9 +326,9 @@ class TicketContext:
     def settled(self, backouts: tuple[Backout, ...] = ()) -> ParsedTicket:
         """Classify the remaining clauses and return the result. Each line is reported at most once."""
         reported = {item.line for item in self.out if type(item) is UnparsedInstruction}
-        command_lines = {command.line for command in select_commands(self.out)}
+        command_lines = {command.line for command in self.commands}
         every, talk = self.every, list(self.talk)
-        steps: list[Instruction | UnparsedInstruction] = []
+        steps: list[ParsedStep] = []
         guesses: list[tuple[int, ClassifierGuess]] = []
         guessed = False
 
@@ -383,7 +385,7 @@ class TicketContext:
     def is_routine(self, item: UnclassifiedClause) -> bool:
         """Return whether a clause is a routine step, a header field, or a summary above the ticket's own steps."""
         if is_summary(item.clause):
-            return self.has_change and all(command.line > item.line for command in select_commands(self.out))
+            return self.has_change and all(command.line > item.line for command in self.commands)
         return not item.value and is_routine(item.clause, self.value_names, self.names.nodes)
 
     def _is_test(self, item: UnclassifiedClause) -> bool:
@@ -407,7 +409,7 @@ class TicketContext:
 
     def _find_outages(self, talk: list[UnclassifiedClause], first_command: int) -> dict[int, Precondition]:
         """Return the commentary that says a role or resource is down, as preconditions by line."""
-        commands = [command.text for command in select_commands(self.out)]
+        commands = [command.text for command in self.commands]
         outages = {}
         for item in talk:
             if item.line in self.spared | self.apart or item.clause.endswith(CONTINGENCY_TAG):
@@ -431,12 +433,16 @@ class TicketContext:
     @property
     def has_change(self) -> bool:
         """Whether any command or step in a SQL Server tool changes something."""
-        return bool(find_changes(self.every)) or any(command.sql for command in select_commands(self.out))
+        return bool(find_changes(self.every)) or any(command.sql for command in self.commands)
+
+    @property
+    def commands(self) -> list[Instruction]:
+        return select_commands(self.out)
 
     @property
     def every(self) -> str:
         """All commands, one per line."""
-        return "\n".join(command.text for command in select_commands(self.out))
+        return format_commands(self.out)
 
     # The released names of these methods.
     leave, spare = report_line, skip_contingency

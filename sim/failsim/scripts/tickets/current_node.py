@@ -5,7 +5,6 @@ from msgspec.structs import replace
 from failsim.scripts.tickets.cluster_actions import is_unconditional
 from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.entities import tokenize
-from failsim.scripts.tickets.items import select_commands
 from failsim.scripts.tickets.node_mentions import ANY, OTHER, find_target_nodes, is_location_only
 from failsim.syntax import lazy_re as re
 
@@ -104,7 +103,7 @@ class NodeTracker(LineHandler):
     def again(self, sentence: str, nodes: tuple[str, ...]) -> None:
         """Repeat the last commands, or the named steps, on other nodes."""
         steps = re.search(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence, re.IGNORECASE)
-        repeated = [command for command in select_commands(self.context.out) if not _ROLE_MOVE.match(command.text)]
+        repeated = [command for command in self.context.commands if not _ROLE_MOVE.match(command.text)]
         if steps:
             first, last = int(steps[1]), int(steps[2] or steps[1])
             repeated = [command for command in repeated if first <= self.page.number(command.line) <= last]

@@ -70,6 +70,10 @@ def select_hosted(tokens: Iterable[Token]) -> list[Entity]:
     return [entity for entity in select_entities(tokens) if entity.kind != "Node"]
 
 
+def select_first_role(names: ClusterNames) -> list[Entity]:
+    return [Entity("Group", name) for name in names.groups[:1]]
+
+
 def find_entities(text: str, names: ClusterNames) -> tuple[Entity, ...]:
     """Return the roles and resources in a sentence, or else its nodes."""
     tokens = tokenize(text, names)

@@ -114,8 +114,16 @@ class Instruction(Frozen):
     sql: SqlStep | SqlQuery | None = None
 
 
-def select_commands(steps: Iterable[Instruction | UnparsedInstruction]) -> list[Instruction]:
+ParsedStep = Instruction | UnparsedInstruction
+
+
+def select_commands(steps: Iterable[ParsedStep]) -> list[Instruction]:
     return [step for step in steps if isinstance(step, Instruction)]
+
+
+def format_commands(steps: Iterable[ParsedStep]) -> str:
+    """Return the commands among the steps, one per line."""
+    return "\n".join(command.text for command in select_commands(steps))
 
 
 _VERBS = (

@@ -23,27 +23,15 @@ CHANGE_VERBS = make_word_set("""
 
 IRREGULAR = {
     "bring": ("brought",),
-    "overwrite": (
-        "overwrote",
-        "overwritten",
-    ),
+    "overwrite": ("overwrote", "overwritten"),
     "put": ("put",),
     "rebuild": ("rebuilt",),
     "reset": ("reset",),
-    "run": (
-        "ran",
-        "run",
-    ),
+    "run": ("ran", "run"),
     "set": ("set",),
     "shut": ("shut",),
-    "take": (
-        "took",
-        "taken",
-    ),
-    "undo": (
-        "undid",
-        "undone",
-    ),
+    "take": ("took", "taken"),
+    "undo": ("undid", "undone"),
 }
 """Irregular past forms."""
 

@@ -4,16 +4,17 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from failsim.commands.arguments import ClusterNames
-from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import COMMENT
 from failsim.scripts.tickets.commentary import is_greeting_or_signature
 from failsim.scripts.tickets.document.layout import TicketLayout
+from failsim.scripts.tickets.document.outline import strip_prompt
 from failsim.scripts.tickets.items import (
     Instruction,
+    ParsedStep,
     Precondition,
     UnclassifiedClause,
-    UnparsedInstruction,
     find_changes,
+    format_commands,
     select_commands,
     starts_with_command,
 )
@@ -67,7 +68,7 @@ class MissedLine(NamedTuple):
 def find_missed_lines(
     page: TicketLayout,
     names: ClusterNames,
-    steps: Sequence[Instruction | UnparsedInstruction],
+    steps: Sequence[ParsedStep],
     talk: Sequence[UnclassifiedClause],
     spared: Collection[int],
 ) -> list[MissedLine]:
@@ -107,11 +108,10 @@ def _find_lookalikes(
     page: TicketLayout, commands: Sequence[Instruction], talk: Sequence[UnclassifiedClause]
 ) -> Iterator[tuple[int, str]]:
     """Yield the lines that resemble a changing command but are not run. `account` handles exact commands."""
-    script = "\n".join(command.text for command in commands)
+    script = format_commands(commands)
     ignored = {clause.line for clause in talk}
     for at, line in enumerate(map(str.strip, page.lines)):
-        prompt = PROMPT.match(line)
-        is_run = line[prompt.end() if prompt else 0 :] in script
+        is_run = strip_prompt(line) in script
         if is_run or is_error_output(line) or (COMMENT.match(line) and at + 1 not in ignored):
             continue
 

@@ -26,7 +26,7 @@ from failsim.scripts.tickets.contingency import NOT_ONLINE, UNDOING, find_end_of
 from failsim.scripts.tickets.current_node import NodeTracker
 from failsim.scripts.tickets.document.boilerplate import is_boilerplate
 from failsim.scripts.tickets.document.layout import CODE, find_inline_commands
-from failsim.scripts.tickets.entities import Entity, select_hosted, select_nodes, tokenize
+from failsim.scripts.tickets.entities import select_first_role, select_hosted, select_nodes, tokenize
 from failsim.scripts.tickets.items import (
     LIKE_A_COMMAND,
     Precondition,
@@ -180,14 +180,18 @@ _OPTION = re.compile_nocase(r"\W*(?:option|alternative|variant|possibility)\s+(?
 """The label of an alternative: `Option B`."""
 
 
+def _strip_emphasis(text: str) -> str:
+    return _EMPHASIS.sub("", text)
+
+
 def _find_commands(text: str) -> list[str]:
     commands = [code.strip() for code in CODE.findall(text) if starts_with_command(code)]
-    return commands or find_inline_commands(_EMPHASIS.sub("", text))
+    return commands or find_inline_commands(_strip_emphasis(text))
 
 
 def is_contingency(text: str) -> bool:
     """Return whether a sentence starts a contingency plan, by its condition or by a label before its steps."""
-    text = _EMPHASIS.sub("", text)
+    text = _strip_emphasis(text)
     is_label = _BACK_OUT_LABEL.match(text) and _LABEL_END.search(text)
     return bool(is_label or _IN_CASE.match(mask_settings(text)) or _TO_UNDO.match(text))
 
@@ -230,8 +234,7 @@ class SentenceHandler(LineHandler):
         starts = (place for place, part in enumerate(parts) if self.is_plan_sentence(at, part))
         first_of_plan = next(starts, len(parts))
         parts, plan = parts[:first_of_plan], " ".join(parts[first_of_plan:])
-        conditionals = (pattern.fullmatch(part) for pattern in _CONDITIONALS for part in parts)
-        if not any(match and self.conditions(at, match) for match in conditionals):
+        if not any(self._has_condition(at, part) for part in parts):
             parts = [" ".join(parts) if plan else text]
 
         for part in filter(None, (*parts, plan)):
@@ -243,11 +246,15 @@ class SentenceHandler(LineHandler):
 
     def is_plan_sentence(self, at: int, text: str) -> bool:
         """Return whether a sentence starts a contingency plan, unless an ordinary condition explains it."""
-        condition, _ = split_condition(_EMPHASIS.sub("", text))
+        condition, _ = split_condition(_strip_emphasis(text))
         if is_failed_start(condition, self.names, follows_start=False) and UNDOING.search(text):
             return True
+        return is_contingency(text) and not self._has_condition(at, text)
+
+    def _has_condition(self, at: int, text: str) -> bool:
+        """Return whether a sentence has a condition on the cluster's state."""
         conditionals = (pattern.fullmatch(text) for pattern in _CONDITIONALS)
-        return is_contingency(text) and not any(match and self.conditions(at, match) for match in conditionals)
+        return any(match and self.conditions(at, match) for match in conditionals)
 
     def leave_steps(self, at: int) -> None:
         """End a contingency plan after the last of the steps that its condition introduces."""
@@ -262,7 +269,7 @@ class SentenceHandler(LineHandler):
             return
         failure = self.after_failure(text)
         text = failure or self.condition(at, text)
-        plain = self.clauses.sql.without_condition(_EMPHASIS.sub("", text))
+        plain = self.clauses.sql.without_condition(_strip_emphasis(text))
         # `Undo: ...` among the steps of a plan is one of them.
         is_inner = (
             self.context.not_run == "section" and (marked or self.page.is_marked_heading(at)) and at < self.plan_end
@@ -303,7 +310,7 @@ class SentenceHandler(LineHandler):
             text, later = self.up_to_the_last(text)
             for part in self.by_nodes(text):
                 self.typed(at, part)
-            self.clauses.read_prose(at, _EMPHASIS.sub("", later))
+            self.clauses.read_prose(at, _strip_emphasis(later))
         elif self.is_headline(at, plain):
             self.clauses.sql.notice(plain)
             self.place(plain)
@@ -324,13 +331,13 @@ class SentenceHandler(LineHandler):
 
         # `Set it back if the test fails.`
         last = _CONDITIONALS[1].fullmatch(text)
-        is_label = text.startswith("#") or _BACK_OUT_LABEL.match(_EMPHASIS.sub("", text))
+        is_label = text.startswith("#") or _BACK_OUT_LABEL.match(_strip_emphasis(text))
         # In `stop the role and roll back if that fails`, the first step does not depend on the condition.
         undoes = last and UNDOING.search(re.split(r"\s(?:and|then)\s", last["rest"])[0])
         if last and undoes and last["how"].lower() != "unless" and not is_label:
             text = f"If {last['state']}, {last['rest']}."
 
-        condition, rest = split_condition(_EMPHASIS.sub("", text))
+        condition, rest = split_condition(_strip_emphasis(text))
         if not _IF.match(condition):
             return ""
         if NOT_ONLINE.search(condition):  # `If it is not online, start it` is an ordinary condition
@@ -356,7 +363,7 @@ class SentenceHandler(LineHandler):
 
     def match_check(self, at: int, text: str) -> re.Match[str] | None:
         """Match a whole line that only checks a value that an earlier step sets."""
-        check = _READS_VALUE.fullmatch(text) if _EMPHASIS.sub("", self.page.step(at)) == text else None
+        check = _READS_VALUE.fullmatch(text) if _strip_emphasis(self.page.step(at)) == text else None
         return check if check and check["name"].lower() in find_set_value_names(self.context.every) else None
 
     def skip_check(self, at: int, check: re.Match[str]) -> None:
@@ -461,7 +468,7 @@ class SentenceHandler(LineHandler):
         written, *later = re.split(r"(?<=[.!;])\s+|,\s+(?=otherwise\b|else\b)", text)
         while later and UNDOING.search(written) and (_THEN.match(later[0]) or written.endswith(";")):
             written += f" {later.pop(0)}"  # `If it fails, set it back. Then restart the role.`
-        text, case, *others = (_EMPHASIS.sub("", part) for part in (text, written, *later))
+        text, case, *others = (_strip_emphasis(part) for part in (text, written, *later))
         is_failure = is_failure or _FAILURE.match(mask_settings(case)) is not None or UNDOING.search(case) is not None
         if is_failure:
             self.context.aside(at, f"{case} {CONTINGENCY_TAG}")
@@ -515,7 +522,7 @@ class SentenceHandler(LineHandler):
 
     def typed(self, at: int, text: str) -> None:
         """Record the commands embedded in sentences, unless the text forbids them."""
-        plain, commands = _EMPHASIS.sub("", text), _find_commands(text)
+        plain, commands = _strip_emphasis(text), _find_commands(text)
         outer_nodes = self.context.where
         self.place(plain)
         # The prose of the sentence: all but the code spans, or the text before a command without backticks.
@@ -568,7 +575,7 @@ class SentenceHandler(LineHandler):
     def conditions(self, at: int, found: re.Match[str]) -> tuple[Precondition, ...]:
         """Parse a condition. `There` means the node that the rest of the sentence names."""
         tokens = tokenize(found["rest"] or "", self.names)
-        state = _EMPHASIS.sub("", found["state"])
+        state = _strip_emphasis(found["state"])
         if nodes := select_nodes(tokens):
             state = re.sub(r"\bthere\b", f"on {nodes[0].name}", state, flags=re.IGNORECASE)
         return tuple(self.context.claims(at, state, tuple(select_hosted(tokens))))
@@ -580,8 +587,7 @@ class SentenceHandler(LineHandler):
         below = self.page.lines[at + 1 :]
         has_steps = any(map(self.page.begins_a_part, range(at + 1, len(self.page))))
 
-        roles = [Entity("Group", name) for name in self.names.groups[:1]]
-        actions = parse_actions(text, self.names, roles)
+        actions = parse_actions(text, self.names, select_first_role(self.names))
         if actions is None:  # it is not an action, so its form decides
             locates_steps = (
                 re.search(r"\bsteps\b", text, re.I) is not None and find_target_nodes(text, self.names) != ()

@@ -16,6 +16,7 @@ from failsim.scripts.tickets.entities import (
     drop_punctuation,
     name_fragments,
     select_entities,
+    select_first_role,
     select_hosted,
     select_nodes,
     tokenize,
@@ -101,14 +102,10 @@ def parse_node_role(
     if function not in _ACTIVE | _PASSIVE or not (match["verb"] or named or len(names.groups) == 1):
         return [], text
 
-    roles = named[:1] or _first_role(names)
+    roles = named[:1] or select_first_role(names)
     denied = function in _PASSIVE
     rest = re.sub(r"\Aand\s+", "it ", match["rest"])
     return [Precondition(line, whole, NO_COMMAND, thing=role, node=node, denied=denied) for role in roles], rest
-
-
-def _first_role(names: ClusterNames) -> list[Entity]:
-    return [Entity("Group", name) for name in names.groups[:1]]
 
 
 def parse_preconditions(
@@ -128,7 +125,7 @@ def parse_preconditions(
     if not subjects and re.search(r"\b(?:wait|until)\b", text, re.IGNORECASE):  # `wait until online`
         subjects = list(about)
         if not subjects and len(names.groups) == 1:
-            subjects = _first_role(names)
+            subjects = select_first_role(names)
 
     # The remaining words must all mean the same state: `up and running`.
     state_words = [word for word in words if isinstance(word, str) and word not in _FILLERS and word != "and"]
@@ -209,7 +206,7 @@ def _parse_owner(words: list[Token], names: ClusterNames, about: Sequence[Entity
     match words:
         case ["owner", *between, Entity("Node", node)] if _FILLERS.issuperset(between):
             if about or len(names.groups) == 1:
-                return node, select_hosted(about) or _first_role(names)
+                return node, select_hosted(about) or select_first_role(names)
     return "", []
 
 

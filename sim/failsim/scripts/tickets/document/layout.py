@@ -21,6 +21,7 @@ from failsim.scripts.tickets.document.outline import (
     find_closing_fence,
     heading_level,
     outline,
+    strip_prompt,
 )
 from failsim.scripts.tickets.items import COMMAND, find_changes, is_shell_line, starts_with_command
 from failsim.scripts.tickets.pasted.continuations import has_wrapped_command
@@ -163,7 +164,7 @@ class TicketLayout:
 
     def begins_a_part(self, at: int) -> bool:
         """Return whether markup makes a line a step or a heading."""
-        return self.is_marked(at) or heading_level(self.lines, at) > 0
+        return self.is_marked(at) or self.is_marked_heading(at)
 
     def fence_end(self, at: int, sign: str) -> int:
         """Return the line that closes a code block, or the line count if none does."""
@@ -232,7 +233,7 @@ class TicketLayout:
             line = self.lines[at]
             if not is_fenced[at] and _STARTS_PLAN.match(line):
                 continue  # no command follows
-            is_step = self.is_marked(at) and bool(line.strip()) and not FENCE.match(line) and not is_shell_line(line)
+            is_step = self.is_marked(at) and not FENCE.match(line) and not is_shell_line(line)
             ahead[at] = at if is_step or _extract_command(line) is not None else ahead[at + 1]
         return ahead
 
@@ -254,8 +255,7 @@ def get_ticket_layout(text: str) -> TicketLayout:
 
 def _extract_command(line: str) -> str | None:
     """Return the command on a line, without its prompt."""
-    prompt = PROMPT.match(line)
-    command = line[prompt.end() :] if prompt else line
+    command = strip_prompt(line)
     return command if starts_with_command(command) else None
 
 

@@ -188,7 +188,7 @@ def _outline_code(lines: Sequence[str], first: int, after: int) -> OutlineBlock:
     at = first
     while at < after:
         start = at
-        while at < after and _COMMENT.match(_strip_prompt(lines[at])):
+        while at < after and _COMMENT.match(strip_prompt(lines[at])):
             at += 1
         if at == after or not lines[at].strip():  # no statement follows
             if at > start:
@@ -206,12 +206,12 @@ def _outline_code(lines: Sequence[str], first: int, after: int) -> OutlineBlock:
     if len(commented) == 1:
         index, statement = commented[0]
         item = items[index]
-        if index == 0 or PRINTS.match(_strip_prompt(lines[item.first])):
+        if index == 0 or PRINTS.match(strip_prompt(lines[item.first])):
             items[index : index + 1] = OutlineItem(item.first, statement), replace(item, first=statement)
     return tuple(items)
 
 
-def _strip_prompt(line: str) -> str:
+def strip_prompt(line: str) -> str:
     """Strip the prompt from a line."""
     prompt = PROMPT.match(line)
     return line if prompt is None else line[prompt.end() :]

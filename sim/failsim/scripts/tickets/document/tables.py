@@ -4,7 +4,7 @@ from failsim.scripts.tickets.clause_handlers import ClauseHandler
 from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.contingency import ContingencyPlan
 from failsim.scripts.tickets.document.layout import find_inline_commands
-from failsim.scripts.tickets.items import UnclassifiedClause, UnparsedInstruction, starts_with_command
+from failsim.scripts.tickets.items import UnclassifiedClause, starts_with_command
 from failsim.scripts.tickets.node_mentions import find_target_nodes, is_location_only
 from failsim.scripts.tickets.registry_edits import classify_columns, find_key_mention, strip_key_mention
 from failsim.scripts.tickets.sentences import SentenceHandler, is_contingency
@@ -123,7 +123,7 @@ class TableHandler(LineHandler):
         has_bare_key = any(find_key_mention(cell) and not strip_key_mention(cell).strip() for cell in cells)
         if has_bare_key and len(cells) > 1:
             why = "it is unclear which table cell is the value name and which is the new data"
-            self.context.out.append(UnparsedInstruction(at + 1, self.page.step(at), why, self.context.given))
+            self.context.report_line(at, why)
 
         has_plan = any(map(is_contingency, cells)) or any(map(_BACK_OUT.match, self.heads))
         if len(cells) == 2 and len(cells[0].split()) <= _MAX_LABEL_WORDS and not has_plan:  # a label and its value

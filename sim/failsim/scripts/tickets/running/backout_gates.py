@@ -14,10 +14,16 @@ from failsim.scripts.tickets.cluster_actions import has_cluster_action
 from failsim.scripts.tickets.command_text import is_performed_by
 from failsim.scripts.tickets.context import Backout
 from failsim.scripts.tickets.document.layout import TicketLayout
-from failsim.scripts.tickets.items import ClassifierGuess, Instruction, ServiceControl, SqlStep, UnparsedInstruction
+from failsim.scripts.tickets.items import (
+    ClassifierGuess,
+    Instruction,
+    ParsedStep,
+    ServiceControl,
+    SqlStep,
+)
 from failsim.syntax import lazy_re as re
 
-_Step = Instruction | UnparsedInstruction | ClassifierGuess
+_Step = ParsedStep | ClassifierGuess
 
 # `If this fails`, `if the role does not go offline`
 _STOP_FAILS = re.compile_nocase(

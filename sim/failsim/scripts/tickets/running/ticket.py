@@ -66,6 +66,7 @@ from failsim.scripts.tickets.entities import Entity
 from failsim.scripts.tickets.items import (
     ClassifierGuess,
     Instruction,
+    ParsedStep,
     Precondition,
     SqlQuery,
     SqlStep,
@@ -145,7 +146,7 @@ class Ticket(Frozen):
 
 NO_TICKET = Ticket()
 
-TicketStep = Instruction | UnparsedInstruction | ClassifierGuess
+TicketStep = ParsedStep | ClassifierGuess
 TicketItem = ShellSegment | Skipped | Precondition | ConditionGuard | Note | ClassifierGuess | BackoutGate
 _Queue = tuple[ClassifierGuess | ShellRequest, ...]
 
@@ -563,7 +564,7 @@ def prose(text: str, surroundings: ScriptEnvironment) -> TicketRunner | None:
 
 def _list_steps(
     parsed: ParsedTicket, page: TicketLayout, body: str, surroundings: ScriptEnvironment
-) -> tuple[list[TicketStep], list[Instruction | UnparsedInstruction]]:
+) -> tuple[list[TicketStep], list[ParsedStep]]:
     """Return the steps with the guesses between them, and the steps whose node or order is ambiguous."""
     with_guesses: list[TicketStep] = list(parsed.steps)
     for place, guess in reversed(parsed.guesses):
@@ -653,7 +654,7 @@ _CONTINUATIONS = (" `", "^", "|", "{", "(", ",")
 
 def _group_into_items(steps_and_guesses: Iterable[TicketStep], body: str) -> Iterator[TicketItem]:
     """Group consecutive instructions for the same shell and node into segments."""
-    steps: list[Instruction | UnparsedInstruction] = []
+    steps: list[ParsedStep] = []
     guesses: dict[int, list[ClassifierGuess]] = {}  # by the place of the step that follows them
     for step in steps_and_guesses:
         if isinstance(step, ClassifierGuess):
@@ -690,7 +691,7 @@ def _group_into_items(steps_and_guesses: Iterable[TicketStep], body: str) -> Ite
     yield from guesses.get(len(steps), ())
 
 
-def _split_into_runs(steps: list[Instruction | UnparsedInstruction], text: str) -> list[tuple[list[int], bool]]:
+def _split_into_runs(steps: list[ParsedStep], text: str) -> list[tuple[list[int], bool]]:
     """Return the places of the steps in each run that one shell can execute, and whether that shell is PowerShell."""
     variables = any(isinstance(step, Instruction) and re.search(r"\$\w+\s*=", step.text) for step in steps)
     runs: list[tuple[list[int], bool]] = []
@@ -711,9 +712,7 @@ def _split_into_runs(steps: list[Instruction | UnparsedInstruction], text: str) 
     return [(block, powershell) for run, powershell in runs for block in _split_run(run, steps, text, powershell)]
 
 
-def _split_run(
-    run: list[int], steps: list[Instruction | UnparsedInstruction], text: str, powershell: bool
-) -> list[list[int]]:
+def _split_run(run: list[int], steps: list[ParsedStep], text: str, powershell: bool) -> list[list[int]]:
     """Divide a run where an `exit` ends a block."""
     lines, commands = text.split("\n"), [steps[place] for place in run]
     starts = (

@@ -20,7 +20,6 @@ from failsim.scripts.tickets.items import (
     SqlAction,
     SqlStep,
     UnparsedInstruction,
-    select_commands,
 )
 from failsim.scripts.tickets.sql.sql_dialogs import STARTUP, NotUnderstoodError, Reading, Selection
 from failsim.scripts.tickets.sql.sql_words import VERB_CLASSES, Kind, normalize, read_words
@@ -208,7 +207,7 @@ class SqlToolHandler(LineHandler):
         line, nodes = self.last_used
         here = self.context.where
         # The commands since its last use, other than T-SQL and steps in the tools.
-        since = (command for command in select_commands(self.context.out) if command.line > line and not command.sql)
+        since = (command for command in self.context.commands if command.line > line and not command.sql)
         if not stated and nodes not in ((), here) and any(command.nodes == here for command in since):
             self.context.report_line(at, _ANOTHER_NODE, "name the node in this step")
         self.last_used = at + 1, here
@@ -232,7 +231,7 @@ class SqlToolHandler(LineHandler):
             if (report := self.wanted.pop(subject, None)) in self.context.out:
                 self.context.out.remove(report)
 
-        same = [command for command in select_commands(self.context.out) if self._is_same_change(command.sql, step)]
+        same = [command for command in self.context.commands if self._is_same_change(command.sql, step)]
         if checks and same:
             return  # it verifies the earlier step
         for earlier in same:
