@@ -22,6 +22,7 @@ from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.history.notes import WARNING_CODES
 from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
+from failsim.scenario.script_protocol import SHELL_NAMES
 from failsim.scenario.times import TIME_PATTERN
 from failsim.sql_server.template import FIRST_BUILDS, Holder
 from failsim.syntax.yaml_document import join_with_or
@@ -34,6 +35,8 @@ RELEASES = {release: profile for profile, generation in GENERATIONS.items() for 
 MAX_NODES = 64
 
 TEXT: Schema = {"type": "string"}
+INTEGER: Schema = {"type": "integer"}
+NULL: Schema = {"type": "null"}
 WORD: Schema = {"type": "string", "minLength": 1}
 TIME = {"type": "string", "pattern": TIME_PATTERN, "description": "a time such as 250ms, 10s, 2min, 1h, 3d, 1min30s"}
 AFTER: Schema = {
@@ -45,17 +48,32 @@ SHARE: Schema = {"type": "string", "pattern": r"^[1-9]\d?%$", "description": "a 
 CLOCK: Schema = {"type": "string", "pattern": r"^([01]?\d|2[0-3]):[0-5]\d$"}
 
 
+def _describe(described: Schema, what: str) -> Schema:
+    """Return a copy with this description, unless that is empty."""
+    return described | ({"description": what} if what else {})
+
+
+def _word(what: str) -> Schema:
+    return _describe(WORD, what)
+
+
+def _boolean(what: str) -> Schema:
+    return {"type": "boolean", "description": what}
+
+
+def _any_of(*options: Schema, what: str = "") -> Schema:
+    return _describe({"anyOf": list(options)}, what)
+
+
 def _object(properties: Schema, *, required: tuple[str, ...] = (), what: str = "") -> Schema:
     described: Schema = {"type": "object", "properties": properties, "additionalProperties": False}
     if required:
         described["required"] = list(required)
-    if what:
-        described["description"] = what
-    return described
+    return _describe(described, what)
 
 
 def _map(values: Schema, what: str = "") -> Schema:
-    return {"type": "object", "additionalProperties": values, **({"description": what} if what else {})}
+    return _describe({"type": "object", "additionalProperties": values}, what)
 
 
 def _list(items: Schema, **more: object) -> Schema:
@@ -63,7 +81,7 @@ def _list(items: Schema, **more: object) -> Schema:
 
 
 def _words(words: Iterable[object], what: str = "") -> Schema:
-    return {"type": "string", "enum": [str(word) for word in words], **({"description": what} if what else {})}
+    return _describe({"type": "string", "enum": [str(word) for word in words]}, what)
 
 
 def _integer(low: int, high: int, what: str) -> Schema:
@@ -71,51 +89,47 @@ def _integer(low: int, high: int, what: str) -> Schema:
 
 
 BETWEEN = _object({"between": _list(TIME, minItems=2, maxItems=2)}, required=("between",), what="a time range")
-SPAN: Schema = {"anyOf": [TIME, BETWEEN]}
+SPAN: Schema = _any_of(TIME, BETWEEN)
 WHEN = _object(
     {"between": _list(AFTER, minItems=2, maxItems=2)},
     required=("between",),
     what="any time in a range; [+5s, +10min] is relative to the previous step",
 )
-VALUE: Schema = {
-    "anyOf": [
-        {"type": "integer", "description": "REG_DWORD"},
-        {"type": "string", "description": "REG_SZ"},
-        _list(WORD, description="REG_MULTI_SZ"),
-        _object(
-            {"type": TEXT, "data": {"anyOf": [{"type": "string"}, {"type": "integer"}, _list(WORD)]}, "hex": TEXT},
-            required=("type",),
-            what="a value of any registry type, such as {type: REG_BINARY, data: 01 02 ff}",
-        ),
-    ]
-}
+VALUE: Schema = _any_of(
+    {"type": "integer", "description": "REG_DWORD"},
+    {"type": "string", "description": "REG_SZ"},
+    _list(WORD, description="REG_MULTI_SZ"),
+    _object(
+        {"type": TEXT, "data": _any_of(TEXT, INTEGER, _list(WORD)), "hex": TEXT},
+        required=("type",),
+        what="a value of any registry type, such as {type: REG_BINARY, data: 01 02 ff}",
+    ),
+)
 ABSENT: Schema = {"type": "null", "description": "the value does not exist"}
-OR_ABSENT: Schema = {"anyOf": [*VALUE["anyOf"], ABSENT]}
-PROPERTY: Schema = {"anyOf": [*VALUE["anyOf"], {"type": "null", "description": "it is not set"}]}
+OR_ABSENT: Schema = _any_of(*VALUE["anyOf"], ABSENT)
+PROPERTY: Schema = _any_of(*VALUE["anyOf"], {"type": "null", "description": "it is not set"})
 KEY: Schema = {
     "type": "object",
-    "properties": {"volatile": {"anyOf": [{"type": "boolean"}, *VALUE["anyOf"]]}},
+    "properties": {"volatile": _any_of({"type": "boolean"}, *VALUE["anyOf"])},
     "additionalProperties": VALUE,
 }
 _FILES = (
     "registry keys with their values. 'file' loads one or more .reg files from the scenario's folder. For a hive, "
     "also give the registry path to load it at: {file: {app.hiv: 'HKLM\\SOFTWARE\\Contoso'}}"
 )
-_FILE: Schema = {"anyOf": [KEY, {"type": "string"}]}
-REGISTRY = _map({"anyOf": [KEY, {"type": "string"}, {"type": "null"}, _list(_FILE, minItems=1)]}, _FILES)
-ALLOWED: Schema = {
-    "anyOf": [
-        {"type": "integer", "description": "exactly this number"},
-        {"type": "string", "description": "exactly this string"},
-        ABSENT,
-        _list({"anyOf": [{"type": "integer"}, TEXT, {"type": "null"}]}, minItems=1, description="any of these"),
-        _object(
-            {"between": _list({"type": "integer"}, minItems=2, maxItems=2)},
-            required=("between",),
-            what="a number in this range, inclusive",
-        ),
-    ]
-}
+_FILE: Schema = _any_of(KEY, TEXT)
+REGISTRY = _map(_any_of(KEY, TEXT, NULL, _list(_FILE, minItems=1)), _FILES)
+ALLOWED: Schema = _any_of(
+    {"type": "integer", "description": "exactly this number"},
+    {"type": "string", "description": "exactly this string"},
+    ABSENT,
+    _list(_any_of(INTEGER, TEXT, NULL), minItems=1, description="any of these"),
+    _object(
+        {"between": _list(INTEGER, minItems=2, maxItems=2)},
+        required=("between",),
+        what="a number in this range, inclusive",
+    ),
+)
 RESOURCE = _object(
     {
         "type": {
@@ -124,7 +138,7 @@ RESOURCE = _object(
             "description": "the resource type, as Get-ClusterResource prints it (default: Generic Service). A "
             "vendor's type is simulated as a Generic Service, unless 'disk' is true",
         },
-        "disk": {"type": "boolean", "description": "a vendor's type is a disk, such as a mirrored volume"},
+        "disk": _boolean("a vendor's type is a disk, such as a mirrored volume"),
         "state": _words(
             (State.ONLINE, State.OFFLINE, State.FAILED),
             "the initial state (default: Online). An Offline resource stays offline, even if its group moves, until "
@@ -137,7 +151,7 @@ RESOURCE = _object(
             "whose role lists none gets the standard ones; [] means none",
         ),
         "depends_on": _list(
-            {"anyOf": [WORD, _list(WORD, minItems=1)]},
+            _any_of(WORD, _list(WORD, minItems=1)),
             description="the resources in the same group that this resource depends on. Of a nested list, one is "
             "enough (an OR dependency): [Disk, [IP North, IP South]]. Windows' own expression also works: "
             "'[Disk] and ([IP North] or [IP South])'",
@@ -154,21 +168,18 @@ RESOURCE = _object(
             "registry values that the resource's process requires, by HKLM key: {Port: {between: [1, 65535]}, "
             "Mode: [fast, safe], Debug: null}. The process fails if it reads any other value",
         ),
-        "detects_hang": {
-            "type": "boolean",
-            "description": "whether the resource's IsAlive check detects a hung process (default: false for a Generic "
-            "Service or Generic Application, otherwise true)",
-        },
-        "restart_ends_hang": {
-            "type": "boolean",
-            "description": "whether a new process ends a 'hang' (assumed: true). If false, every start on that node "
-            "hangs too, until the node restarts or 'for' ends",
-        },
-        "auxiliary": {
-            "type": "boolean",
-            "description": "whether the role serves clients without this resource, so that its failure is not downtime "
-            "(default: true only for SQL Server's Agent and CEIP service)",
-        },
+        "detects_hang": _boolean(
+            "whether the resource's IsAlive check detects a hung process (default: false for a Generic "
+            "Service or Generic Application, otherwise true)"
+        ),
+        "restart_ends_hang": _boolean(
+            "whether a new process ends a 'hang' (assumed: true). If false, every start on that node "
+            "hangs too, until the node restarts or 'for' ends"
+        ),
+        "auxiliary": _boolean(
+            "whether the role serves clients without this resource, so that its failure is not downtime "
+            "(default: true only for SQL Server's Agent and CEIP service)"
+        ),
         "reads": _words(
             Reads,
             "when the resource's process (its service or application) reads the values in 'needs'. start (default): "
@@ -176,35 +187,33 @@ RESOURCE = _object(
         ),
     }
 )
-ADDRESSES: Schema = {
-    "anyOf": [WORD, _list(WORD, minItems=1)],
-    "description": "the IP address that clients connect to, or a list with one address for each subnet",
-}
+ADDRESSES: Schema = _any_of(
+    WORD,
+    _list(WORD, minItems=1),
+    what="the IP address that clients connect to, or a list with one address for each subnet",
+)
 GROUP = _object(
     {
-        "type": {
-            **RESOURCE["properties"]["type"],
-            "description": "the type of the role's main resource, such as Virtual Machine or File Server. failsim "
+        "type": _describe(
+            RESOURCE["properties"]["type"],
+            "the type of the role's main resource, such as Virtual Machine or File Server. failsim "
             "generates the role's resources from this key and the next eight; 'resources' overrides them",
-        },
-        "service": {**WORD, "description": "the name of the Windows service that the role runs as a Generic Service"},
+        ),
+        "service": _word("the name of the Windows service that the role runs as a Generic Service"),
         "address": ADDRESSES,
         "disks": _list(WORD, description="the names of the role's disk resources"),
-        "storage": {
-            "anyOf": [WORD, _list(WORD, minItems=1)],
-            "description": "the storage or Cluster Shared Volume that holds the role's data, or several volumes on "
-            "one storage",
-        },
+        "storage": _any_of(
+            WORD,
+            _list(WORD, minItems=1),
+            what="the storage or Cluster Shared Volume that holds the role's data, or several volumes on one storage",
+        ),
         "checkpoints": _list(WORD, description="the checkpointed registry keys of the main resource"),
-        "timing": {
-            **RESOURCE["properties"]["timing"],
-            "description": "how long the main resource takes to start and to stop",
-        },
+        "timing": _describe(RESOURCE["properties"]["timing"], "how long the main resource takes to start and to stop"),
         "possible_owners": _list(WORD, minItems=1, description="the nodes that can host the main resource"),
         "disk": RESOURCE["properties"]["disk"],
-        "owner": {**WORD, "description": "the initial owner node (default: the first preferred owner or first node)"},
+        "owner": _word("the initial owner node (default: the first preferred owner or first node)"),
         "preferred_owners": _list(WORD, description="the preferred owner nodes, in order"),
-        "resources": _map({"anyOf": [RESOURCE, {"type": "null"}]}, "the group's resources, by name"),
+        "resources": _map(_any_of(RESOURCE, NULL), "the group's resources, by name"),
         "properties": _map(PROPERTY, "the group's common properties, by their documented names"),
     }
 )
@@ -214,8 +223,8 @@ ENGINE = _object(
 )
 NODE_CLOCK = _object(
     {
-        "ahead": {**TIME, "description": "how far the clock is ahead at the start"},
-        "behind": {**TIME, "description": "how far the clock is behind at the start"},
+        "ahead": _describe(TIME, "how far the clock is ahead at the start"),
+        "behind": _describe(TIME, "how far the clock is behind at the start"),
         "drift": _integer(-1000, 1000, "drift in parts per million; a positive number makes the clock run fast"),
     },
     what="an inaccurate node clock, which affects the node's event log and timers",
@@ -223,19 +232,15 @@ NODE_CLOCK = _object(
 QUORUM = _object(
     {
         "model": _words(Model, "the quorum mode (default: node majority, plus a disk witness for an even node count)"),
-        "witness": {
-            **WORD,
-            "description": "a disk name, a file share such as '\\\\SERVER\\Witness', a storage account, or 'none'",
-        },
-        "witness_owner": {**WORD, "description": "the node that holds the witness at the start (default: any node)"},
-        "dynamic": {"type": "boolean", "description": "enables dynamic quorum (default: on in Server 2012 and later)"},
-        "dynamic_witness": {"type": "boolean", "description": "the witness votes only if that makes the total odd"},
+        "witness": _word("a disk name, a file share such as '\\\\SERVER\\Witness', a storage account, or 'none'"),
+        "witness_owner": _word("the node that holds the witness at the start (default: any node)"),
+        "dynamic": _boolean("enables dynamic quorum (default: on in Server 2012 and later)"),
+        "dynamic_witness": _boolean("the witness votes only if that makes the total odd"),
         "without_vote": _list(WORD, description="the nodes whose NodeWeight is 0"),
-        "lower_priority": {**WORD, "description": "the node that gives up its vote first (LowerQuorumPriorityNodeID)"},
-        "force_reverts_checkpoints": {
-            "type": "boolean",
-            "description": "forced quorum also reverts checkpoints to the forced node's copy (assumed; default: true)",
-        },
+        "lower_priority": _word("the node that gives up its vote first (LowerQuorumPriorityNodeID)"),
+        "force_reverts_checkpoints": _boolean(
+            "forced quorum also reverts checkpoints to the forced node's copy (assumed; default: true)"
+        ),
     },
     what="the quorum configuration; used only by the wsfc profile",
 )
@@ -250,13 +255,11 @@ DEFAULTS = _object(
 )
 SQL_SERVER = _object(
     {
-        "version": {
-            "anyOf": [
-                {"type": "integer", "enum": [int(each) for each in FIRST_BUILDS if each.isdecimal()]},
-                _words(FIRST_BUILDS),
-            ],
-            "description": "the SQL Server version",
-        },
+        "version": _any_of(
+            {"type": "integer", "enum": [int(each) for each in FIRST_BUILDS if each.isdecimal()]},
+            _words(FIRST_BUILDS),
+            what="the SQL Server version",
+        ),
         "instance": {
             "type": "string",
             "pattern": r"^[^\W\d][\w$#]{0,15}$",
@@ -269,21 +272,17 @@ SQL_SERVER = _object(
             "description": "the virtual network name that clients connect to, such as SQLPROD, without a domain or "
             "an instance name",
         },
-        "availability_group": {
-            **WORD,
-            "description": "the name of an availability group, instead of network_name: every node is a replica with "
-            "a stand-alone instance and no checkpoints",
-        },
+        "availability_group": _word(
+            "the name of an availability group, instead of network_name: every node is a replica with "
+            "a stand-alone instance and no checkpoints"
+        ),
         "listener": {
             "type": "string",
             "pattern": r"^[\w-]{1,63}$",
             "description": "the name of the availability group's listener, such as SALESLSN, without a domain or port",
         },
         "address": ADDRESSES,
-        "automatic_failover": {
-            "type": "boolean",
-            "description": "whether the availability group fails over by itself (default: false)",
-        },
+        "automatic_failover": _boolean("whether the availability group fails over by itself (default: false)"),
         "replicas": _map(
             _object(
                 {
@@ -302,11 +301,11 @@ SQL_SERVER = _object(
             "description": "the name of the instance's registry key, such as MSSQL15.PROD (default: from the "
             "version and the instance name)",
         },
-        "role": {**WORD, "description": "the name of the role (default: SQL Server (INSTANCE))"},
-        "owner": {**WORD, "description": "the initial owner node (default: the first node)"},
-        "agent": {"type": "boolean", "description": "whether the role has a SQL Server Agent resource (default: true)"},
+        "role": _word("the name of the role (default: SQL Server (INSTANCE))"),
+        "owner": _word("the initial owner node (default: the first node)"),
+        "agent": _boolean("whether the role has a SQL Server Agent resource (default: true)"),
         "disks": _list(WORD, description="the role's disk resources (default: one, such as Cluster Disk 1)"),
-        "data_root": {**WORD, "description": "the data root directory that was chosen in Setup (default: S:\\)"},
+        "data_root": _word("the data root directory that was chosen in Setup (default: S:\\)"),
         "port": _integer(1, 65535, "the static TCP port (default: 1433, or a dynamic port for a named instance)"),
         "checkpoints_on": _words(
             Holder, "the resource that holds the checkpoints, as Get-ClusterCheckpoint shows (default: judge both)"
@@ -328,20 +327,19 @@ STORAGE = _object(
             ["synchronous", "asynchronous"], "how it is copied; an asynchronous copy never takes over by itself"
         ),
         "networks": _list(WORD, minItems=1, description="its iSCSI or SMB networks; a node needs any one of them"),
-        "pool": {"type": "boolean", "description": "it is a Storage Spaces Direct pool of the nodes' own drives"},
-        "redundant": {"type": "boolean", "description": "'failsim survive' accepts the risk that it fails"},
-        "shared_volume": {
-            "type": "boolean",
-            "description": "roles without a disk use it through a Cluster Shared Volume (assumed for virtual "
-            "machines). Use false for a file share",
-        },
+        "pool": _boolean("it is a Storage Spaces Direct pool of the nodes' own drives"),
+        "redundant": _boolean("'failsim survive' accepts the risk that it fails"),
+        "shared_volume": _boolean(
+            "roles without a disk use it through a Cluster Shared Volume (assumed for virtual "
+            "machines). Use false for a file share"
+        ),
     },
 )
 NETWORK = _object(
     {
         "role": _words(Role, "how the cluster uses it; client is not used between nodes, and none is for storage"),
-        "redundant": {"type": "boolean", "description": "true if 'failsim survive' should assume that it never fails"},
-        "subnet": {**WORD, "description": "its subnet, such as 10.0.0.0/24, which tells what IP addresses are on it"},
+        "redundant": _boolean("true if 'failsim survive' should assume that it never fails"),
+        "subnet": _word("its subnet, such as 10.0.0.0/24, which tells what IP addresses are on it"),
         "nodes": _list(WORD, minItems=1, description="the nodes or sites that are on it, if not all are"),
         "properties": _map(PROPERTY, "the network's common properties, by their documented names"),
     },
@@ -350,20 +348,18 @@ NETWORK = _object(
 NODE_PROPERTIES = _map(PROPERTY)
 CLUSTER: Schema = _object(
     {
-        "file": {
-            **WORD,
-            "description": "a cluster file or a collected cluster; the keys beside it override its settings",
-        },
+        "file": _word("a cluster file or a collected cluster; the keys beside it override its settings"),
         "profile": _words(
             Profile,
             "nt4 is NT 4.0 to Server 2003, and wsfc is Server 2008 and later; without 'profile' or 'release', "
             "nt4 is used, or wsfc with 'quorum' or 'sql_server'",
         ),
-        "release": {
-            "anyOf": [{"type": "string"}, {"type": "integer"}],
-            "description": "the Windows Server version, which also selects the profile: "
+        "release": _any_of(
+            TEXT,
+            INTEGER,
+            what="the Windows Server version, which also selects the profile: "
             + "; ".join(f"{join_with_or(each.releases)} for {name}" for name, each in GENERATIONS.items()),
-        },
+        ),
         "quorum": QUORUM,
         "defaults": DEFAULTS,
         "policy": _words(
@@ -381,20 +377,18 @@ CLUSTER: Schema = _object(
             "the nodes of each site: {East: [E1, E2, witness], West: [W1, W2]}. 'witness' places the witness in a site",
         ),
         "storage": _map(STORAGE, "the arrays and pools, by name. A disk that none of them holds is storage of its own"),
-        "isolated_vms_run": {
-            "type": "boolean",
-            "description": "virtual machines keep running on a node that is cut off, in Server 2016 and later "
-            "(assumed, except on a Cluster Shared Volume). Use false if they stop",
-        },
-        "site_aware": {
-            "type": "boolean",
-            "description": "whether the sites are fault domains, which affect heartbeats, placement and votes from "
-            "Server 2016 on (assumed; default: true)",
-        },
+        "isolated_vms_run": _boolean(
+            "virtual machines keep running on a node that is cut off, in Server 2016 and later "
+            "(assumed, except on a Cluster Shared Volume). Use false if they stop"
+        ),
+        "site_aware": _boolean(
+            "whether the sites are fault domains, which affect heartbeats, placement and votes from "
+            "Server 2016 on (assumed; default: true)"
+        ),
         "properties": _map(PROPERTY, "the cluster's common properties, such as PreferredSite or SameSubnetThreshold"),
         "node_properties": _map(NODE_PROPERTIES, "the properties of each node, such as {NODE3: {NodeWeight: 0}}"),
         "code_page": {"type": "integer", "description": "the Windows code page for ANSI files (default: 1252)"},
-        "name": {**WORD, "description": "the cluster name, as used in the -Cluster parameter"},
+        "name": _word("the cluster name, as used in the -Cluster parameter"),
         "collected": _map(
             _list(WORD),
             "for a collected cluster: the keys that were read completely, by node name or 'all'. The content of "
@@ -408,14 +402,15 @@ CLUSTER: Schema = _object(
         "inferred": _list(
             WORD, description="for a cluster that failsim guessed from a script: its assumptions. No procedure passes"
         ),
-        "init_command": {**WORD, "description": "for a guessed cluster: the command that writes its cluster file"},
-        "starts_at": {**CLOCK, "description": "the time of day at the start, from '00:00' (the default) to '23:59'"},
+        "init_command": _word("for a guessed cluster: the command that writes its cluster file"),
+        "starts_at": _describe(CLOCK, "the time of day at the start, from '00:00' (the default) to '23:59'"),
         "clocks": _map(NODE_CLOCK, "inaccurate clocks, by node name"),
-        "sql_server": {
-            "anyOf": [SQL_SERVER, _list(SQL_SERVER, minItems=1, maxItems=50)],
-            "description": "one or more SQL Server failover cluster instances; 'roles' and 'registry' override them",
-        },
-        "groups": _map({"anyOf": [GROUP, {"type": "null"}]}, "the roles (resource groups), by name"),
+        "sql_server": _any_of(
+            SQL_SERVER,
+            _list(SQL_SERVER, minItems=1, maxItems=50),
+            what="one or more SQL Server failover cluster instances; 'roles' and 'registry' override them",
+        ),
+        "groups": _map(_any_of(GROUP, NULL), "the roles (resource groups), by name"),
         "networks": _map(NETWORK, "the cluster networks, by name (default: one network for all traffic)"),
         "timing": _object(
             dict.fromkeys(TIMERS, SPAN) | {name: {"type": "integer", "minimum": 1} for name in COUNTS},
@@ -423,92 +418,83 @@ CLUSTER: Schema = _object(
         ),
     },
     what="the cluster's nodes, roles and settings",
-) | {"if": {"anyOf": [{"required": ["sites"]}, {"required": ["file"]}]}, "else": {"required": ["nodes"]}}
+) | {"if": _any_of({"required": ["sites"]}, {"required": ["file"]}), "else": {"required": ["nodes"]}}
 MATRIX_PROPERTIES = {**CLUSTER["properties"]["properties"]}
 """A copy, because `spelling` recognizes a mapping by its schema, and no `cluster:` section surrounds this one."""
 _AXES = CLUSTER["properties"] | {"properties": MATRIX_PROPERTIES}
-_OWNER = _object(
-    {"owner_of": {**WORD, "description": "a role; means its owner node when the step runs"}}, required=("owner_of",)
-)
-_ON: Schema = {"anyOf": [WORD, _OWNER], "description": "the node on which the commands run, or {owner_of: ROLE}"}
+_OWNER = _object({"owner_of": _word("a role; means its owner node when the step runs")}, required=("owner_of",))
+_ON: Schema = _any_of(WORD, _OWNER, what="the node on which the commands run, or {owner_of: ROLE}")
 FAULT_KEYS = {
     "fault": _words(
         [*FaultKind, *WITNESS_FAULTS, "reboot"],
         "the failure or recovery; 'hang' makes a resource's process unresponsive; 'reboot' is only for steps",
     ),
-    "node": {
-        "anyOf": [WORD, _list(WORD, minItems=1), _OWNER],
-        "description": "the node that the fault affects or isolates, a list of nodes, or {owner_of: ROLE}",
-    },
-    "site": {**WORD, "description": "the site whose nodes the fault affects, instead of 'node'"},
-    "resource": {**WORD, "description": "the resource that fails, hangs or is unavailable"},
-    "storage": {
-        **WORD,
-        "description": "the storage or Cluster Shared Volume that is unavailable, or a disk that no storage holds",
-    },
-    "key": {**WORD, "description": "the registry key for open-key and close-key"},
-    "file": {**WORD, "description": "the file for quorum-damage: RESOURCE\\00000001.CPT, quolog.log or chk.tmp"},
+    "node": _any_of(
+        WORD,
+        _list(WORD, minItems=1),
+        _OWNER,
+        what="the node that the fault affects or isolates, a list of nodes, or {owner_of: ROLE}",
+    ),
+    "site": _word("the site whose nodes the fault affects, instead of 'node'"),
+    "resource": _word("the resource that fails, hangs or is unavailable"),
+    "storage": _word("the storage or Cluster Shared Volume that is unavailable, or a disk that no storage holds"),
+    "key": _word("the registry key for open-key and close-key"),
+    "file": _word("the file for quorum-damage: RESOURCE\\00000001.CPT, quolog.log or chk.tmp"),
     "by": SPAN,
     "for": SPAN,
     "between": _list(
-        {"anyOf": [_list(WORD), WORD]},
+        _any_of(_list(WORD), WORD),
         description="the sides of a network partition: [[NODE1], [NODE2]], or sites: [East, West]",
     ),
-    "network": {**WORD, "description": "the network that the fault affects (default: all)"},
-    "manual_failover": {
-        "type": "boolean",
-        "description": "after a crash, an operator fails over the availability groups that have no automatic failover",
-    },
-    "resource_only": {
-        "type": "boolean",
-        "description": "with 'fail', an availability group fails while its SQL Server instance keeps running",
-    },
-    "one_way": {"type": "boolean", "description": "blocks only the traffic from the second side to the first"},
-    "share": {
-        **SHARE,
-        "description": "the percentage of heartbeats that are lost, such as 30% (for 100%, use fault 'partition')",
-    },
+    "network": _word("the network that the fault affects (default: all)"),
+    "manual_failover": _boolean(
+        "after a crash, an operator fails over the availability groups that have no automatic failover"
+    ),
+    "resource_only": _boolean("with 'fail', an availability group fails while its SQL Server instance keeps running"),
+    "one_way": _boolean("blocks only the traffic from the second side to the first"),
+    "share": _describe(
+        SHARE, "the percentage of heartbeats that are lost, such as 30% (for 100%, use fault 'partition')"
+    ),
 }
 FATE = _words(Fate)
-FATES: Schema = {"anyOf": [FATE, _list(FATE, minItems=1)]}
-CAUSES: Schema = {"anyOf": [_words(Cause), _list(_words(Cause), minItems=1)]}
-EVENTS = _list({"type": "integer"}, description="event IDs that must be in the event log; [] expects none")
-_OWNERS: Schema = {
-    "anyOf": [WORD, _list(WORD, minItems=1)],
-    "description": "the owner node; with a list or a site, any of those nodes passes",
-}
+FATES: Schema = _any_of(FATE, _list(FATE, minItems=1))
+CAUSES: Schema = _any_of(_words(Cause), _list(_words(Cause), minItems=1))
+EVENTS = _list(INTEGER, description="event IDs that must be in the event log; [] expects none")
+_OWNERS: Schema = _any_of(
+    WORD, _list(WORD, minItems=1), what="the owner node; with a list or a site, any of those nodes passes"
+)
 ROLE_STATE = {
-    "online": {"type": "boolean", "description": "whether the role serves clients, and its auxiliary resources run"},
+    "online": _boolean("whether the role serves clients, and its auxiliary resources run"),
     "state": _words((State.ONLINE, State.OFFLINE), "the state of its resources; an OR dependency needs one Online"),
     "node": _OWNERS,
 }
 EXPECT = _object(
     {
         "writes": _map(
-            {"anyOf": [*FATES["anyOf"], _object({"fate": FATES, "cause": CAUSES}, required=("fate",))]},
+            _any_of(*FATES["anyOf"], _object({"fate": FATES, "cause": CAUSES}, required=("fate",))),
             "the expected fate (outcome) of each write, by label; with a list, any of the listed fates passes",
         ),
         "resources": _map(
-            {"anyOf": [WORD, _object({"state": WORD, "node": _OWNERS})]},
+            _any_of(WORD, _object({"state": WORD, "node": _OWNERS})),
             "the expected state and owner node, by resource name",
         ),
         "registry": _map(
-            _map({"anyOf": [_map(OR_ABSENT), ABSENT]}),
+            _map(_any_of(_map(OR_ABSENT), ABSENT)),
             "the expected registry values, by node and key; null means that the key or value does not exist",
         ),
         "events": EVENTS,
         "anomalies": _list(_words(AnomalyKind), description="the expected anomalies"),
-        "changes": {
-            **_words(Invariant),
-            "description": "survive: every write must survive, and no command that changes something may be "
+        "changes": _words(
+            Invariant,
+            "survive: every write must survive, and no command that changes something may be "
             "rejected. survive-unless-rejected also accepts rejected commands. "
             "survive-so-far also accepts writes that are not saved yet, but not an application's lost update",
-        },
+        ),
         "roles": _map(
             _object(
                 {
-                    "max_downtime": {**TIME, "description": "the limit on the total length of the role's outages"},
-                    "max_outage": {**TIME, "description": "the limit on the length of each outage"},
+                    "max_downtime": _describe(TIME, "the limit on the total length of the role's outages"),
+                    "max_outage": _describe(TIME, "the limit on the length of each outage"),
                     "max_outages": {"type": "integer", "minimum": 0, "description": "the limit on their number"},
                     "max_failovers": {"type": "integer", "minimum": 0, "description": "moves by command do not count"},
                     **ROLE_STATE,
@@ -532,56 +518,50 @@ _ACCEPTED: list[Schema] = [
     {"type": "string", "pattern": NAMED_RISK, "description": "ID:NAME, for the findings of one role or subject"},
     _words(WARNING_CODES + RISK_RULES),  # last, so that `spelling.normalize` uses it
 ]
-PLAIN_VALUE: Schema = {"anyOf": [TEXT, {"type": "integer"}]}
+PLAIN_VALUE: Schema = _any_of(TEXT, INTEGER)
 STEP = _object(
     {
-        "at": {"anyOf": [AFTER, WHEN], "description": "when the step runs (default: right after the previous step)"},
-        "wait": {**SPAN, "description": "the time to let pass after the previous step; a step of its own"},
+        "at": _any_of(AFTER, WHEN, what="when the step runs (default: right after the previous step)"),
+        "wait": _describe(SPAN, "the time to let pass after the previous step; a step of its own"),
         "expect": STEP_EXPECT,
-        "within": {**TIME, "description": "how long an 'expect' step waits for all of it to be true (default: 0s)"},
-        "fails": {"type": "boolean", "description": "the command or script must fail; otherwise, the scenario fails"},
+        "within": _describe(TIME, "how long an 'expect' step waits for all of it to be true (default: 0s)"),
+        "fails": _boolean("the command or script must fail; otherwise, the scenario fails"),
         "repeat": _integer(1, 1000, "how many times the step runs"),
-        "every": {**TIME, "description": "the time from the start of one repetition to the next (default: no pause)"},
-        "do": {"anyOf": [WORD, _list(WORD, minItems=1)], "description": "a command, or a list of commands"},
-        "script": {**WORD, "description": "the text of a script or ticket"},
-        "shell": {
-            "type": "string",
-            "enum": ["powershell", "cmd", "prose", "tsql", "process", "commands"],
-            "description": (
-                "the language of 'script' (default: powershell); prose is a ticket, process a command line, "
-                "commands a pasted list or terminal session"
-            ),
-        },
-        "pace": {**SPAN, "description": "the delay after each command of the script"},
+        "every": _describe(TIME, "the time from the start of one repetition to the next (default: no pause)"),
+        "do": _any_of(WORD, _list(WORD, minItems=1), what="a command, or a list of commands"),
+        "script": _word("the text of a script or ticket"),
+        "shell": _words(
+            SHELL_NAMES,
+            "the language of 'script' (default: powershell); prose is a ticket, process a command line, "
+            "commands a pasted list or terminal session",
+        ),
+        "pace": _describe(SPAN, "the delay after each command of the script"),
         "arguments": _list(PLAIN_VALUE, description="the script's command-line arguments"),
-        "call": {**WORD, "description": "a PowerShell command that runs after the script has defined its functions"},
+        "call": _word("a PowerShell command that runs after the script has defined its functions"),
         "env": _map(PLAIN_VALUE, "environment variables for the script"),
         "harmless": _list(WORD, description="unsupported commands that do not affect the registry or the cluster"),
         "writes": _list(WORD, description="PROGRAM=KEY for each key that an unsupported program changes"),
         "line": _integer(1, 100_000, "the script's first line number"),
         "on": _ON,
-        "outside": {**WORD, "description": "the computer outside the cluster on which the script runs"},
-        "app": {**WORD, "description": "the resource whose process makes the change, on its owner node"},
+        "outside": _word("the computer outside the cluster on which the script runs"),
+        "app": _word("the resource whose process makes the change, on its owner node"),
         "view": {"type": "integer", "enum": [32, 64], "description": "the registry view of 'app' (default: 64-bit)"},
         "has_read": _list(WORD, description="the current values that 'app' has read when it starts a child process"),
-        "reread": {"type": "boolean", "description": "whether 'app' has read the current value of what it writes"},
-        "traceback": {**WORD, "description": "the error with which the fault 'fail' ends a Python application"},
-        "as": {**WORD, "description": "a label for the step's writes, used in results and in 'expect'"},
+        "reread": _boolean("whether 'app' has read the current value of what it writes"),
+        "traceback": _word("the error with which the fault 'fail' ends a Python application"),
+        "as": _word("a label for the step's writes, used in results and in 'expect'"),
         **FAULT_KEYS,
     }
 )
 SCENARIO = _object(
     {
-        "scenario": {**WORD, "description": "the title (optional)"},
-        "about": {**TEXT, "description": "a description, in one paragraph"},
+        "scenario": _word("the title (optional)"),
+        "about": _describe(TEXT, "a description, in one paragraph"),
         "cluster": CLUSTER,
-        "role": {**WORD, "description": "the role that <first-owner>, <other-node> and <other-nodes> refer to"},
-        "for_each": {**WORD, "description": "runs the scenario for each role, or other subject, that it fits"},
-        "only_if": {
-            "anyOf": [WORD, _list(WORD)],
-            "description": "with 'for_each': the conditions for a subject to fit",
-        },
-        "table": {**WORD, "description": "with 'for_each': the CSV file that has each role's limits"},
+        "role": _word("the role that <first-owner>, <other-node> and <other-nodes> refer to"),
+        "for_each": _word("runs the scenario for each role, or other subject, that it fits"),
+        "only_if": _any_of(WORD, _list(WORD), what="with 'for_each': the conditions for a subject to fit"),
+        "table": _word("with 'for_each': the CSV file that has each role's limits"),
         "matrix": _object(
             {
                 key: _list(_AXES[key], minItems=1, description=f"the values for '{key}' in 'cluster'")
@@ -591,29 +571,23 @@ SCENARIO = _object(
         ),
         "registry": _map(REGISTRY, "the initial registry content, by node name; 'all' applies to every node"),
         "steps": _list(STEP, description="the commands, scripts and faults to simulate; a cluster file needs none"),
-        "until": {**TIME, "description": "when the run ends (default: 60s after the last step)"},
-        "durations": {
-            **_words(["shortest", "longest"]),
-            "description": "which end of each range under 'timing' a run without a seed takes (default: shortest)",
-        },
-        "check_timings": {
-            "type": "boolean",
-            "description": "false: 'failsim report --check' and pytest try only one timing of this test",
-        },
-        "limits": {
-            **_words(["objective", "regression"]),
-            "description": "objective (default): 'max_downtime', 'max_outage' and 'within' must also hold if "
+        "until": _describe(TIME, "when the run ends (default: 60s after the last step)"),
+        "durations": _words(
+            ["shortest", "longest"],
+            "which end of each range under 'timing' a run without a seed takes (default: shortest)",
+        ),
+        "check_timings": _boolean("false: 'failsim report --check' and pytest try only one timing of this test"),
+        "limits": _words(
+            ["objective", "regression"],
+            "objective (default): 'max_downtime', 'max_outage' and 'within' must also hold if "
             "unmeasured starts and stops are slow. regression: they only detect a change in the simulated times",
-        },
-        "recorded": {
-            "type": "boolean",
-            "description": "the steps come from a Python simulation: each follows all other events of its instant",
-        },
+        ),
+        "recorded": _boolean("the steps come from a Python simulation: each follows all other events of its instant"),
         "may": _list(
             _object(
                 {
                     **FAULT_KEYS,
-                    "do": {**WORD, "description": "a cluster command that someone else might run, such as a move"},
+                    "do": _word("a cluster command that someone else might run, such as a move"),
                     "on": _ON,
                     "at_most": _integer(1, 100, "how many times it can happen in one run (default: 1)"),
                 }
@@ -624,8 +598,8 @@ SCENARIO = _object(
             _object(
                 {
                     **{key: each for key, each in FAULT_KEYS.items() if key != "for"},
-                    "mtbf": {**SPAN, "description": "the mean time from a repair to the next failure, or a range"},
-                    "repair": {**SPAN, "description": "the mean time that the fault lasts, or a range"},
+                    "mtbf": _describe(SPAN, "the mean time from a repair to the next failure, or a range"),
+                    "repair": _describe(SPAN, "the mean time that the fault lasts, or a range"),
                 },
                 required=("fault", "mtbf", "repair"),
             ),
@@ -633,36 +607,36 @@ SCENARIO = _object(
         ),
         "operator": _object(
             {
-                "responds_in": {**SPAN, "description": "the time from the start of an outage to the command"},
+                "responds_in": _describe(SPAN, "the time from the start of an outage to the command"),
                 "may_force": _list(_words(["failover", "quorum"]), description="what may be forced, and can lose data"),
             },
             required=("responds_in",),
             what="a person on call, who makes the manual failovers that lose no data",
         ),
         "choices": _map(
-            {"anyOf": [{"type": "integer", "minimum": 0, "description": "the index of an alternative, from 0"}, TIME]},
+            _any_of({"type": "integer", "minimum": 0, "description": "the index of an alternative, from 0"}, TIME),
             "fixed timings and other choices for every run, by name, as written by 'failsim replay --shrink'",
         ),
         "applications": _list(WORD, description="the resources whose steps are a recording of a Python application"),
         "problems": _list(
             WORD, description="what is known to be wrong, such as errors of recorded Python code; each fails the run"
         ),
-        "cases": {
-            "anyOf": [_words(["all"]), _map(WORD, "the answers of one case, by question, as failsim writes them")],
-            "description": "'all' checks every answer to what a script cannot know; without this key, a result "
+        "cases": _any_of(
+            _words(["all"]),
+            _map(WORD, "the answers of one case, by question, as failsim writes them"),
+            what="'all' checks every answer to what a script cannot know; without this key, a result "
             "that depends on such an answer is inconclusive",
-        },
+        ),
         "expect": EXPECT,
-        "tolerate": {
-            **TIME,
-            "description": "accept a loss that needs the fault under 'may:' within this time, between a change and "
-            "its save",
-        },
-        "expected_failure": {**WORD, "description": "why the scenario is known to fail; it then does not fail a suite"},
-        "accept_warnings": {
-            "anyOf": [*_ACCEPTED, _list({"anyOf": _ACCEPTED})],
-            "description": "the codes of intended warnings and findings, which then do not fail --strict",
-        },
+        "tolerate": _describe(
+            TIME, "accept a loss that needs the fault under 'may:' within this time, between a change and its save"
+        ),
+        "expected_failure": _word("why the scenario is known to fail; it then does not fail a suite"),
+        "accept_warnings": _any_of(
+            *_ACCEPTED,
+            _list({"anyOf": _ACCEPTED}),
+            what="the codes of intended warnings and findings, which then do not fail --strict",
+        ),
     },
     required=("cluster",),
     what="a failsim scenario or cluster file",
