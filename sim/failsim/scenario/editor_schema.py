@@ -11,7 +11,6 @@ from failsim.declarations.faults import FAULT_SPECS, TARGETS
 from failsim.declarations.settings import ObjectKind
 from failsim.scenario.property_spelling import HOLDERS, list_names
 from failsim.scenario.schema import (
-    AFTER,
     CLUSTER,
     DEFAULTS,
     NETWORK,
@@ -21,6 +20,7 @@ from failsim.scenario.schema import (
     SCENARIO,
     WORD,
     Schema,
+    is_time,
     list_words,
 )
 from failsim.scenario.spelling import MAIN_KEYS, NAME_LIST, PRODUCT_WORDS
@@ -78,7 +78,7 @@ def _find_text_pattern(described: Schema, key: str) -> str:
             return _spell(map(str, choices))
         case {"type": "integer"}:
             return f"^[0-9]+$|^{PLACEHOLDER.pattern}$"
-        case {"pattern": pattern} if pattern in (TIME_PATTERN, AFTER["pattern"]):
+        case {"pattern": pattern} if is_time(described):
             units = _ignore_case("|".join([*UNIT_SPELLINGS, *UNIT_SPELLINGS.values(), *DAYS]))
             sign = "" if pattern == TIME_PATTERN else r"(\+ *)?"
             clock = "" if key in ("at", "until") else r"|^\d+:[0-5]\d:[0-5]\d$"

@@ -20,6 +20,7 @@ from failsim.scenario.schema import (
     Schema,
     list_alternatives,
 )
+from failsim.scenario.synonyms import fold
 from failsim.syntax.yaml_document import did_you_mean
 
 FAILBACK = "write 'properties: {AutoFailbackType: 1, FailbackWindowStart: 22, FailbackWindowEnd: 5}' in the role"
@@ -120,7 +121,7 @@ def suggest_key(key: str, described: Schema) -> str:
 
 
 def _find_hint(key: str, described: Schema) -> str:
-    known, word = described["properties"], re.sub(r"[\s_-]", "", key).lower()
+    known, word = described["properties"], fold(key)
     guesses = {
         "expect": "make it a step, or move it to the top level, where it is checked at the end",
         "within": "write it beside the 'expect' of a step, as in '- {expect: {...}, within: 2min}'",

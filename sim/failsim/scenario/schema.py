@@ -4,7 +4,6 @@
 a schema cannot express, such as an unknown resource or a time in the past.
 """
 
-import re
 from collections.abc import Iterable
 
 from failsim.cluster.application import Reads
@@ -23,6 +22,7 @@ from failsim.history.notes import WARNING_CODES
 from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
 from failsim.scenario.script_protocol import SHELL_NAMES
+from failsim.scenario.synonyms import fold
 from failsim.scenario.times import TIME_PATTERN
 from failsim.sql_server.template import FIRST_BUILDS, Holder
 from failsim.syntax.yaml_document import join_with_or
@@ -648,8 +648,11 @@ BARE_NAME_MAPPINGS = (CLUSTER["properties"]["groups"], GROUP["properties"]["reso
 
 def find_release(text: str) -> str | None:
     """The release that a text such as `Server 2012R2` ends with."""
-    squeezed = re.sub(r"[\s_-]", "", text).lower()
-    return next((release for release in RELEASES if squeezed.endswith(release.replace(" ", "").lower())), None)
+    return next((release for release in RELEASES if fold(text).endswith(fold(release))), None)
+
+
+def is_time(described: Schema) -> bool:
+    return described.get("pattern") in (TIME_PATTERN, AFTER["pattern"])
 
 
 def list_words(described: Schema) -> list[str]:

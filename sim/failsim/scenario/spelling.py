@@ -14,7 +14,6 @@ from failsim.scenario import ambiguities
 from failsim.scenario.property_spelling import normalize_properties
 from failsim.scenario.schema import (
     ABSENT,
-    AFTER,
     CLUSTER,
     NETWORK,
     NODE_PROPERTIES,
@@ -25,11 +24,12 @@ from failsim.scenario.schema import (
     SCENARIO,
     WORD,
     Schema,
+    is_time,
     list_alternatives,
     list_words,
 )
 from failsim.scenario.synonyms import BOOLEANS, find_word, fold
-from failsim.scenario.times import TIME_PATTERN, normalize_time, suggest_time
+from failsim.scenario.times import normalize_time, suggest_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import parse_dependency_expression
 from failsim.syntax.yaml_document import YamlNode, compose, quoted
@@ -134,7 +134,7 @@ def _warn_if_ambiguous(typed: YamlNode, item: YamlNode, described: Schema, key: 
             item.warn(
                 f"timing.{key}", f"'{key}' is a repeat interval and cannot be 0, so 1ms is used; write that instead"
             )
-        case str(time) if any(map(_is_time, list_alternatives(described))):
+        case str(time) if any(map(is_time, list_alternatives(described))):
             ambiguities.check_time(item, key, typed.value, time)
 
 
@@ -187,12 +187,8 @@ def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
         item.value[key], item.keys[key] = child, place
 
 
-def _is_time(described: Schema) -> bool:
-    return described.get("pattern") in (TIME_PATTERN, AFTER["pattern"])
-
-
 def _normalize_text(text: str, described: Schema, key: str) -> str:
-    if _is_time(described):
+    if is_time(described):
         if key == "mtbf" and text.endswith("m"):  # months are as likely as minutes
             return text
         return normalize_time(text, is_length=key not in ("at", "until"))

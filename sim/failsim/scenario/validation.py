@@ -13,7 +13,6 @@ from failsim.history.fates import Cause
 from failsim.scenario.fault_hints import suggest_fault
 from failsim.scenario.key_hints import FAILBACK, spell_key, suggest_key
 from failsim.scenario.schema import (
-    AFTER,
     BARE_NAME_MAPPINGS,
     CLUSTER,
     EVENTS,
@@ -25,9 +24,10 @@ from failsim.scenario.schema import (
     WORD,
     Schema,
     find_release,
+    is_time,
     list_alternatives,
 )
-from failsim.scenario.times import TIME_PATTERN, suggest_time
+from failsim.scenario.times import suggest_time
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, combine_errors, did_you_mean, join_with_or, quoted
 
 _TYPES = {"object": dict, "array": list, "string": str, "integer": int, "boolean": bool, "null": type(None)}
@@ -79,7 +79,7 @@ def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, w
             raise _error_at(item, file, f"{where} is {_describe_value(item)}; {hint}")
 
     # Check the type first. Of several alternatives, continue with the one that fits best.
-    if "anyOf" in described:
+    if "anyOf" in described or not _has_type(item, described):
         alternatives = list_alternatives(described)
         fitting = [option for option in alternatives if _has_type(item, option)]
         if not fitting:
@@ -87,10 +87,6 @@ def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, w
             kinds = join_with_or(dict.fromkeys(_describe_expected(item, option) for option in alternatives))
             raise _error_at(item, file, f"{where} is {_describe_value(item)}; expected {kinds}")
         described = _nearest_alternative(item, fitting)
-    elif not _has_type(item, described):
-        _refuse_unitless(item, file, [described], where)
-        problem = f"{where} is {_describe_value(item)}; expected {_describe_expected(item, described)}"
-        raise _error_at(item, file, problem)
 
     check = {"object": _check_object, "array": _check_array}.get(described["type"])
     if check is None:
@@ -138,7 +134,7 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
 def _refuse_unitless(item: YamlNode, file: str, alternatives: list[Schema], where: str) -> None:
     """Raise ScenarioError for a bare number where a time is expected."""
     is_number = isinstance(item.value, int | float) and not isinstance(item.value, bool)
-    if is_number and any(option.get("pattern") in (TIME_PATTERN, AFTER["pattern"]) for option in alternatives):
+    if is_number and any(map(is_time, alternatives)):
         raise _error_at(item, file, f"{where} is {item.value}; {suggest_time(str(item.value))}")
 
 
@@ -215,7 +211,7 @@ def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> N
         raise _error_at(item, file, f"{where} is {quoted(value)}{hint}")
 
     if "pattern" in described and not re.match(described["pattern"], value):
-        hint = suggest_time(value) if described["pattern"] in (TIME_PATTERN, AFTER["pattern"]) else ""
+        hint = suggest_time(value) if is_time(described) else ""
         problem = f"{where} is {quoted(value)}; {hint or 'expected ' + described['description']}"
         raise _error_at(item, file, problem)
 
