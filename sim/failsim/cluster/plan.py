@@ -30,7 +30,7 @@ from failsim.declarations.settings import SETTINGS, ObjectKind, Setting
 from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS, Check, Move, Runs, TypeSpec
 from failsim.history.layout import Layout
 from failsim.json_types import Frozen, JsonObject
-from failsim.registry import KeyPath, Value
+from failsim.registry import KeyPath, Value, physical
 
 __all__ = ["ClusterPlan", "GroupPlan", "Obligations", "Policy", "ResourcePlan", "ResourceType", "guid"]
 
@@ -650,6 +650,13 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     def clock(self, node: str | None) -> NodeClock:
         """Return the node's clock, or an exact clock for None."""
         return self.clocks.get(node, EXACT_CLOCK) if node else EXACT_CLOCK
+
+    def list_members(self, group: str) -> list[ResourcePlan]:
+        return [self.resources[name] for name in self.groups[group].resources]
+
+    def list_checkpointed_keys(self) -> list[KeyPath]:
+        """Return the physical key of each checkpoint of each resource."""
+        return [physical(key) for resource in self.resources.values() for key in resource.checkpoints]
 
     def first_owner(self, group: str) -> str:
         plan = self.groups[group]

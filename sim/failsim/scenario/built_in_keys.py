@@ -47,7 +47,7 @@ def with_built_in_keys(scenario: Scenario) -> Scenario:
 
     registry, open_keys = dict(scenario.machines), scenario.open_keys
     assumed = list(scenario.assumed_checkpoints)
-    listed = [physical(key) for resource in plan.resources.values() for key in resource.checkpoints]
+    listed = plan.list_checkpointed_keys()
     for key, names in holders.items():
         root, first = physical(key), resources[names[0]]
         # A listed checkpoint on the key, or above it, leaves nothing to assume.

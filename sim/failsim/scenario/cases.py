@@ -108,8 +108,8 @@ def list_possible_owners(plan: ClusterPlan, role: str) -> list[str]:
 def with_owner(scenario: Scenario, role: str, node: str) -> Scenario:
     """The scenario after the role has moved to this node, where its checkpoints were restored."""
     plan, tree = scenario.cluster, scenario.machines[node]
-    for name in plan.groups[role].resources:
-        for key in map(physical, plan.resources[name].checkpoints):
+    for resource in plan.list_members(role):
+        for key in map(physical, resource.checkpoints):
             image = scenario.machines[plan.first_owner(role)].at(key)
             if image is not None and image != tree.at(key):
                 tree = tree.with_key(key, image)

@@ -22,7 +22,7 @@ def read_dns_settings(plan: ClusterPlan) -> dict[str, tuple[int, int]]:
 
 def read_name_settings(plan: ClusterPlan, name: ResourcePlan) -> tuple[int, int]:
     """Assumed: SQL Server has created the names in its role, except for those that only other resources use."""
-    members = [plan.resources[each] for each in plan.groups[name.group].resources]
+    members = plan.list_members(name.group)
     users = [each for each in members if name.name in each.depends_on] or members
     default = int(any(each.type in _SQL_TYPES for each in users))
     return _read_number(name, "RegisterAllProvidersIP", default), _read_number(name, "HostRecordTTL", DEFAULT_TTL)

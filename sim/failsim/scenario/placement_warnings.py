@@ -38,7 +38,7 @@ def _list_missing_addresses(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     stated = {name for name, subnet in plan.subnets.items() if subnet.nodes and not subnet.is_inferred}
     for role, group in plan.groups.items() if stated else ():
         listed = {*group.preferred_owners, *plan.replica_modes.get(role, ())}
-        listed.update(*(plan.resources[name].possible_owners or () for name in group.resources))
+        listed.update(*(each.possible_owners or () for each in plan.list_members(role)))
         lacking = []
         for node in filter(listed.__contains__, plan.nodes):
             excluding = [plan.resources[name] for name in plan.get_limits(role).list_excluding(node, node)]
@@ -73,7 +73,7 @@ def list_owner_warnings(plan: ClusterPlan, cluster: JsonObject) -> Iterator[Scen
     stated = cluster.get("groups") or {}
     classes: dict[str, list[str]] = {}
     for role, group in plan.groups.items():
-        is_started = any(plan.resources[name].online for name in group.resources)
+        is_started = any(each.online for each in plan.list_members(role))
         names = names_in(group.properties, "AntiAffinityClassNames") if is_started else ()
         for name in dict.fromkeys(map(str.casefold, names)):
             classes.setdefault(name, []).append(role)

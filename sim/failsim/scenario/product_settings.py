@@ -11,7 +11,7 @@ from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType
 from failsim.declarations.service_values import SERVICES
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
-from failsim.registry import KeyPath, physical, upcase
+from failsim.registry import KeyPath, upcase
 from failsim.syntax import lazy_re as re
 
 NFS_KEYS = (KeyPath.parse(r"SOFTWARE\Microsoft\Server for NFS"), KeyPath.parse(r"SOFTWARE\Microsoft\ServerForNFS"))
@@ -44,7 +44,7 @@ def explain_unknown_product(key: KeyPath, plan: ClusterPlan) -> tuple[str, str] 
     """Return a reason and a remedy if the key has no checkpoint, and seems to configure a type that is not modeled."""
     for name, resource in plan.resources.items():
         if _is_settings_key(key, resource):
-            if any(physical(root).covers(key) for each in plan.resources.values() for root in each.checkpoints):
+            if any(root.covers(key) for root in plan.list_checkpointed_keys()):
                 return None
             return (
                 f"this key may configure '{name}', and failsim does not know whether its type "

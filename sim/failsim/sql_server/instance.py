@@ -109,7 +109,7 @@ def find_instances(plan: ClusterPlan, registry: KeyTree) -> tuple[SqlInstance, .
         if engine.type is not ResourceType.SQL_SERVER and not has_replicas:
             continue
 
-        members = [plan.resources[member] for member in plan.groups[engine.group].resources]
+        members = plan.list_members(engine.group)
         checkpoints = (key for member in members for key in member.checkpoints)
         agents = (member.name for member in members if member.type is ResourceType.SQL_SERVER_AGENT)
 

@@ -38,7 +38,7 @@ def find_volume_users(plan: ClusterPlan) -> dict[str, bool]:
         storage = plan.storage.get(plan.storage_of.get(name, ""))
         if not storage or storage.shared_volume is False or not plan.since(FIRST_RELEASE):
             continue
-        role = [plan.resources[each] for each in plan.groups[resource.group].resources]
+        role = plan.list_members(resource.group)
         folder = "".join(path for each in role for path in names_in(each.properties, "VmStoreRootPath"))
         if folder.startswith("\\\\") or any(each.type is ResourceType.PHYSICAL_DISK for each in role):
             continue

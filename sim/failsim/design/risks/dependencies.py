@@ -53,7 +53,7 @@ def _find_loose_disks(scenario: Scenario) -> Iterator[Risk]:
     without_data: list[str] = []
     unordered: list[str] = []
     for role in list_running_roles(plan) if loose else ():
-        members = [plan.resources[name] for name in plan.groups[role].resources]
+        members = plan.list_members(role)
         notes = list(list_disk_notes(plan, registry, role, scenario.origin.cluster))
         if notes:
             without_data.append(role)

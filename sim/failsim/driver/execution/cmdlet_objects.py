@@ -189,7 +189,7 @@ def make_group_object(cluster: ClusterState, name: str) -> CmdletObject:
     state = listings.format_group_status(cluster, name).replace("Partially Online", "PartialOnline")
     owner = CmdletObject("ClusterNode", {"Name": cluster.groups[name].owner})
     properties = {"Name": name, "OwnerNode": owner, "State": state}
-    resources = [cluster.plan.resources[each] for each in cluster.plan.groups[name].resources]
+    resources = cluster.plan.list_members(name)
     marks = name, *(SHARED_VOLUME if each.is_volume else each.type_name for each in resources)
     if kind := next(filter(None, (_GROUP_TYPES.get(mark.lower()) for mark in marks)), None):
         properties["GroupType"] = kind

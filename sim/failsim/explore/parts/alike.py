@@ -115,7 +115,7 @@ def _describe_cluster(scenario: Scenario) -> list[Hashable]:
 
 def can_be_replaced(plan: ClusterPlan, role: str) -> bool:
     """Return whether a role that can move to any node may stand for this one. Its rivals then only choose the node."""
-    resources = (plan.resources[name] for name in plan.groups[role].resources)
+    resources = plan.list_members(role)
     is_known = all(each.spec.is_reducible and not each.failed for each in resources)
     is_bound = role in plan.replica_modes or (plan.rivals.get(role) and enforces_anti_affinity(plan))
     return is_known and not is_bound and not affects_all(plan, role)
@@ -149,7 +149,7 @@ def describe_roles(plan: ClusterPlan) -> str:
         for name, group in plan.groups.items()
     ]
     described += ([other in plan.rivals.get(name, ()) for other in plan.groups] for name in plan.groups)
-    keys = [physical(key) for resource in plan.resources.values() for key in resource.checkpoints]
+    keys = plan.list_checkpointed_keys()
     described.append([first.covers(second) for first in keys for second in keys])
     for name, resource in plan.resources.items():
         anonymous = replace(

@@ -111,7 +111,7 @@ def _has_plain_roles(plan: ClusterPlan) -> bool:
 
 def restores_read_key(plan: ClusterPlan) -> bool:
     """Another role's restore starts a flush, which must not decide whether a resource can start."""
-    restored = [physical(key) for resource in plan.resources.values() for key in resource.checkpoints]
+    restored = plan.list_checkpointed_keys()
     read = [physical(key) for name in plan.resources for key in list_read_keys(plan, name)]
     return any(one.covers(key) for one in restored for key in read)
 

@@ -54,7 +54,7 @@ def _list_conflicts(name: str, role: YamlNode, plan: ClusterPlan) -> Iterator[In
 
     # A virtual machine fails over in its own way, and a resource without a type is a Generic Service.
     stated = get_section(role, "properties").get("GroupType")
-    types = (plan.resources[each].type for each in plan.groups[name].resources)
+    types = (each.type for each in plan.list_members(name))
     if stated and fold(str(stated.value)) == "virtualmachine" and ResourceType.VIRTUAL_MACHINE not in types:
         problem = f"GroupType of {quoted(name)} is VirtualMachine, but it has no such resource"
         yield InputWarning("properties.GroupType", stated.line, f"{problem}; add 'type: Virtual Machine'")

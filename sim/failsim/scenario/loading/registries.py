@@ -76,9 +76,7 @@ def _with_registry(
 ) -> dict[str, KeyTree]:
     """Add a `registry:` section to `trees`, and return them."""
     item = item or NO_SETTINGS
-    checkpoints = list(
-        dict.fromkeys(physical(key) for resource in plan.resources.values() for key in resource.checkpoints)
-    )
+    checkpoints = list(dict.fromkeys(plan.list_checkpointed_keys()))
     node_sections = {}
     for name, section in get_mapping_items(item):
         if name == "all" or means_all(name, plan.nodes):

@@ -61,7 +61,9 @@ class StandardCheckpoints:
         for engine in self.plan.resources.values():
             if engine.type is not ResourceType.SQL_SERVER or find_name(engine.name, completed):
                 continue
-            if not engine.lists_checkpoints and not any(map(self._may_cover_instance, self._members(engine.group))):
+            if not engine.lists_checkpoints and not any(
+                map(self._may_cover_instance, self.plan.list_members(engine.group))
+            ):
                 self._add_undeclared(self._find_instance(engine))
 
         # A failover cluster instance that is also a replica of an availability group must be checked separately.
@@ -104,11 +106,12 @@ class StandardCheckpoints:
             remedy = f"describe it with 'sql_server:' (see 'failsim init --help'), or {listing} ([] for none)"
         else:
             if not self._overlaps_checkpoint(sql.root):
-                network_names = [
-                    member.name for member in self._members(sql.group) if member.type is ResourceType.NETWORK_NAME
-                ]
                 # A network name with its own list, even an empty one, cannot be the holder.
-                network_names = [name for name in network_names if not self._lists_checkpoints(name)]
+                network_names = [
+                    member.name
+                    for member in self.plan.list_members(sql.group)
+                    if member.type is ResourceType.NETWORK_NAME and not member.lists_checkpoints
+                ]
                 settle = "list the keys under 'checkpoints:' of the resource that holds them, in the cluster file"
                 self._add(_standard_keys(sql.root), [sql.resource, *network_names], (settle, settle))
                 assumed = f"assumed the standard ones below {sql.root}; for none, write 'checkpoints: []'"
@@ -164,9 +167,6 @@ class StandardCheckpoints:
     def _lists_checkpoints(self, resource: str) -> bool:
         """Whether the resource has a `checkpoints` key, even an empty one."""
         return self.plan.resources[resource].lists_checkpoints
-
-    def _members(self, group: str) -> list[ResourcePlan]:
-        return [self.plan.resources[name] for name in self.plan.groups[group].resources]
 
     def _overlaps_checkpoint(self, root: KeyPath) -> bool:
         keys = (key for resource in self.plan.resources.values() for key in resource.checkpoints)

@@ -85,8 +85,8 @@ def _list_holders(plan: ClusterPlan, role: str) -> Iterator[tuple[str, _Values]]
     yield "", _read_unsimulated(section, ObjectKind.ROLE)
     yield "", _read_simulated(plan, role, ObjectKind.ROLE)
     yield "", [(name, names_in(plan.groups[role].properties, name)) for name in (_SITE, _CLASSES)]
-    for name in plan.groups[role].resources:
-        yield name, _read_resource(plan, plan.resources[name], _descend(section, "resources", name))
+    for resource in plan.list_members(role):
+        yield resource.name, _read_resource(plan, resource, _descend(section, "resources", resource.name))
 
 
 def _read_cluster(plan: ClusterPlan) -> _Values:
@@ -169,8 +169,7 @@ def _remove_properties(plan: ClusterPlan, role: str, names: Container[str] | Non
     if role == CLUSTER:
         return with_cluster_properties(plan, keep(plan.properties))
     group = replace(plan.groups[role], properties=keep(plan.groups[role].properties))
-    members = (plan.resources[name] for name in group.resources)
-    resources = {each.name: replace(each, properties=keep(each.properties)) for each in members}
+    resources = {each.name: replace(each, properties=keep(each.properties)) for each in plan.list_members(role)}
     return replace(plan, groups=plan.groups | {role: group}, resources=plan.resources | resources)
 
 

@@ -47,8 +47,7 @@ def list_roles(plan: ClusterPlan) -> list[str]:
 
 def list_resources(plan: ClusterPlan, role: str) -> list[ResourcePlan]:
     """Return the resources that are online whichever node owns the role."""
-    resources = (plan.resources[name] for name in plan.groups[role].resources if name not in plan.alternatives)
-    return [each for each in resources if each.online]
+    return [each for each in plan.list_members(role) if each.online and each.name not in plan.alternatives]
 
 
 def _list_services(plan: ClusterPlan, role: str) -> list[str]:
@@ -113,7 +112,7 @@ def describe_role(plan: ClusterPlan, role: str) -> Names:
 
 
 def _list_storage(plan: ClusterPlan, role: str) -> Iterable[str]:
-    online = [name for name in plan.groups[role].resources if plan.resources[name].online]
+    online = [each.name for each in plan.list_members(role) if each.online]
     return dict.fromkeys(plan.storage_of[name] for name in online if name in plan.storage_of)
 
 
@@ -121,7 +120,7 @@ def _list_client_networks(plan: ClusterPlan, role: str) -> list[str]:
     """Return the declared networks on which the role has an address on any node, or which its machine uses."""
     if (machine := migration.find_machine(plan, role)) and migration.is_protected(plan, machine.name):
         return [network for network in plan.declared_networks if network in plan.client_networks]
-    names = (name for name in plan.groups[role].resources if plan.resources[name].online or name in plan.alternatives)
+    names = (each.name for each in plan.list_members(role) if each.online or each.name in plan.alternatives)
     used = {network for name in names for network in plan.address_networks.get(name, ())}
     return [network for network in plan.declared_networks if network in used]
 
@@ -155,7 +154,7 @@ def _list_minor(plan: ClusterPlan, role: str) -> Iterable[str]:
 
 def _list_alternatives(plan: ClusterPlan, role: str) -> Iterable[str]:
     """Return the resources of OR dependencies that are online on the first owner, such as its subnet's address."""
-    return (name for name in plan.groups[role].resources if name in plan.alternatives and plan.resources[name].online)
+    return (each.name for each in plan.list_members(role) if each.online and each.name in plan.alternatives)
 
 
 def _named(key: str, list_names: Callable[[ClusterPlan, str], Iterable[str]]) -> "Lister":
