@@ -379,7 +379,7 @@ def _load_choices(source: Source, item: YamlNode | None) -> dict[str, int]:
     for name, entry in get_mapping_items(item):
         if not re.search(r"/[1-9]\d*$", name):
             problem = f"warning: no choice can have the name '{name}'; copy one from 'failsim replay --shrink'"
-            source.remark([str(source.fail(entry, problem))])
+            source.remark_at(entry, problem)
         choices[name] = entry.value if isinstance(entry.value, int) else source.time(entry)
     return rename_choices(choices)
 

@@ -90,7 +90,7 @@ def normalize_properties(item: YamlNode, described: Schema) -> None:
 
 def _normalize_holder(holder: YamlNode, kind: ObjectKind, keys: Schema) -> None:
     """Rewrite one of the `HOLDERS`. `keys`: the schema of each of its own keys."""
-    properties = holder.get("properties") or YamlNode({}, holder.line, holder.column)
+    properties = holder.get("properties") or holder.stand_in({})
     if not isinstance(properties.value, dict):
         return
 
@@ -162,7 +162,7 @@ def _find_name(typed: str, kind: ObjectKind, *others: ObjectKind) -> str | None:
 def _move_entry(source: YamlNode, typed: str, properties: YamlNode, name: str) -> None:
     """Store an entry of `source` under its documented name. A duplicate stays, for the validator to report."""
     if name in properties.value:
-        source.keys[typed] = YamlNode(f"properties.{name}", *source.keys[typed].place(0))  # the key that it repeats
+        source.keys[typed] = source.keys[typed].stand_in(f"properties.{name}")  # the key that it repeats
     else:
         properties.value[name], properties.keys[name] = source.value.pop(typed), source.keys.pop(typed)
 

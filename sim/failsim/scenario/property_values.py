@@ -71,14 +71,14 @@ def _read_names(name: str, item: YamlNode) -> None:
     # A site's name can have a comma, and the loader reports one that is unknown.
     if isinstance(item.value, str) and "," in item.value and name != "PreferredSite":
         names = filter(None, map(str.strip, item.value.split(",")))
-        item.value = [YamlNode(each, item.line, item.column) for each in names]
+        item.value = [item.stand_in(each) for each in names]
     if isinstance(item.value, str) or not item.value:
         return
 
     *others, last = item.value
     if isinstance(last.value, str) and _ELLIPSIS.search(last.value):
         whole = _ELLIPSIS.sub("", last.value).strip()
-        item.value = [*others, YamlNode(whole, last.line, last.column)] if whole else others
+        item.value = [*others, last.stand_in(whole)] if whole else others
         item.warn(
             f"properties.{name}",
             f"the list {name} is cut short, so only the names that it shows are simulated; "

@@ -101,11 +101,11 @@ def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> Ya
             result.value = [item]
         # A dependency's name can have spaces, because a misread one is reported as unknown.
         case str(text), {"array": array} if key == "depends_on" or (array["items"] == WORD and _NAMES.fullmatch(text)):
-            result.value = [YamlNode(name.strip(), item.line, item.column) for name in text.split(",") if text]
+            result.value = [item.stand_in(name.strip()) for name in text.split(",") if text]
         case str(text), {"object": {"properties": known}}:
             for name in MAIN_KEYS:
                 if word := find_word(text, list_words(known.get(name, {}))):
-                    result.value = {name: YamlNode(word, item.line, item.column)}
+                    result.value = {name: item.stand_in(word)}
                     result.keys = {name: item}
     _warn_if_ambiguous(item, result, described, key)
     return result
@@ -145,7 +145,7 @@ def _read_witness_kind(quorum: YamlNode) -> None:
         return
     for model, words in _WITNESS_KINDS.items():
         if re.fullmatch(words, fold(witness.value)):
-            stated = quorum.value.setdefault("model", YamlNode(str(model), witness.line, witness.column)).value
+            stated = quorum.value.setdefault("model", witness.stand_in(str(model))).value
             quorum.keys.setdefault("model", quorum.keys["witness"])
             if stated != model:
                 problem = f"{quoted(witness.value)} is read as the name of the witness, because the model is {stated}"
@@ -180,7 +180,7 @@ def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
         if values := described["additionalProperties"]:  # the keys are the user's own names
             child = normalize(child, described.get("properties", {}).get(typed, values))
         elif (word := find_word(meant, known)) != typed and word in children | item.value:
-            place = YamlNode(word, place.line, place.column)  # tells the validator which key it repeats
+            place = place.stand_in(word)  # tells the validator which key it repeats
         elif word:
             key = word
             child = normalize(child, described["properties"][key], parent if key == "between" else key)

@@ -129,6 +129,10 @@ class YamlNode:
         self.keys: dict[str, YamlNode] = {}
         self.warnings: tuple[InputWarning, ...] = ()
 
+    def stand_in(self, value: object) -> YamlNode:
+        """Return a new node with this value, at the same position."""
+        return YamlNode(value, self.line, self.column)
+
     def warn(self, key: str, problem: str) -> None:
         """Attach a warning about the setting `key`. Copies of the node keep it."""
         self.warnings += (InputWarning(key, self.line, problem),)

@@ -273,7 +273,7 @@ def split_dependency(entry: YamlNode, siblings: Collection[str]) -> list[list[Ya
     # YAML takes the brackets of `[A or B]` for those of a list.
     alternatives = (entry.value,) if "]" in entry.value else tuple(re.split("(?i) or ", entry.value))
     requirements = parse_dependency_expression(entry.value) or (alternatives,)
-    return [[YamlNode(name, entry.line, entry.column) for name in names] for names in requirements]
+    return [[entry.stand_in(name) for name in names] for names in requirements]
 
 
 def _load_dependency(source: Source, item: YamlNode, name: str, siblings: list[str]) -> str:
@@ -368,7 +368,7 @@ def _load_quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) 
     if model is Model.NODE_AND_SHARE and "witness" not in stated:
         raise source.fail(stated["model"], f"'{model}' requires a file share; add 'witness: \\\\SERVER\\SHARE'")
     if model is Model.CLOUD and "witness" not in stated:
-        stated["witness"] = YamlNode("Cloud Witness", item.line, item.column)  # the account is only a label
+        stated["witness"] = item.stand_in("Cloud Witness")  # the account is only a label
     if model is Model.NODE_MAJORITY and "witness" in stated:
         raise source.fail(item.keys["witness"], f"'{model}' does not use a witness; remove it or change 'model'")
 

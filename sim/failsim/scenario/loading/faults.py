@@ -100,7 +100,7 @@ def copy_for_each(item: YamlNode, key: str, names: Iterable[str]) -> Iterator[Ya
     stated = item.value[key]
     for name in names:
         entry = copy(item)
-        entry.value = item.value | {key: YamlNode(name, stated.line, stated.column)}
+        entry.value = item.value | {key: stated.stand_in(name)}
         yield entry
 
 
@@ -112,7 +112,7 @@ def _with_volume_as_resource(plan: ClusterPlan, item: YamlNode) -> YamlNode:
     key = "resource" if find_name(name, volumes) and not find_name(name, plan.all_storage) else "storage"
     item = copy(item)
     item.value = {each: child for each, child in item.items() if each != "storage"}
-    item.value[key] = YamlNode(name, stated.line, stated.column)
+    item.value[key] = stated.stand_in(name)
     return item
 
 
@@ -125,11 +125,11 @@ def _isolate_nodes(source: Source, plan: ClusterPlan, item: YamlNode) -> YamlNod
         raise source.fail(node, "this partition needs its sides by name; write 'between: [[NODE1], [NODE2]]'")
     sides = as_item_list(node)
     isolated = [source.known(side, plan.nodes, "node") for side in sides]
-    if others := [YamlNode(name, node.line, node.column) for name in plan.nodes if name not in isolated]:
+    if others := [node.stand_in(name) for name in plan.nodes if name not in isolated]:
         if len(sides) > 1:
             raise source.fail(node, "it is unclear whether these nodes reach each other; list all sides in 'between'")
-        sides.append(YamlNode(others, node.line, node.column))
-    item.value["between"] = YamlNode(sides, node.line, node.column)
+        sides.append(node.stand_in(others))
+    item.value["between"] = node.stand_in(sides)
     return item
 
 

@@ -68,7 +68,7 @@ class NodeResolver:
             result.value, result.keys = {}, {}
             for name, child in item.items():
                 place = item.keys.get(name, child)
-                for each in self._expand(YamlNode(name, place.line, place.column)):
+                for each in self._expand(place.stand_in(name)):
                     if each.value in result.value:
                         raise self._source.fail(place, f"two entries mean {quoted(each.value)}; remove one of them")
                     result.value[each.value], result.keys[each.value] = self.resolve(child, name), each
@@ -88,7 +88,7 @@ class NodeResolver:
             return [self.resolve(item)]
         if not self._other_nodes:
             raise self._source.fail(item, f"there are no {_ALL_OTHERS}; add a second node to the cluster")
-        return [YamlNode(node, item.line, item.column) for node in self._other_nodes]
+        return [item.stand_in(node) for node in self._other_nodes]
 
     def _find_node(self, item: YamlNode, reference: str) -> str:
         nodes = {f"<other-node-{number}>": node for number, node in enumerate(self._other_owners, 1)}

@@ -162,6 +162,4 @@ def _check_section(source: Source, owner: YamlNode, key: str, kind: str, known: 
         if item.value is None:
             raise source.fail(place, f"{quoted(name)} is generated, so null cannot remove it; change what generates it")
         if is_new:
-            source.remark(
-                [str(source.fail(place, f"note: {kind} {quoted(name)} is not in the cluster file, so it is added"))]
-            )
+            source.remark_at(place, f"note: {kind} {quoted(name)} is not in the cluster file, so it is added")

@@ -250,7 +250,7 @@ class RoleBuilder:
             # Under `properties`, earlier releases accepted it.
             if item in get_section(self._get_listed(name), "parameters").value.values():
                 raise self.source.fail(item, problem)
-            self.source.remark([str(self.source.fail(item, f"warning: {problem}"))])
+            self.source.remark_at(item, f"warning: {problem}")
         return item is not None
 
     def _read_address(self, name: str) -> str:

@@ -86,7 +86,7 @@ class Source:
 
     def known_keys(self, item: YamlNode, names: tuple[str, ...], kind: str) -> list[tuple[str, YamlNode]]:
         """Return the items of a mapping whose keys must be distinct entries of `names`."""
-        self.unique(YamlNode(list(item.keys.values()), item.line, item.column), kind)
+        self.unique(item.stand_in(list(item.keys.values())), kind)
         return [(self.known(item.keys[name], names, kind), child) for name, child in item.items()]
 
     def known_or_none(self, item: YamlNode | None, names: tuple[str, ...], kind: str) -> str | None:
@@ -242,6 +242,10 @@ class Source:
     def remark(self, lines: Iterable[str]) -> None:
         """Record notes for the user, skipping duplicates."""
         self.remarks += [line for line in lines if line not in self.remarks]
+
+    def remark_at(self, item: YamlNode, text: str) -> None:
+        """Record a note that starts with the item's location."""
+        self.remark([str(self.fail(item, text))])
 
 
 def parse_value_name(text: str) -> str:

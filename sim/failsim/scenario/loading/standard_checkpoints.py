@@ -123,7 +123,7 @@ class StandardCheckpoints:
 
     def _note(self, sql: SqlInstance, text: str) -> None:
         place = get_resources_item(self.cluster, sql.group).keys[sql.resource]
-        self.source.remark([str(self.source.fail(place, f"{sql.resource}: {text}"))])
+        self.source.remark_at(place, f"{sql.resource}: {text}")
 
     def _add_declared(self, declared: Declared) -> None:
         """Add the checkpoints of an instance under `sql_server:`, unless `groups:` lists them."""
