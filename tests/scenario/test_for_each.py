@@ -5,8 +5,9 @@ from click.testing import CliRunner
 
 import failsim
 from failsim.cli import main
-from failsim.scenario.suite.records import list_losses, list_records
+from failsim.scenario.suite.records import list_losses
 from failsim.scenario.suite.table import Table
+from tests.scenario.records import list_records
 
 CLUSTER = r"""cluster:
   release: 2022

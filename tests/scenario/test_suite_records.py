@@ -4,10 +4,11 @@ import pytest
 
 import failsim
 from failsim.declarations.settings import CLUSTER, ONLY_IN_DEFAULTS, PRIVATE, ROLE, SETTINGS, stored_default
-from failsim.scenario.suite.records import list_differences, list_losses, list_records
+from failsim.scenario.suite.records import list_differences, list_losses
 from failsim.scenario.suite.rows import Kind, Row
 from failsim.scenario.suite.subjects import read_certain_plan
 from failsim.scenario.suite.table import Table
+from tests.scenario.records import list_records
 from tests.support.builder import nodes
 
 SHOP = nodes("A", "B", release=2019, networks={"LAN": {"role": "mixed"}}, storage={"SAN": {"holds": ["Disk"]}})

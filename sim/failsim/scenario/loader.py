@@ -56,7 +56,6 @@ from failsim.scenario.wrong_file_hints import is_misplaced, suggest_command
 from failsim.sql_server.example_values import without_stated_ports
 from failsim.sql_server.standard_registry import standard_registry
 from failsim.syntax import lazy_re as re
-from failsim.syntax import yaml_writer
 from failsim.syntax.yaml_document import InputWarning, ScenarioError, YamlNode, compose, quoted, read_bytes, to_utf8
 from failsim.syntax.yaml_writer import write
 
@@ -145,9 +144,18 @@ def load_suite_test(source: Source, name: str, test: Test) -> Scenario:
     file, remarks = scenario.file and f"{scenario.file}{SEPARATOR}{name}", (*source.remarks, *scenario.remarks)
     scenario = scenario.as_regression_test() if test.has_generated_limits else scenario
     limits = replace(scenario.limits, objectives=test.objectives, outage_objectives=test.outage_objectives)
-    scenario = replace(scenario, known_failures=test.known_failures, recorded_policies=test.policies, limits=limits)
-    scenario = replace(scenario, origin=replace(scenario.origin, suite_cluster=test.suite_cluster))
-    return replace(scenario, variant=name, file=file, remarks=remarks, is_in_suite=True, suite_role=test.role)
+    return replace(
+        scenario,
+        variant=name,
+        file=file,
+        remarks=remarks,
+        origin=replace(scenario.origin, suite_cluster=test.suite_cluster),
+        limits=limits,
+        is_in_suite=True,
+        suite_role=test.role,
+        known_failures=test.known_failures,
+        recorded_policies=test.policies,
+    )
 
 
 def _write_section(key: str, item: YamlNode) -> bytes:
@@ -191,7 +199,7 @@ def _load_variant(source: Source, document: YamlNode, name: str, data: bytes) ->
 
 def load_dictionary(data: Mapping[str, Any], variant: str | None = "") -> list[Scenario]:
     """Like `loads_variants`, for a dictionary. Files that it names are in the current folder. Raises ScenarioError."""
-    text = yaml_writer.write(cast("dict[str, Any]", to_plain(data))) if data else "{}"
+    text = write(cast("dict[str, Any]", to_plain(data))) if data else "{}"
     try:
         return loads_variants(text, NO_FILE, Path(), variant)
     except ScenarioError as error:
@@ -305,11 +313,9 @@ def _share_cluster(source: Source, document: YamlNode, replaced: list[str] | Non
     cluster = share(key, load_first)
     if cluster.source.remarks and cluster.source.file != source.file:  # they name that file
         cluster = share((key, source.file), load_first)
-    source.code_page, source.witness, source.read = (
-        cluster.source.code_page,
-        cluster.source.witness,
-        cluster.source.read,
-    )
+    source.code_page = cluster.source.code_page
+    source.witness = cluster.source.witness
+    source.read = cluster.source.read
     source.remark(cluster.source.remarks)
     if replaced is not None:
         replaced[:] = cluster.replaced

@@ -34,7 +34,7 @@ from failsim.history.notes import (
     warn_of_setting,
 )
 from failsim.json_types import Frozen, JsonObject
-from failsim.registry import EMPTY, KeyTree, as_typed
+from failsim.registry import KeyTree, as_typed
 from failsim.scenario.ambiguities import DISK_LOSS
 from failsim.scenario.data_disks import list_disk_notes
 from failsim.scenario.loading.source import NO_SETTINGS, alike, as_item_list, entries, get_mapping_items
@@ -400,7 +400,7 @@ def list_registry_notes(registry: dict[str, KeyTree]) -> Iterator[ScenarioNote]:
     """Yield a warning for each initial registry value that can keep a node's Cluster service from starting."""
     for node, tree in registry.items():
         for key, name, _ in SERVICE_VALUES:
-            if (value := (tree.at(key) or EMPTY).value(name)) and is_unsimulated_block(key, name, value):
+            if (value := tree.value_at(key, name)) and is_unsimulated_block(key, name, value):
                 text = (
                     f"{name} in {as_typed(key)} can keep the Cluster service on {node} from starting, "
                     "which is not simulated."

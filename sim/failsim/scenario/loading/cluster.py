@@ -137,7 +137,7 @@ def _load_groups(
             group_item = NO_SETTINGS
 
         members = group_item.get("resources") or NO_SETTINGS
-        siblings = [resource for resource, _ in get_mapping_items(members)]
+        siblings = list(members.value)
         is_offline = alike(str(get_value(group_item.get("properties") or NO_SETTINGS, "State")), State.OFFLINE)
         for resource in siblings:
             if other := spellings.get(resource.lower()):

@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
 Load = Callable[[Source, YamlNode], Scenario]
 
-_INCLUDED = ("cluster", "registry", "matrix", "accept_warnings")
+INCLUDED_KEYS = ("cluster", "registry", "matrix", "accept_warnings")
 """The sections that a cluster file contributes."""
 
 
@@ -127,9 +127,9 @@ def load_code_page(source: Source, item: YamlNode | None) -> int:
 def _load_alone(source: Source, load: Load, parents: tuple[str, ...], document: YamlNode) -> tuple[YamlNode, Scenario]:
     """Return the sections that a cluster file contributes, and the first of its variants."""
     included = copy(include_cluster(source, document, load, parents))
-    if unused := [key for key in included.value if key not in (*_INCLUDED, "scenario", "about")]:
+    if unused := [key for key in included.value if key not in (*INCLUDED_KEYS, "scenario", "about")]:
         source.remark([f"{source.file}: not included: {', '.join(unused)}; copy what the scenario needs into it"])
-    included.value = {key: item for key, item in included.items() if key in _INCLUDED}
+    included.value = {key: item for key, item in included.items() if key in INCLUDED_KEYS}
     first, *_ = (load(source, variant) for variant in expand_matrix(source, included).values())
     return included, first
 

@@ -157,20 +157,19 @@ def with_stated_properties(source: Source, cluster: YamlNode, plan: ClusterPlan)
     nodes = source.known_keys(cluster.get("node_properties") or NO_SETTINGS, plan.nodes, "node")
     ids = {node: str(get_value(listed, "Id")) for node, listed in nodes if "Id" in listed.value}
     plan = replace(plan, stated_ids={node: int(text) for node, text in ids.items() if text.isdecimal()})
-    return with_cluster_properties(replace(plan, stated_quorum=_with_votes(source, cluster, plan)), properties)
+    return with_cluster_properties(replace(plan, stated_quorum=_with_votes(source, cluster, nodes, plan)), properties)
 
 
-def _with_votes(source: Source, cluster: YamlNode, plan: ClusterPlan) -> QuorumPlan:
-    """Return the quorum settings, with those that properties state."""
+def _with_votes(source: Source, cluster: YamlNode, nodes: list[tuple[str, YamlNode]], plan: ClusterPlan) -> QuorumPlan:
+    """Return the quorum settings, with those that properties state. `nodes`: the properties of each node."""
     quorum, section = plan.stated_quorum, cluster.get("properties") or NO_SETTINGS
-    nodes = dict(source.known_keys(cluster.get("node_properties") or NO_SETTINGS, plan.nodes, "node"))
     stated, fix = cluster.get("quorum") or NO_SETTINGS, "state the setting in only one place"
 
     def require_agreement(item: YamlNode, key: str, *, agrees: bool) -> None:
         if not agrees:
             raise source.fail(item, f"this property conflicts with '{key}' in 'quorum'; remove one of them")
 
-    for node, listed in nodes.items():
+    for node, listed in nodes:
         load_properties(source, listed, ObjectKind.NODE)
         if (weight := listed.get("NodeWeight")) and weight.value:
             require_agreement(weight, "without_vote", agrees=node not in quorum.without_vote)

@@ -105,8 +105,7 @@ def unstated_values(source: Source, plan: ClusterPlan, item: YamlNode | None, ba
     first, *others = registry(source, plan, item).values()
     for names, key in first.walk():
         for name, _ in key.values:
-            trees = [tree.at(names) for tree in (base, *others)]
-            if all(tree is not None and tree.value(name) is not None for tree in trees):
+            if all(tree.value_at(KeyPath(names), name) is not None for tree in (base, *others)):
                 base = base.without_value(names, name)
     return base
 

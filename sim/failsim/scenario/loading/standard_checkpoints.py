@@ -7,6 +7,7 @@ If the file does not say which, the plan has it on the first, and `assumed` list
 
 from collections.abc import Iterator, Sequence
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType
@@ -35,20 +36,19 @@ _ENGINE_KEY = re.compile(
 )
 
 
-class StandardCheckpoints:
+class StandardCheckpoints(Struct):
     """A plan and its registries, completed with the checkpoints that SQL Server Setup creates.
 
     `cluster`: the expanded `cluster:` section. `assumed`: the checkpoints that the file does not settle.
     `unknown`: the instances whose checkpoints can be neither read nor assumed.
     """
 
-    def __init__(self, source: Source, cluster: YamlNode, plan: ClusterPlan, registries: dict[str, KeyTree]) -> None:
-        self.source = source
-        self.cluster = cluster
-        self.plan = plan
-        self.registries = registries
-        self.assumed: list[AssumedCheckpoint] = []
-        self.unknown: list[UnknownCheckpoints] = []
+    source: Source
+    cluster: YamlNode
+    plan: ClusterPlan
+    registries: dict[str, KeyTree]
+    assumed: list[AssumedCheckpoint] = []
+    unknown: list[UnknownCheckpoints] = []
 
     def add_all(self, declared: Sequence[Declared]) -> None:
         """Complete the instances under `sql_server:`, then the other SQL Server resources."""

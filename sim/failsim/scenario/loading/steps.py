@@ -10,6 +10,7 @@ The lines of a `do:` step are loaded in the first of three ways that works:
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import cache
 from pathlib import PureWindowsPath
 from typing import NamedTuple
 
@@ -105,13 +106,11 @@ class StepLoader:
 
     def steps(self, item: YamlNode | None, until: int | None) -> tuple[Step, ...]:
         """Load `steps:`. No step may start after `until` (microseconds)."""
-        items = list(entries(item))
-        loaded: dict[int, Step] = {}
+        items = entries(item)
 
+        @cache
         def load(number: int) -> Step:
-            if number not in loaded:
-                loaded[number] = self._load_step(items[number], number, until)
-            return loaded[number]
+            return self._load_step(items[number], number, until)
 
         steps = []
         for number, entry in enumerate(items):

@@ -11,6 +11,7 @@ from importlib.resources import files
 from typing import Any, NamedTuple
 
 from failsim.history.notes import select_warnings
+from failsim.scenario.loading.cluster_file import INCLUDED_KEYS
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import Scenario
@@ -24,9 +25,6 @@ from failsim.scenario.suite.subjects import OF_CLUSTER, OF_ROLE, Names
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH, LISTS, Template, Unmet, read_word
 from failsim.syntax.yaml_document import YamlNode, quoted, to_yaml_node
-
-SHARED_KEYS = ("cluster", "registry", "matrix", "accept_warnings")
-"""The sections that are the same for every subject, and have no placeholders."""
 
 RECORD = "record"
 _NOUNS = {
@@ -142,8 +140,8 @@ class Expansion:
         if unmet := template.find_unmet(self._document, names):
             return Unfit(role, name, unmet)
 
-        own = copy(self._document)
-        own.value = {key: item for key, item in own.items() if key not in (*SHARED_KEYS, TABLE, FOR_EACH)}
+        own = copy(self._document)  # the cluster's sections are the same for every subject, and have no placeholders
+        own.value = {key: item for key, item in own.items() if key not in (*INCLUDED_KEYS, TABLE, FOR_EACH)}
         added: dict[str, Any] = {"role": names["role"]} if "role" in names else {}
         if self._warnings:
             added["accept_warnings"] = list(dict.fromkeys(each.code for each in self._warnings))

@@ -5,12 +5,12 @@ from copy import copy
 from pathlib import PurePath
 
 from failsim.files.path_patterns import to_relative
-from failsim.scenario.loading.cluster_file import Load, include_cluster
+from failsim.scenario.loading.cluster_file import INCLUDED_KEYS, Load, include_cluster
 from failsim.scenario.loading.sharing import share
 from failsim.scenario.loading.source import Source, SuiteSource, as_item_list
 from failsim.scenario.matrix import expand_matrix
 from failsim.scenario.suite.dead_rows import TABLE, check_objectives
-from failsim.scenario.suite.expansion import SHARED_KEYS, Expansion, Test
+from failsim.scenario.suite.expansion import Expansion, Test
 from failsim.scenario.suite.limits import apply_bounds
 from failsim.scenario.suite.table import Table, read_table
 from failsim.scenario.validation import validate_document
@@ -28,8 +28,8 @@ def expand_file(
     `table` replaces the one that the file names. `load`: see `include_cluster`. `is_new`: see `Expansion`.
     """
     shared = copy(document)
-    shared.value = {key: item for key, item in document.items() if key in SHARED_KEYS}
-    shared.keys = {key: item for key, item in document.keys.items() if key in SHARED_KEYS}
+    shared.value = {key: item for key, item in document.items() if key in INCLUDED_KEYS}
+    shared.keys = {key: item for key, item in document.keys.items() if key in INCLUDED_KEYS}
     clusters = _share_clusters(source, shared, load)
     table = table or _load_table(source, document.get(TABLE))
 

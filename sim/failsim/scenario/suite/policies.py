@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from failsim.cluster.migration import CLUSTER_LIMIT, migration_limit
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType, StoragePlan, names_in
-from failsim.cluster.profile import GENERATIONS
 from failsim.cluster.properties import CROSS_SITE, CROSS_SUBNET, SAME_SUBNET, with_cluster_properties
 from failsim.declarations import settings
 from failsim.declarations.defaults import NEVER
@@ -20,12 +19,12 @@ from failsim.declarations.settings import SETTINGS, ObjectKind, effective_value,
 from failsim.json_types import JsonObject
 from failsim.registry import Value
 from failsim.scenario.client_waits import read_name_settings
+from failsim.scenario.schema import RELEASES
 from failsim.scenario.suite.rows import CLUSTER, PolicyName, fold
 
 Policies = dict[PolicyName, str]
 """The values as a table has them. A setting without a value is empty or missing."""
 
-PROFILES = {release: profile for profile, each in GENERATIONS.items() for release in each.releases}
 
 ALWAYS_RECORDED = SETTINGS.keys() - {
     "WitnessRestartInterval",
@@ -146,7 +145,7 @@ def read_defaults(plan: ClusterPlan, role: str, release: str) -> Policies:
         nodes=plan.nodes,
         groups=plan.groups,
         resources=plan.resources,
-        profile=PROFILES[release],
+        profile=RELEASES[release],
         release=release,
         networks=plan.networks,
         storage=dict.fromkeys(plan.storage, StoragePlan()),

@@ -15,6 +15,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.replica_modes import Failover
 from failsim.declarations.settings import SETTINGS
 from failsim.scenario.loading.node_references import list_other_owners
+from failsim.scenario.schema import RELEASES
 from failsim.scenario.suite import policies
 from failsim.scenario.suite.rows import CLUSTER, Kind, Row, fold
 from failsim.scenario.suite.table import Table
@@ -70,11 +71,6 @@ class Difference(NamedTuple):
     new_default: str = ""
 
 
-def list_records(plan: ClusterPlan, role: str) -> Iterator[Row]:
-    """Yield the rows for what the role, or the cluster, has now."""
-    return (each.new for each in list_differences(plan, role, Table("")) if each.new)
-
-
 def list_losses(plan: ClusterPlan, role: str, table: Table) -> Iterator[str]:
     """Yield a sentence for each recorded thing that the role, or the cluster, no longer has."""
     if role != CLUSTER and role not in plan.groups:
@@ -88,8 +84,8 @@ def list_differences(plan: ClusterPlan, role: str, table: Table) -> list[Differe
     """Compare the cluster, or a role that it has, with its records. Raises ScenarioError."""
     recorded = [row for row in table.list_rows(role) if row.is_record]
     for row in recorded:
-        if row.kind is Kind.RELEASE and row.value not in policies.PROFILES:
-            raise table.fail(row, f"unknown release {quoted(row.value)}{did_you_mean(row.value, [*policies.PROFILES])}")
+        if row.kind is Kind.RELEASE and row.value not in RELEASES:
+            raise table.fail(row, f"unknown release {quoted(row.value)}{did_you_mean(row.value, [*RELEASES])}")
     return [*_compare_parts(plan, role, recorded), *compare_policies(plan, role, recorded)]
 
 

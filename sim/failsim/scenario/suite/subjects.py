@@ -91,13 +91,14 @@ def _find_window_end(plan: ClusterPlan, role: str) -> int | None:
 def describe_role(plan: ClusterPlan, role: str) -> Names:
     """Return the placeholders that every test of the role can use."""
     fails_back, group = _fails_back(plan, role), _find_group(plan, role)
+    service = group or _list_services(plan, role)[0]
     instance = plan.availability_groups.get(group or "", DEFAULT_INSTANCE)
     resynchronization = math.ceil(longest(plan.timing["replica_synchronization"]) / MINUTE)
     after_window = (60 * (_find_window_end(plan, role) or 0) + 1 - plan.starts_at // MINUTE) % _DAY
     return {
         "role": role,
-        "resource": group or _list_services(plan, role)[0],
-        "service": group or _list_services(plan, role)[0],
+        "resource": service,
+        "service": service,
         "suffix": "" if instance.upper() == DEFAULT_INSTANCE else f"\\{instance}",
         "free-nodes": _list_free_nodes(plan, role),
         "failovers": 2 if fails_back else 1,
