@@ -7,6 +7,7 @@ import os
 import stat
 import zipfile
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from failsim.files.overwrite_guard import protect
@@ -40,7 +41,7 @@ def list_files(path: Path) -> Files:
         elif _is_zip(path):
             files = _list_zip(path)
         else:
-            return {path.name: _make_reader(path)}
+            return {path.name: partial(_read_file, path)}
     except OSError as error:
         raise ClusterError(f"{path}: cannot be read ({error.strerror}); {COLLECT_HINT}") from None
     if not files:
@@ -71,7 +72,7 @@ def _list_folder(folder: Path) -> Files:
             files[f"{name}/" if file.is_dir() else name] = _refuse_outside_link
         elif file.is_file():
             protect(file, found=True)
-            files[name] = _make_reader(file)
+            files[name] = partial(_read_file, file)
     return files
 
 
@@ -79,15 +80,12 @@ def _refuse_outside_link() -> bytes:
     raise ValueError("links that point outside the folder are skipped; copy the target into the folder")
 
 
-def _make_reader(file: Path) -> Callable[[], bytes]:
-    def read() -> bytes:
-        if file.is_char_device():
-            raise ValueError("expected a file, found a device")
-        if file.stat().st_size > MAX_FILE_BYTES:
-            raise ValueError(f"the file is larger than {MAX_FILE_BYTES >> 30} GiB")
-        return file.read_bytes()
-
-    return read
+def _read_file(file: Path) -> bytes:
+    if file.is_char_device():
+        raise ValueError("expected a file, found a device")
+    if file.stat().st_size > MAX_FILE_BYTES:
+        raise ValueError(f"the file is larger than {MAX_FILE_BYTES >> 30} GiB")
+    return file.read_bytes()
 
 
 def _is_zip(path: Path) -> bool:
@@ -124,28 +122,23 @@ def _list_zip(path: Path) -> Files:
             raise ClusterError(
                 f"{path}: the archive has two different entries named '{name}'; zip the collected folder again"
             )
-    return {name: _make_extractor(path, archive, info) for name, info in entries.items()}
+    return {name: partial(_extract, path, archive, info) for name, info in entries.items()}
 
 
-def _make_extractor(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Callable[[], bytes]:
-    def read() -> bytes:
-        if stat.S_ISLNK(info.external_attr >> 16):
-            raise ValueError("links in an archive are skipped; add the target to the archive")
-        if info.file_size > MAX_FILE_BYTES:
-            raise ValueError(f"the file is larger than {MAX_FILE_BYTES >> 30} GiB")
-        if info.flag_bits & _ENCRYPTED:
-            raise ClusterError(f"{path}: the archive is protected by a password; extract it and use the folder")
-        try:
-            with archive.open(info) as entry:
-                return entry.read(info.file_size + 1)  # without a size, a wrong header would lift the limits
-        except NotImplementedError:
-            raise ClusterError(
-                f"{path}: the compression method is not supported; extract it and use the folder"
-            ) from None
-        except Exception as error:  # each decompressor has errors of its own
-            raise _damaged_error(path, f"{info.filename}: {error}") from None
-
-    return read
+def _extract(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> bytes:
+    if stat.S_ISLNK(info.external_attr >> 16):
+        raise ValueError("links in an archive are skipped; add the target to the archive")
+    if info.file_size > MAX_FILE_BYTES:
+        raise ValueError(f"the file is larger than {MAX_FILE_BYTES >> 30} GiB")
+    if info.flag_bits & _ENCRYPTED:
+        raise ClusterError(f"{path}: the archive is protected by a password; extract it and use the folder")
+    try:
+        with archive.open(info) as entry:
+            return entry.read(info.file_size + 1)  # without a size, a wrong header would lift the limits
+    except NotImplementedError:
+        raise ClusterError(f"{path}: the compression method is not supported; extract it and use the folder") from None
+    except Exception as error:  # each decompressor has errors of its own
+        raise _damaged_error(path, f"{info.filename}: {error}") from None
 
 
 def _damaged_error(path: Path, why: str) -> ClusterError:

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from failsim.declarations.resource_types import service_of
 from failsim.declarations.risks import Risk
-from failsim.declarations.service_values import blocks_cluster_service
+from failsim.declarations.service_values import SERVICES, blocks_cluster_service
 from failsim.history import events
 from failsim.inventory.archive import COLLECT_HINT
 from failsim.inventory.model import (
@@ -53,7 +53,6 @@ NO_CHECKPOINTS = "checkpoints of "
 """The prefix of the collector's `missed` entry for a resource whose checkpoints it could not list."""
 FIRST_OF_WSFC = 6000
 """The build of Server 2008, whose clusters have cmdlets."""
-SERVICES = KeyPath.parse(r"SYSTEM\ControlSet001\Services")
 OWN_VALUE = "The value may belong to one node, like a name, address or certificate. If so, do not copy it."
 NO_KEYS = "No registry key was compared, because none was collected."
 TCPIP = SERVICES / "Tcpip" / "Parameters"
@@ -199,7 +198,7 @@ class Audit(Frozen):
             "cluster": self.cluster,
             "passed": self.passed,
             "findings": [finding.to_json() for finding in self.findings],
-            "unread": [{"file": unread.file, "why": unread.why} for unread in self.unread],
+            "unread": [to_builtins(unread) for unread in self.unread],
             "missed": list(self.missed),
             "coverage": [row.to_json() for row in self.coverage],
             "inconclusive": list(self.inconclusive),
@@ -251,8 +250,16 @@ def audited(cluster: Cluster, *, strict: bool = False) -> Audit:
             missed += (NO_KEYS,)
         else:  # a pass would rest on nothing, because the review does not count
             inconclusive = (f"{NO_KEYS} To let the faults and risks decide the result, use --strict.",)
-    found = Audit(cluster.name, tuple(findings), cluster.unread, missed, coverage, inconclusive)
-    return replace(found, is_strict=strict, has_keys=has_keys)
+    return Audit(
+        cluster.name,
+        tuple(findings),
+        cluster.unread,
+        missed,
+        coverage,
+        inconclusive,
+        is_strict=strict,
+        has_keys=has_keys,
+    )
 
 
 def _list_unread_nodes(cluster: Cluster) -> list[str]:
@@ -704,8 +711,7 @@ def _without_keys(trees: NodeTrees, keys: set[KeyPath]) -> NodeTrees:
     stripped = {}
     for node, tree in trees.items():
         for key in keys:
-            if tree.at(key) is not None:
-                tree = tree.without_key(key)
+            tree = tree.without_key(key)
         stripped[node] = tree
     return stripped
 

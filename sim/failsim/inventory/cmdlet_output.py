@@ -68,8 +68,8 @@ def _parse_csv(text: str) -> list[Row]:
         return []
     try:
         return [
-            {key: value or "" for key, value in row.items() if key}
-            for row in csv.DictReader(io.StringIO(text, newline=""), delimiter=separator, restval="", restkey=None)
+            {key: value for key, value in row.items() if key}
+            for row in csv.DictReader(io.StringIO(text, newline=""), delimiter=separator, restval="")
         ]
     except csv.Error as error:
         raise ValueError(f"the CSV is invalid: {error}") from None

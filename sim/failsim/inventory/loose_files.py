@@ -16,6 +16,8 @@ from contextlib import contextmanager
 from pathlib import PurePosixPath
 from typing import Any
 
+from msgspec import Struct
+
 from failsim.declarations.properties import list_relevant
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, PRIVATE, RESOURCE, ROLE
 from failsim.inventory.archive import COLLECT_HINT, Files
@@ -63,23 +65,22 @@ READ_ERRORS = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
 _REG_FILE_HEADER = re.compile(rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4)")
 
 
-class ClusterBuilder:
+class ClusterBuilder(Struct):
     """Cluster data merged from several files. The first value found for a property wins."""
 
-    def __init__(self) -> None:
-        self.cluster = ""
-        self.quorum: JsonObject = {}
-        self.properties: JsonObject = {}
-        self.fault_domains: Entries = {}
-        self.nodes: Entries = {}
-        self.groups: Entries = {}
-        self.resources: Entries = {}
-        self.cut: dict[str, None] = {}
-        """The names and keys that a narrow console truncated, in order. Only keys contain a backslash."""
-        self.lists_checkpoints = False
-        """Whether any file listed the checkpoints, even as an empty list."""
-        self.lists_nodes = False
-        """Whether all nodes are known, not only those that own something."""
+    cluster: str = ""
+    quorum: JsonObject = {}
+    properties: JsonObject = {}
+    fault_domains: Entries = {}
+    nodes: Entries = {}
+    groups: Entries = {}
+    resources: Entries = {}
+    cut: dict[str, None] = {}
+    """The names and keys that a narrow console truncated, in order. Only keys contain a backslash."""
+    lists_checkpoints: bool = False
+    """Whether any file listed the checkpoints, even as an empty list."""
+    lists_nodes: bool = False
+    """Whether all nodes are known, not only those that own something."""
 
     def cut_checkpoint(self) -> str:
         """Return a checkpointed key that appears only in truncated form, or ""."""

@@ -92,7 +92,7 @@ def with_absent_instances(cluster: Cluster) -> Cluster:
     registry = dict(cluster.registry)
     for sql in find_replicas(cluster).nodes:
         for node, local in registry.items():
-            if local.known(INSTANCE_NAMES) and (local.key(INSTANCE_NAMES) or EMPTY).value(sql.name) is None:
+            if local.known(INSTANCE_NAMES) and local.tree.value_at(INSTANCE_NAMES, sql.name) is None:
                 registry[node] = replace(local, absent=[*local.absent, sql.root, *list_keys(sql)])
     return replace(cluster, registry=registry)
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from failsim.declarations.resource_types import ResourceType, service_of
-from failsim.inventory.model import Cluster, Resource, is_same_name
+from failsim.inventory.model import Cluster, Resource
 from failsim.registry import EMPTY, KeyPath
 from failsim.sql_server.instance import PRODUCT_KEY, SERVICES_KEY, instance_id
 
@@ -19,8 +19,7 @@ def engines(cluster: Cluster) -> Iterator[tuple[Resource, str]]:
 def instance_roots(cluster: Cluster) -> Iterator[tuple[Resource, KeyPath]]:
     """Yield each SQL Server resource whose instance id is known, with the key of its settings."""
     for engine, name in engines(cluster):
-        members = (resource for resource in cluster.resources if is_same_name(resource.group, engine.group))
-        checkpoints = (key for member in members for key in member.checkpoints)
+        checkpoints = (key for member in cluster.members(engine.group) for key in member.checkpoints)
         owner = cluster.registry.get(cluster.host(engine))
         key_name = instance_id(name, checkpoints, owner.tree if owner else EMPTY)
         if key_name and "\\" not in key_name:

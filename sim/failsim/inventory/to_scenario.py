@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType, service_of
 from failsim.declarations.settings import NUMERIC_PROPERTIES, RESOURCE
 from failsim.inventory import settings
-from failsim.inventory.audit import NO_CHECKPOINTS, strip_checkpointed_keys, uncheckpointed_keys
+from failsim.inventory.audit import FAILED, NO_CHECKPOINTS, ONLINE, strip_checkpointed_keys, uncheckpointed_keys
 from failsim.inventory.cmdlet_output import is_truncated
 from failsim.inventory.components import convert_networks, convert_storage
 from failsim.inventory.model import (
@@ -54,7 +54,6 @@ UNKNOWN = NOT_COLLECTED
 COMMON = frozenset(map(upcase, (*NUMERIC_PROPERTIES[RESOURCE], "Description")))
 NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
 """The private properties by which commands find a resource. A mask must not be mistaken for such a name."""
-ONLINE, FAILED = "Online", "Failed"
 
 
 class ImportedScenario(Frozen):
@@ -330,11 +329,10 @@ def _find_release(cluster: Cluster) -> JsonObject:
 
 def _convert_group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -> JsonObject:
     members = cluster.members(group.name)
-    section: JsonObject = {"owner": group.owner}
-    if preferred := [node for node in group.preferred_owners if node in nodes]:
-        section["preferred_owners"] = preferred
-    if properties := settings.role_properties(cluster, group):
-        section["properties"] = properties
+    preferred = [node for node in group.preferred_owners if node in nodes]
+    section = settings.without_empty(
+        {"owner": group.owner, "preferred_owners": preferred, "properties": settings.role_properties(cluster, group)}
+    )
     section["resources"] = {resource.name: _convert_resource(cluster, resource, members, notes) for resource in members}
 
     for resource in members:
@@ -360,13 +358,10 @@ def _missing_keys(cluster: Cluster, resource: Resource) -> list[KeyPath]:
 
 
 def _convert_resource(cluster: Cluster, resource: Resource, members: list[Resource], notes: list[str]) -> JsonObject:
-    section: JsonObject = {}
-    if resource.type:
-        section["type"] = resource.type
-    if properties := _convert_properties(resource):
-        section["properties"] = properties
-    if parameters := _convert_parameters(resource, properties):
-        section["parameters"] = parameters
+    properties = _convert_properties(resource)
+    section = settings.without_empty(
+        {"type": resource.type, "properties": properties, "parameters": _convert_parameters(resource, properties)}
+    )
     if resource.state != ONLINE:
         section["state"] = FAILED if resource.state == FAILED else "Offline"
     if needs := _convert_dependencies(resource, members, notes):

@@ -27,9 +27,9 @@ _IN_DATA_ROOT = ("sqldataroot", "sqlarg0", "sqlarg1", "sqlarg2")
 
 def without_stated_ports(generated: KeyTree, installations: Iterable[Installation]) -> KeyTree:
     """Return the generated values without those that `port:` states."""
-    for key in (KeyPath.parse(f"{each.root}\\{ALL_ADDRESSES}") for each in installations if each.port):
+    for key in (each.root / ALL_ADDRESSES for each in installations if each.port):
         for name in _PORTS:
-            generated = generated.without_value(key, name) if generated.value_at(key, name) else generated
+            generated = generated.without_value(key, name)
     return generated
 
 

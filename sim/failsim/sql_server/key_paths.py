@@ -106,7 +106,7 @@ def find_unread_value(key: KeyPath, name: str, registry: KeyTree) -> tuple[str, 
     # The value is a known setting, but belongs in a subkey.
     subkeys = [setting.key for setting in SETTINGS.values() if setting.value.lower() == name.lower()]
     if len(subkeys) == 1:
-        right_key = KeyPath.parse(f"{root}\\{subkeys[0]}")
+        right_key = root / subkeys[0]
         if key.covers(right_key) and setting_at(key, name) is None:
             return f"SQL Server does not read {name} from the key {key.name}", f"set it in HKLM\\{right_key}"
     return None
