@@ -88,13 +88,17 @@ def _integer(low: int, high: int, what: str) -> Schema:
     return {"type": "integer", "minimum": low, "maximum": high, "description": what}
 
 
-BETWEEN = _object({"between": _list(TIME, minItems=2, maxItems=2)}, required=("between",), what="a time range")
+def _word_or_list(what: str = "") -> Schema:
+    return _any_of(WORD, _list(WORD, minItems=1), what=what)
+
+
+def _range(end: Schema, what: str) -> Schema:
+    return _object({"between": _list(end, minItems=2, maxItems=2)}, required=("between",), what=what)
+
+
+BETWEEN = _range(TIME, "a time range")
 SPAN: Schema = _any_of(TIME, BETWEEN)
-WHEN = _object(
-    {"between": _list(AFTER, minItems=2, maxItems=2)},
-    required=("between",),
-    what="any time in a range; [+5s, +10min] is relative to the previous step",
-)
+WHEN = _range(AFTER, "any time in a range; [+5s, +10min] is relative to the previous step")
 VALUE: Schema = _any_of(
     {"type": "integer", "description": "REG_DWORD"},
     {"type": "string", "description": "REG_SZ"},
@@ -124,11 +128,7 @@ ALLOWED: Schema = _any_of(
     {"type": "string", "description": "exactly this string"},
     ABSENT,
     _list(_any_of(INTEGER, TEXT, NULL), minItems=1, description="any of these"),
-    _object(
-        {"between": _list(INTEGER, minItems=2, maxItems=2)},
-        required=("between",),
-        what="a number in this range, inclusive",
-    ),
+    _range(INTEGER, "a number in this range, inclusive"),
 )
 RESOURCE = _object(
     {
@@ -151,7 +151,7 @@ RESOURCE = _object(
             "whose role lists none gets the standard ones; [] means none",
         ),
         "depends_on": _list(
-            _any_of(WORD, _list(WORD, minItems=1)),
+            _word_or_list(),
             description="the resources in the same group that this resource depends on. Of a nested list, one is "
             "enough (an OR dependency): [Disk, [IP North, IP South]]. Windows' own expression also works: "
             "'[Disk] and ([IP North] or [IP South])'",
@@ -187,10 +187,8 @@ RESOURCE = _object(
         ),
     }
 )
-ADDRESSES: Schema = _any_of(
-    WORD,
-    _list(WORD, minItems=1),
-    what="the IP address that clients connect to, or a list with one address for each subnet",
+ADDRESSES: Schema = _word_or_list(
+    "the IP address that clients connect to, or a list with one address for each subnet",
 )
 GROUP = _object(
     {
@@ -202,10 +200,8 @@ GROUP = _object(
         "service": _word("the name of the Windows service that the role runs as a Generic Service"),
         "address": ADDRESSES,
         "disks": _list(WORD, description="the names of the role's disk resources"),
-        "storage": _any_of(
-            WORD,
-            _list(WORD, minItems=1),
-            what="the storage or Cluster Shared Volume that holds the role's data, or several volumes on one storage",
+        "storage": _word_or_list(
+            "the storage or Cluster Shared Volume that holds the role's data, or several volumes on one storage",
         ),
         "checkpoints": _list(WORD, description="the checkpointed registry keys of the main resource"),
         "timing": _describe(RESOURCE["properties"]["timing"], "how long the main resource takes to start and to stop"),
@@ -460,9 +456,7 @@ FATE = _words(Fate)
 FATES: Schema = _any_of(FATE, _list(FATE, minItems=1))
 CAUSES: Schema = _any_of(_words(Cause), _list(_words(Cause), minItems=1))
 EVENTS = _list(INTEGER, description="event IDs that must be in the event log; [] expects none")
-_OWNERS: Schema = _any_of(
-    WORD, _list(WORD, minItems=1), what="the owner node; with a list or a site, any of those nodes passes"
-)
+_OWNERS: Schema = _word_or_list("the owner node; with a list or a site, any of those nodes passes")
 ROLE_STATE = {
     "online": _boolean("whether the role serves clients, and its auxiliary resources run"),
     "state": _words((State.ONLINE, State.OFFLINE), "the state of its resources; an OR dependency needs one Online"),
@@ -528,7 +522,7 @@ STEP = _object(
         "fails": _boolean("the command or script must fail; otherwise, the scenario fails"),
         "repeat": _integer(1, 1000, "how many times the step runs"),
         "every": _describe(TIME, "the time from the start of one repetition to the next (default: no pause)"),
-        "do": _any_of(WORD, _list(WORD, minItems=1), what="a command, or a list of commands"),
+        "do": _word_or_list("a command, or a list of commands"),
         "script": _word("the text of a script or ticket"),
         "shell": _words(
             SHELL_NAMES,
