@@ -82,8 +82,7 @@ def service_key(service: str) -> KeyPath:
 def check_service_disabled(service: str, root: KeyTree) -> Misfit | None:
     """Return the offending Start value if the service is disabled, else None."""
     key = service_key(service)
-    tree = root.at(key)
-    found = None if tree is None else tree.value("Start")
+    found = root.value_at(key, "Start")
     if found is None or found.plain() != DISABLED:
         return None
     return Misfit(key, "Start", found, "2 or 3: a disabled service does not start, error 1058")
@@ -92,8 +91,7 @@ def check_service_disabled(service: str, root: KeyTree) -> Misfit | None:
 def first_unmet_need(needs: tuple[Need, ...], root: KeyTree) -> Misfit | None:
     """Return the first need that `root` (HKEY_LOCAL_MACHINE) does not satisfy."""
     for need in needs:
-        tree = root.at(need.key)
-        found = None if tree is None else tree.values.get(need.name)
+        found = root.value_at(need.key, need.name)
         if not need.allowed.fits(found):
             return Misfit(need.key, need.name, found, str(need.allowed))
     return None

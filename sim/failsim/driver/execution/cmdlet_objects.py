@@ -30,7 +30,7 @@ from failsim.driver.execution.cluster_commands import compute_response
 from failsim.driver.execution.name_resolution import resolve_network_names
 from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.results import exit_code_for, format_error_output
-from failsim.driver.handlers.node_registries import select_registry
+from failsim.driver.handlers.node_registries import read_registry
 from failsim.registry import KeyPath, KeyTree, Win32, upcase
 from failsim.scenario.model import Do
 from failsim.scenario.script_protocol import NOT_A_MACHINE, Answer, CmdletObject
@@ -80,7 +80,7 @@ def _query_keys(world: World, node: str, request: RegistryRequest, only_value: s
     if not isinstance(request, QueryKey):
         return ()
     key = request.target.key
-    root = world.visible(select_registry(world, request.target.node or node, key).root)
+    root = read_registry(world, request.target.node or node, key)
     if only_value is None or (tree := root.at(key)) is None:
         return make_key_objects(request, root)
     entry = tree.values.entry(upcase(only_value))

@@ -45,8 +45,7 @@ def compute_outcome(
             return _set(request, shell, root)
         case requests.DeleteValue(target, name):
             edit = Edit(Change.DELETE, target.key, name)
-            tree = root.at(target.key)
-            return outcomes.make_lookup_outcome(shell, (edit,), tree is not None and tree.value(name) is not None)
+            return outcomes.make_lookup_outcome(shell, (edit,), root.value_at(target.key, name) is not None)
         case requests.DeleteValues(target):
             tree = root.at(target.key)
             return outcomes.make_lookup_outcome(
@@ -95,13 +94,11 @@ def _create(request: requests.CreateKey, shell: Shell, root: KeyTree) -> Registr
 
 def _set(request: requests.SetValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
     key = request.target.key
-    tree = root.at(key)
-    before = None if tree is None else tree.value(request.name)
+    before = root.value_at(key, request.name)
     value = _coerce_to_type_of(request.value, before) if request.keeps_type and before is not None else request.value
     edits = (Edit(Change.SET, key, request.name, value),)
-    if tree is None and not request.creates_key:
-        text = f"Cannot find path 'HKLM:\\{key}' because it does not exist."
-        return failure(shell, edits, Win32.FILE_NOT_FOUND, text)
+    if not request.creates_key and root.at(key) is None:
+        return _path_not_found(key, edits)
     if before is not None and not request.may_exist:
         return failure(shell, edits, Win32.ALREADY_EXISTS, "The property already exists.")
     if before is not None and not request.confirmed:
@@ -113,18 +110,18 @@ def _coerce_to_type_of(value: Value, before: Value) -> Value:
     """Convert the data to the type of the old value if it fits, as PowerShell's registry provider does."""
     if read_unknown(value) is not None:
         return Value(before.type, value.data)
-    data = value.plain()
+    text = str(value.plain())
     match before.type:
         case Type.SZ:
-            return Value.sz(str(data))
+            return Value.sz(text)
         case Type.EXPAND_SZ:
-            return Value.expand_sz(str(data))
-        case Type.MULTI_SZ if data != "":
-            return Value.multi_sz([str(data)])
-        case Type.DWORD | Type.QWORD if str(data).isdecimal() and int(str(data)) < 2**32:
-            return Value.dword(int(str(data))) if before.type == Type.DWORD else Value.qword(int(str(data)))
-        case Type.BINARY if str(data).isdecimal() and int(str(data)) < 2**8:
-            return Value.binary(bytes([int(str(data))]))
+            return Value.expand_sz(text)
+        case Type.MULTI_SZ if text:
+            return Value.multi_sz([text])
+        case Type.DWORD | Type.QWORD if text.isdecimal() and int(text) < 2**32:
+            return Value.dword(int(text)) if before.type == Type.DWORD else Value.qword(int(text))
+        case Type.BINARY if text.isdecimal() and int(text) < 2**8:
+            return Value.binary(bytes([int(text)]))
     return value
 
 
@@ -162,8 +159,7 @@ def _plan_import(file: RegFile, root: KeyTree) -> Iterator[Edit]:
                     yield Edit(Change.CREATE, key)
                     root = root.with_key(key)
             case RegDeleteValue(key=key, name=name):
-                tree = root.at(key)
-                if tree is not None and tree.value(name) is not None:
+                if root.value_at(key, name) is not None:
                     yield Edit(Change.DELETE, key, name)
                     root = root.without_value(key, name)
             case RegDeleteKey(key=key):
@@ -185,7 +181,7 @@ def _plan_differences(root: KeyTree, key: KeyPath, tree: KeyTree, *, keep: bool)
     current = root.at(key)
     if current is None and not tree.values:
         yield Edit(Change.CREATE, key)
-    for change in diff(EMPTY if current is None else current, tree):
+    for change in diff(current or EMPTY, tree):
         path = KeyPath((*key.names, *change.path))
         if change.kind is ChangeKind.DELETED:
             if not keep:
@@ -239,8 +235,7 @@ def _copy(request: requests.CopyKey, root: KeyTree, source: KeyTree) -> Registry
 
 def _copy_value(request: requests.CopyValue, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     """Rename, copy or move one value. Only a rename fails if the target value exists."""
-    source_key, target_key = source.at(request.source.key), root.at(request.target.key)
-    value = None if source_key is None else source_key.value(request.name)
+    value, target_key = source.value_at(request.source.key, request.name), root.at(request.target.key)
     deletions = (Edit(Change.DELETE, request.source.key, request.name),) if request.moves else ()
     if value is None:
         text = f"Property {request.name} does not exist at path HKLM:\\{request.source.key}."
@@ -256,35 +251,33 @@ def _copy_value(request: requests.CopyValue, root: KeyTree, source: KeyTree) -> 
     return make_success(Shell.POWERSHELL, edits)
 
 
+_EMPTY_SIZES: dict[int, int] = {
+    Type.SZ: 2,
+    Type.EXPAND_SZ: 2,
+    Type.MULTI_SZ: 2,
+    Type.DWORD: 4,
+    Type.DWORD_BIG_ENDIAN: 4,
+    Type.QWORD: 8,
+}
+"""The number of zero bytes in a cleared value. Other types have none."""
+
+
 def _clear_value(request: requests.ClearValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
     """Reset a value to the default for its type: empty text, no bytes or 0."""
     key = request.target.key
-    tree = root.at(key)
-    value = None if tree is None else tree.value(request.name)
+    value = root.value_at(key, request.name)
     if value is None:
         text = f"Property {request.name} does not exist at path HKLM:\\{key}."
         return failure(shell, (Edit(Change.SET, key, request.name, Value.sz("")),), Win32.FILE_NOT_FOUND, text)
-    return make_success(shell, (Edit(Change.SET, key, request.name, _emptied(value)),))
-
-
-def _emptied(value: Value) -> Value:
-    match value.type:
-        case Type.DWORD | Type.DWORD_BIG_ENDIAN:
-            return Value(value.type, bytes(4))
-        case Type.QWORD:
-            return Value.qword(0)
-        case Type.SZ | Type.EXPAND_SZ:
-            return Value(value.type, bytes(2))
-        case Type.MULTI_SZ:
-            return Value.multi_sz([])
-    return Value(value.type, b"")
+    emptied = Value(value.type, bytes(_EMPTY_SIZES.get(value.type, 0)))
+    return make_success(shell, (Edit(Change.SET, key, request.name, emptied),))
 
 
 def _copy_item(request: requests.CopyItem, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     """Copy, move or rename a key. A key copied or moved to an existing key becomes its subkey, as with folders."""
     old, new = request.source.key, request.target.key
     tree = source.at(old)
-    deletions = tuple(plan_tree_deletions(old, EMPTY if tree is None else tree)) if request.moves else ()
+    deletions = tuple(plan_tree_deletions(old, tree or EMPTY)) if request.moves else ()
     if tree is None:
         return _path_not_found(old, deletions)
     if root.at(new) is not None and not request.renames:

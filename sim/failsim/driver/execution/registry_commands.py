@@ -172,9 +172,8 @@ def _apply_first_call(
         key, tree = outcome.restored
         node_registries.select_registry(world, node, key).restore_key(key, tree)
         node_registries.end_watches(world, node, (number,))
-        is_direct = database.ROOT.covers(key)
         for edit in outcome.edits:
-            record_write(world, node, edit, number, nodes=(node,) if is_direct else None, is_direct=is_direct)
+            record_write(world, node, edit, number, is_direct=database.ROOT.covers(key))
         node_registries.notify_changed(world, node, (number,))
         return issued
     if isinstance(command.request, SetParameters):

@@ -42,7 +42,7 @@ from failsim.driver.execution.key_copies import (
     record_read,
 )
 from failsim.driver.execution.name_resolution import FileRequest, resolve_file, resolve_network_names, view_cluster
-from failsim.driver.handlers.node_registries import select_registry
+from failsim.driver.handlers.node_registries import read_registry, select_registry
 from failsim.history.account import Location
 from failsim.history.events import Cell, Change
 from failsim.history.inquiry import Inquiry
@@ -370,10 +370,6 @@ def _resolve(world: World, script: RunningScript, asked: protocol.Execute | prot
     return here, resolve_network_names(world, here, asked.command)[0]
 
 
-def _read_registry(world: World, node: str, key: KeyPath) -> KeyTree:
-    return world.visible(select_registry(world, node, key).root)
-
-
 def _view_shadow_registry(world: World, node: str, key: KeyPath, *, original: _Cells = ()) -> KeyTree:
     """Return a node's registry as the shadow sees it: with the current data below `key`, and with its own writes.
 
@@ -476,7 +472,7 @@ def _record_differences(world: World, script: RunningScript, asked: protocol.Exe
     for place, write in (own_writes | writes).items():
         node, key, _ = place
         # After both commands, the node has `data`, and the shadow sees `own`.
-        data = write.data if place in writes else write.read(_read_registry(world, node, key))
+        data = write.data if place in writes else write.read(read_registry(world, node, key))
         own = own_writes.get(place) or write._replace(data=write.read(_view_shadow_registry(world, node, key)))
         current = list_current_data(world, write)
         if place in writes and not current and not _is_trusted(world, script, write):
@@ -506,7 +502,7 @@ def _plan_writes(world: World, script: RunningScript, asked: protocol.Execute, *
         return {}
 
     def look(target: Target) -> KeyTree:
-        return (_view_shadow_registry if is_shadow else _read_registry)(world, target.node or here, target.key)
+        return (_view_shadow_registry if is_shadow else read_registry)(world, target.node or here, target.key)
 
     file = None
     target = getattr(request, "target", Target(KeyPath(())))

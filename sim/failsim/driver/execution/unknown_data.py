@@ -9,7 +9,7 @@ from failsim.cluster.application import AnyBut
 from failsim.commands.reasons import effect_reason
 from failsim.commands.requests import DeleteValue, RegistryRequest, SetValue
 from failsim.driver.core.world import World
-from failsim.driver.execution.name_resolution import KEY_FIELDS
+from failsim.driver.execution.name_resolution import list_targets
 from failsim.registry import EMPTY, KeyPath, Value, as_typed, physical, upcase
 from failsim.registry.placeholders import UNKNOWN_TEXT, find_known_prefix, read_unknown
 from failsim.syntax.reason import Reason
@@ -21,7 +21,7 @@ def find_undecided_write(world: World, request: RegistryRequest) -> Reason | Non
 
     # An unknown subkey matters only if the known part of the path is above a checkpointed key or the database:
     # the write could then be inside or outside it. A declared program may write anywhere below its key.
-    for target in filter(None, (getattr(request, field, None) for field in KEY_FIELDS)):
+    for target in list_targets(request):
         prefix = find_known_prefix(target.key)
         if prefix == target.key and not getattr(request, "is_declared", False):
             continue

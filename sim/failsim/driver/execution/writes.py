@@ -33,7 +33,7 @@ def apply_edits(world: World, node: str, call: tuple[Edit, ...], command: int, b
     for edit in call:
         if edit.gone is None or edit.change is not events.Change.DELETE:
             _make(registry, edit)
-        write = record_write(world, node, edit, command, nodes=(node,) if in_database else None, is_direct=in_database)
+        write = record_write(world, node, edit, command, is_direct=in_database)
     node_registries.notify_changed(world, node, (write,))
     if watched and registry.root == before:
         node_registries.notify_rewritten(world, node, watched, (write,))

@@ -8,9 +8,9 @@ from collections.abc import Iterable
 from failsim.commands.requests import QueryKey, Shell
 from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
-from failsim.driver.handlers.node_registries import select_registry
+from failsim.driver.handlers.node_registries import read_registry
 from failsim.history.events import OPERATOR, Cell, cell
-from failsim.registry import KeyPath, KeyTree, Value
+from failsim.registry import KeyPath, Value
 from failsim.scenario.script_protocol import Query
 
 
@@ -18,13 +18,9 @@ def get_author(world: World, index: int) -> str:
     return getattr(world.steps[index].act, "resource", None) or OPERATOR
 
 
-def _get_key(world: World, node: str, key: KeyPath) -> KeyTree | None:
-    return world.visible(select_registry(world, node, key).root).at(key)
-
-
 def read_cell(world: World, node: str, place: Cell) -> Value | None:
-    tree = _get_key(world, node, KeyPath(place[0]))
-    return None if tree is None else tree.value(place[1] or "")
+    key = KeyPath(place[0])
+    return read_registry(world, node, key).value_at(key, place[1] or "")
 
 
 def note_reads(world: World, script: RunningScript, places: Iterable[Cell]) -> None:
@@ -38,7 +34,7 @@ def note_query(world: World, script: RunningScript, asked: Query) -> None:
     key, selected = query.target.key, asked.selected or query.name
     if selected is not None:
         note_reads(world, script, [cell(key, selected)])
-    elif asked.command.shell is Shell.REG and (tree := _get_key(world, script.node, key)) is not None:
+    elif asked.command.shell is Shell.REG and (tree := read_registry(world, script.node, key).at(key)) is not None:
         note_reads(world, script, (cell(key, name) for name, _ in tree.values.items()))
 
 

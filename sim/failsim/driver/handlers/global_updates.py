@@ -257,7 +257,7 @@ def record_write(
         change=edit.change,
         data=edit.value,
         rejected=rejected,
-        nodes=nodes,
+        nodes=(node,) if is_direct else nodes,
         logged=logged,
         # Released histories imply this by the command's name. They must keep their digests, which tokens verify.
         direct=is_direct and not world.ledger.commands[command].names_registry_tool,

@@ -21,7 +21,7 @@ from failsim.driver.handlers import processes
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.history import events
 from failsim.json_types import Frozen
-from failsim.registry import KeyPath, RegFile, physical
+from failsim.registry import KeyPath, KeyTree, RegFile, physical
 
 
 class Flush(Operation):
@@ -60,6 +60,11 @@ def find_undo_file(world: World, path: str) -> RegFile | None:
 def select_registry(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | NodeDatabase:
     """Return the store that has the key: the node's registry as `by` accesses it, or its copy of the database."""
     return world.database.hive(node) if database.ROOT.covers(key) else world.machines[node].registry_of(by)
+
+
+def read_registry(world: World, node: str, key: KeyPath) -> KeyTree:
+    """Return the root of the store that has the key, as a command sees it."""
+    return world.visible(select_registry(world, node, key).root)
 
 
 def notify_changed(world: World, node: str, because: tuple[int, ...]) -> None:
