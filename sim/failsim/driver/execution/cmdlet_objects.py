@@ -5,6 +5,7 @@ Sources:  the cmdlet documentation (fact 123); state names come from the enumera
 
 from msgspec.structs import replace
 
+from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import reconfiguration
 from failsim.cluster.state import ClusterState
 from failsim.commands.cmdlets import CLUSTER_PROPERTIES
@@ -124,9 +125,9 @@ def _query_cluster(world: World, request: Request) -> tuple[CmdletObject, ...]:
             names = cluster.resources if name is None else (name,)
             return tuple(make_resource_object(cluster, resource) for resource in names)
         case OnResource(verb=ResourceVerb.CHECKPOINTS, resource=name):
-            return tuple(
-                _make_checkpoint_objects(world, tuple(cluster.resources) if name is None else (name,), request.name)
-            )
+            names = cluster.resources if name is None else (name,)
+            checkpoints = listings.select_checkpoints(cluster.plan, world.database.root, names, request.name)
+            return tuple(_make_checkpoint_object(cluster, each) for each in checkpoints)
         case OnResource(verb=ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb, resource=str(name)):
             common = verb is ResourceVerb.COMMON
             stored = listings.read_stored_properties(cluster.plan, world.database.root, name, common=common)
@@ -200,25 +201,9 @@ def make_group_object(cluster: ClusterState, name: str) -> CmdletObject:
 
 def make_node_object(cluster: ClusterState, name: str) -> CmdletObject:
     """Return a node as `Get-ClusterNode` does."""
-    weight = int(name not in cluster.plan.quorum.without_vote)
-    properties = {
-        "Name": name,
-        "NodeName": name,
-        "ID": str(cluster.plan.node_ids[name]),
-        "State": str(cluster.status_of(name)),
-        "NodeWeight": weight,
-        "DynamicWeight": int(name in cluster.votes.nodes),
-    }
-    return CmdletObject("ClusterNode", properties)
+    return CmdletObject("ClusterNode", listings.read_node_properties(cluster, name))
 
 
-def _make_checkpoint_objects(world: World, names: tuple[str, ...], pattern: str | None) -> list[CmdletObject]:
-    wanted = listings.wildcard(pattern or "*")
-    return [
-        CmdletObject(
-            "ClusterCheckpoint", {"Resource": make_resource_object(world.cluster, name), "Name": str(checkpoint.key)}
-        )
-        for name in names
-        for checkpoint in world.list_checkpoints(name)
-        if wanted.fullmatch(str(checkpoint.key))
-    ]
+def _make_checkpoint_object(cluster: ClusterState, checkpoint: Checkpoint) -> CmdletObject:
+    resource = make_resource_object(cluster, checkpoint.resource)
+    return CmdletObject("ClusterCheckpoint", {"Resource": resource, "Name": str(checkpoint.key)})

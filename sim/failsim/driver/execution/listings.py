@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
+from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import database, reconfiguration
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS
@@ -85,9 +86,8 @@ def format_group_table(cluster: ClusterState, shell: Shell, names: Iterable[str]
 
 
 def format_node_table(cluster: ClusterState, shell: Shell, names: Iterable[str]) -> str:
-    numbers = {node: str(number) for node, number in cluster.plan.node_ids.items()}
     headers = ("Name", "ID", "State") if shell is Shell.POWERSHELL else ("Node", "Node ID", "Status")
-    return format_table(headers, [(name, numbers[name], cluster.status_of(name)) for name in names])
+    return format_table(headers, [(name, str(cluster.plan.node_ids[name]), cluster.status_of(name)) for name in names])
 
 
 def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
@@ -151,7 +151,8 @@ def describe_resource(cluster: ClusterState, shell: Shell, request: OnResource, 
             expression = format_dependencies(cluster.plan, names[0])
             return format_table(("Resource", "DependencyExpression"), [(names[0], expression)])
         case ResourceVerb.CHECKPOINTS:
-            return "\n".join(_list_checkpoints(cluster.plan, root, names, request.name))
+            checkpoints = select_checkpoints(cluster.plan, root, names, request.name)
+            return "\n".join(f"{each.resource}    '{each.key}'" for each in checkpoints)
         case ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb:
             common = verb is ResourceVerb.COMMON
             properties = [(name, read_stored_properties(cluster.plan, root, name, common=common)) for name in names]
@@ -162,12 +163,11 @@ def describe_resource(cluster: ClusterState, shell: Shell, request: OnResource, 
     return ""  # there are none (fact 25: they are keys of cryptographic providers)
 
 
-def _list_checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern: str | None) -> Iterable[str]:
+def select_checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern: str | None) -> list[Checkpoint]:
+    """Return the checkpoints of these resources whose key matches the pattern, if there is one."""
     wanted = wildcard(pattern or "*")
-    for name in names:
-        for checkpoint in database.listed_checkpoints(plan, root, name):
-            if wanted.fullmatch(str(checkpoint.key)):
-                yield f"{name}    '{checkpoint.key}'"
+    listed = (each for name in names for each in database.listed_checkpoints(plan, root, name))
+    return [each for each in listed if wanted.fullmatch(str(each.key))]
 
 
 def wildcard(pattern: str) -> re.Pattern[str]:
@@ -214,19 +214,20 @@ def describe_node(cluster: ClusterState, shell: Shell, request: OnNode, names: S
     return _format_properties(shell, "Node", properties, None)
 
 
+def read_node_properties(cluster: ClusterState, node: str) -> dict[str, str | int]:
+    """Return the properties of a node (MSDN nodes-nodeweight, nodes-dynamicweight)."""
+    return {
+        "Name": node,
+        "NodeName": node,
+        "ID": str(cluster.plan.node_ids[node]),
+        "State": str(cluster.status_of(node)),
+        "NodeWeight": int(node not in cluster.plan.quorum.without_vote),
+        "DynamicWeight": int(node in cluster.votes.nodes),
+    }
+
+
 def format_node_property(cluster: ClusterState, node: str, name: str) -> str:
-    """Format a node property (MSDN nodes-nodeweight, nodes-dynamicweight)."""
-    match name:
-        case "Name":
-            return node
-        case "ID":
-            return str(cluster.plan.node_ids[node])
-        case "State":
-            return cluster.status_of(node)
-        case "NodeWeight":
-            return str(int(node not in cluster.plan.quorum.without_vote))
-    assert name == "DynamicWeight", f"{name} is not a node property"
-    return str(int(node in cluster.votes.nodes))
+    return str(read_node_properties(cluster, node)[name])
 
 
 def format_cluster_property(cluster: ClusterState, name: str) -> str:
