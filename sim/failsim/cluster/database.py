@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster.addresses import follow_address
-from failsim.cluster.plan import ClusterPlan, GroupPlan, QuorumPlan, ResourcePlan, ResourceType, guid
+from failsim.cluster.plan import ClusterPlan, GroupPlan, QuorumPlan, ResourcePlan, ResourceType, guid, per_plan
 from failsim.cluster.properties import with_cluster_properties
 from failsim.cluster.votes import Model
 from failsim.declarations.defaults import NEVER
@@ -109,15 +109,10 @@ def is_unset_hour(name: str, text: str) -> bool:
     return name.startswith("FailbackWindow") and text.lower() in ("-1", "4294967295", "0xffffffff")
 
 
+@per_plan  # every version of a procedure is a new scenario with the same plan
 def initial_database(plan: ClusterPlan) -> KeyTree:
     """Return the database of a newly created cluster, including the plan's checkpoints."""
-    cache: dict[str, KeyTree] = vars(plan)  # every version of a procedure is a new scenario with the same plan
-    if "_database" not in cache:
-        cache["_database"] = _with_checkpoints(plan, database_from_plan(plan, plan.nodes))
-    return cache["_database"]
-
-
-def _with_checkpoints(plan: ClusterPlan, tree: KeyTree) -> KeyTree:
+    tree = database_from_plan(plan, plan.nodes)
     for name, resource in plan.resources.items():
         key = ("Resources", resource.guid, "RegSync")
         for checkpoint in stated_checkpoints(plan, name):

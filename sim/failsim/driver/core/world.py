@@ -55,7 +55,7 @@ from failsim.history.ledger import Ledger
 from failsim.history.questions import Question
 from failsim.history.trail import note_question
 from failsim.json_types import Frozen
-from failsim.registry import KeyTree, Win32
+from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.registry.unlisted import hide_unlisted
 from failsim.scenario.model import Step
 from failsim.windows.known_keys import RUNNING_CASE, KnownRegistry
@@ -211,6 +211,9 @@ class World(Mutable, kw_only=True):
     def list_checkpoints(self, resource: str) -> tuple[Checkpoint, ...]:
         """Return the resource's checkpoints from the cluster database, by file number."""
         return listed_checkpoints(self.plan, self.database.root, resource)
+
+    def list_checkpointed_keys(self, resource: str) -> list[KeyPath]:
+        return [checkpoint.key for checkpoint in self.list_checkpoints(resource)]
 
     @property
     def expects_changes(self) -> bool:

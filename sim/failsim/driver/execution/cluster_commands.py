@@ -418,7 +418,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
     # Unless the engine reads it on the owner, a stopped resource's first image comes from the command's node.
     reads_locally = adds and is_down and not world.plan.obligations.first_checkpoint_from_owner
     host = node if reads_locally and world.cluster.answers(node) else owner
-    listed = {checkpoint.key for checkpoint in world.list_checkpoints(name)}
+    listed = set(world.list_checkpointed_keys(name))
     keys = []
     doubts: list[tuple[Status, str, str]] = []
     assumed: list[KeyPath] = []

@@ -162,9 +162,9 @@ def _is_reached(world: World, rejection: Rejection) -> bool:
         case requests.OnNode(verb=verb, node=node):
             return _is_node_state_reached(world, verb, node or rejection.node)
         case requests.AddCheckpoints(resource=name, text=texts) if name in plan.resources:
-            return _list_checkpoints(world, name) >= _parse_keys(texts)
+            return _parse_keys(texts).issubset(world.list_checkpointed_keys(name))
         case requests.RemoveCheckpoints(resource=name, text=texts) if name in plan.resources:
-            listed = _list_checkpoints(world, name)
+            listed = set(world.list_checkpointed_keys(name))
             return listed.isdisjoint(_parse_keys(texts) or listed)
     return False
 
@@ -189,10 +189,6 @@ def _stays_in_state(world: World, name: str, verb: ResourceVerb | GroupVerb) -> 
     if verb in (ResourceVerb.ONLINE, GroupVerb.ONLINE):
         return resource.state is State.ONLINE
     return resource.state is State.OFFLINE and not (group.moving and resource.wanted)
-
-
-def _list_checkpoints(world: World, resource: str) -> set[KeyPath]:
-    return {checkpoint.key for checkpoint in world.list_checkpoints(resource)}
 
 
 def _parse_keys(texts: tuple[str, ...]) -> set[KeyPath]:

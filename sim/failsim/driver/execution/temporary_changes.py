@@ -95,7 +95,7 @@ def _list_changed(world: World, request: Request, node: str) -> Iterator[Target]
             named = _parse_keys(texts)
             yield from (
                 Target(Condition.REMOVED, name, key)
-                for key in _list_checkpointed_keys(world, name)
+                for key in world.list_checkpointed_keys(name)
                 if key in named or not texts  # a request that names no key removes all
             )
         case requests.OnNode(verb=NodeVerb.PAUSE | NodeVerb.DRAIN, node=name):
@@ -120,10 +120,6 @@ def _parse_keys(texts: tuple[str, ...]) -> list[KeyPath]:
     return [KeyPath.parse(text.rstrip("\\")) for text in texts if not text.startswith("\\")]
 
 
-def _list_checkpointed_keys(world: World, resource: str) -> list[KeyPath]:
-    return [checkpoint.key for checkpoint in world.list_checkpoints(resource)]
-
-
 def _is_set(cluster: ClusterState, target: Target) -> bool:
     """Whether the cluster has been told to keep the node paused or the resource offline. False for a checkpoint."""
     if target.condition is Condition.PAUSED:
@@ -142,7 +138,7 @@ def _is_in_effect(world: World, target: Target) -> bool:
         is_being_changed = any(
             getattr(running.operation, "key", None) == target.key for running in world.operations.about(name)
         )
-        return is_being_changed or not any(key.covers(target.key) for key in _list_checkpointed_keys(world, name))
+        return is_being_changed or not any(key.covers(target.key) for key in world.list_checkpointed_keys(name))
 
     # A resource that went offline only with its dependency comes online after a move or a failover.
     resource, group = cluster.resources[name], cluster.groups[cluster.plan.resources[name].group]

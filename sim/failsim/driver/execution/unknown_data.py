@@ -28,7 +28,7 @@ def find_undecided_write(world: World, request: RegistryRequest) -> Reason | Non
 
         roots = [database.ROOT]
         for resource in resources:
-            roots += (physical(checkpoint.key) for checkpoint in world.list_checkpoints(resource.name))
+            roots += map(physical, world.list_checkpointed_keys(resource.name))
         if any(prefix.covers(root) and root != prefix for root in roots):
             why: str = effect_reason(
                 f"depends on an unknown subkey of {as_typed(prefix)}, where only some keys are checkpointed"

@@ -5,7 +5,7 @@ writes are attributed to the command; deleting a key is one write per value and 
 update (fact 87).
 """
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import database, quorum_log, reconfiguration
@@ -147,9 +147,8 @@ def _record_checkpoints(
         others = set(database.listed_checkpoints(plan, other, name))
         for each in database.listed_checkpoints(plan, one, name):
             if each not in others:
-                fields = {"resource": name, "key": each.key, "number": each.number, "loaded": True}
-                fields |= {} if added else {"image_left": True}
-                world.emit(kind, None, because, **fields)
+                fields = {} if added else {"image_left": True}
+                world.emit(kind, None, because, loaded=True, **asdict(each), **fields)
 
 
 def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
@@ -157,11 +156,10 @@ def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
     owner = world.cluster.owner(name)
     world.kill(lambda operation: _about(operation) == name)
     world.checkpoints.claims = {place: key for place, key in world.checkpoints.claims.items() if place[0] != name}
-    for checkpoint in database.listed_checkpoints(world.cluster.plan, world.database.root, name):
+    for checkpoint in world.list_checkpoints(name):
         world.note_image_change(checkpoint, world.cluster.in_touch(world.cluster.active()))
         left = world.disk.delete(checkpoint, owner) is not None  # the entry in the list goes with the resource's key
-        fields = {"resource": checkpoint.resource, "key": checkpoint.key, "number": checkpoint.number}
-        world.emit(events.CheckpointRemoved, owner, because, **fields, image_left=left)
+        world.emit(events.CheckpointRemoved, owner, because, **asdict(checkpoint), image_left=left)
     world.emit(events.ResourceDeleted, owner, because, resource=name)
 
 

@@ -11,6 +11,7 @@ from failsim.driver.core.pending_effects import PendingEffect, RunningOperation,
 from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import node_registries
+from failsim.driver.handlers.images import event_fields
 from failsim.history import events
 from failsim.registry import KeyPath, KeyTree, Win32, Win32Error, physical
 
@@ -50,7 +51,7 @@ def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey | 
 def _restore_key(world: World, running: RunningOperation, effect: engine.RestoreKey) -> Win32 | None:
     checkpoint, node = effect.checkpoint, require_host(running)
     registry, key = world.machines[node].registry, physical(checkpoint.key)
-    fields = {"resource": checkpoint.resource, "key": checkpoint.key}
+    fields = event_fields(checkpoint)
     try:
         registry.create_key(key)  # RegCreateKeyEx opens or creates: a node may never have had the key
         registry.restore_key(key, effect.image.tree)
@@ -64,7 +65,7 @@ def _restore_key(world: World, running: RunningOperation, effect: engine.Restore
 
 
 def _restore_impossible(world: World, running: RunningOperation, effect: engine.RestoreImpossible) -> None:
-    fields = {"resource": effect.checkpoint.resource, "key": effect.checkpoint.key}
+    fields = event_fields(effect.checkpoint)
     world.report(running, events.RestoreFailed, require_host(running), error=to_history_error(effect.error), **fields)
 
 

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import quorum_log
 from failsim.cluster.conditions import NodeStarted
-from failsim.cluster.database import listed_checkpoints
 from failsim.cluster.network import WITNESS
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import StoragePlan
@@ -209,7 +208,7 @@ def _lose_disk(world: World, node: str, because: tuple[int, ...]) -> None:
     world.database.copies[node] = world.database.setup
     if world.cluster.counts_votes:  # the node's copies of the checkpoints were on that disk too
         for name in world.plan.resources:  # a checkpoint that a step has added leaves no image
-            for checkpoint in listed_checkpoints(world.plan, world.database.root, name):
+            for checkpoint in world.list_checkpoints(name):
                 world.database.outdated_images[node, checkpoint] = None
         begin = world.recorder.begin
         images = Ledger(begin).newest

@@ -11,12 +11,13 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from failsim.cluster import database, effects, state
+from failsim.cluster import effects, state
 from failsim.cluster.quorum import QuorumStatus, quorum_status
 from failsim.cluster.state import ClusterState, MembershipView, Mode, NodeStatus, Stage
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, membership, node_registries, nodes
+from failsim.driver.handlers.images import event_fields
 from failsim.history import events
 
 
@@ -155,9 +156,9 @@ def _adopt_persistent_states(world: World, node: str) -> None:
 
 def _adopt_copy(world: World, running: RunningOperation, node: str, *, is_forced: bool) -> None:
     """Reconfigure the cluster from the node's database, and save the images that the node last received."""
-    databases, received = world.database, dict(world.database.outdated_images)
+    received = dict(world.database.outdated_images)
     for name in world.plan.resources:  # the other nodes keep theirs, in case they form a cluster later
-        for checkpoint in database.listed_checkpoints(world.plan, databases.root, name):
+        for checkpoint in world.list_checkpoints(name):
             world.note_image_change(checkpoint, (node,))
     cluster_changes.adopt_database(world, node, running.because)
     _adopt_persistent_states(world, node)
@@ -166,14 +167,14 @@ def _adopt_copy(world: World, running: RunningOperation, node: str, *, is_forced
     older = {
         checkpoint: tree
         for name in world.plan.resources
-        for checkpoint in database.listed_checkpoints(world.plan, databases.root, name)
+        for checkpoint in world.list_checkpoints(name)
         if world.plan.stated_quorum.force_reverts_checkpoints
         and (tree := received.get((node, checkpoint))) not in (None, world.disk.newest(checkpoint))
     }
     images = tuple(events.OlderImage(each.resource, each.key, tree) for each, tree in older.items())
     world.report(running, events.QuorumForced, node, by_command=is_forced, images=images)
     for checkpoint, tree in older.items():
-        fields = {"resource": checkpoint.resource, "key": checkpoint.key, "trigger": events.Trigger.FORCED}
+        fields = {**event_fields(checkpoint), "trigger": events.Trigger.FORCED}
         fields["version"] = world.disk.next_version(checkpoint)
         save = world.emit(events.SaveStarted, node, running.because, **fields)
         error = world.disk.save(checkpoint, tree, node)

@@ -9,7 +9,7 @@ Assumed:  reg.exe below `HKLM\Cluster` notifies no other node ("Never use the re
 Facts:    facts 86, 87 and 91; KB 217147.
 """
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.files import LogRecord
@@ -195,8 +195,7 @@ def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveU
         node_registries.notify_changed(world, sender, (write,))
     if purpose.listing is not None:
         checkpoint = purpose.listing.checkpoint
-        fields = {"resource": checkpoint.resource, "key": checkpoint.key, "number": checkpoint.number}
-        fields |= {"nodes": nodes, "logged": underway.logged}
+        fields = asdict(checkpoint) | {"nodes": nodes, "logged": underway.logged}
         kind: type[events.AnyEvent] = events.CheckpointAdded
         if isinstance(purpose.listing, engine.LeaveList):
             world.note_image_change(checkpoint, nodes)

@@ -80,6 +80,11 @@ class SaveUnblocked(Condition):
         return not needs_witness or cluster.state_of(self.resource) is state.State.FAILED
 
 
+def event_fields(checkpoint: Checkpoint) -> dict[str, object]:
+    """Return the fields by which an event names a checkpoint."""
+    return {"resource": checkpoint.resource, "key": checkpoint.key}
+
+
 def _abandon_saves(world: World, killed: OperationKilled) -> None:
     """Drop the save of a killed operation, or record it if it reached a live disk completely."""
     save = world.checkpoints.saves.pop(killed.number, None)
@@ -99,9 +104,7 @@ def _abandon_saves(world: World, killed: OperationKilled) -> None:
 
 
 def _save_fields(save: PendingSave, version: int) -> dict[str, object]:
-    checkpoint = save.checkpoint
-    common = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version}
-    return {**common, "trigger": save.trigger, "save": save.event}
+    return {**event_fields(save.checkpoint), "version": version, "trigger": save.trigger, "save": save.event}
 
 
 def _wake_save_waiters(world: World, _: OperationEnded) -> None:
@@ -159,37 +162,38 @@ def _stale_owner_error(world: World, running: RunningOperation, effect: engine.S
 def _save_image(world: World, running: RunningOperation, effect: engine.SaveImage) -> object:
     checkpoint, node, trigger = effect.checkpoint, require_host(running), Trigger(effect.trigger)
     version = world.disk.next_version(checkpoint)
-    fields = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version, "trigger": trigger}
-    event = world.report(running, events.SaveStarted, node, **fields)
+    event = world.report(
+        running, events.SaveStarted, node, version=version, trigger=trigger, **event_fields(checkpoint)
+    )
     world.checkpoints.saves[running.number] = PendingSave(event, node, checkpoint, version, trigger)
     return _transfer(world, running, effect, "checkpoint_save", checkpoint)
 
 
 def _image_saved(world: World, running: RunningOperation, pending: PendingEffect) -> object:
     effect: engine.SaveImage = pending.effect
-    checkpoint = effect.checkpoint
-    unblocked = SaveUnblocked(require_host(running), checkpoint.resource)
+    checkpoint, node = effect.checkpoint, require_host(running)
+    unblocked = SaveUnblocked(node, checkpoint.resource)
     if pending.condition is None and not unblocked.holds(world.cluster):  # it waits only once
         return world.park(running, effect, unblocked)
 
     common = _save_fields(world.checkpoints.saves[running.number], world.disk.next_version(checkpoint))
     error = _stale_owner_error(world, running, effect) or _cut_off(world, running, is_save=True)
     if error is None:
-        world.note_image_change(checkpoint, world.cluster.touched(require_host(running)))
-        error = world.disk.save(checkpoint, effect.tree, require_host(running))
+        world.note_image_change(checkpoint, world.cluster.touched(node))
+        error = world.disk.save(checkpoint, effect.tree, node)
     del world.checkpoints.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
     if error is None:
         if world.cluster.counts_votes:
-            world.changed(state.with_new_revision(world.cluster, world.cluster.touched(require_host(running))))
-        world.report(running, events.Saved, require_host(running), **common)
+            world.changed(state.with_new_revision(world.cluster, world.cluster.touched(node)))
+        world.report(running, events.Saved, node, **common)
     else:
-        world.report(running, events.SaveFailed, require_host(running), error=to_history_error(error), **common)
+        world.report(running, events.SaveFailed, node, error=to_history_error(error), **common)
     return error
 
 
 def _save_impossible(world: World, running: RunningOperation, effect: engine.SaveImpossible) -> None:
     checkpoint, trigger, error = effect.checkpoint, Trigger(effect.trigger), to_history_error(effect.error)
-    fields = {"resource": checkpoint.resource, "key": checkpoint.key, "version": world.disk.next_version(checkpoint)}
+    fields = {**event_fields(checkpoint), "version": world.disk.next_version(checkpoint)}
     world.report(running, events.SaveFailed, require_host(running), trigger=trigger, error=error, **fields)
 
 
@@ -210,19 +214,18 @@ def _quarantined(world: World, running: RunningOperation, pending: PendingEffect
     if isinstance(name, Win32):
         return name
     file = f"{QUORUM}\\{world.plan.resources[checkpoint.resource].guid}\\{name}"
-    fields = {"resource": checkpoint.resource, "key": checkpoint.key, "file": file}
-    world.report(running, events.Quarantined, node, changes=_local_changes(effect.lost, checkpoint), **fields)
+    changes = _local_changes(effect.lost, checkpoint)
+    world.report(running, events.Quarantined, node, changes=changes, file=file, **event_fields(checkpoint))
     return file
 
 
 def _record_merge(world: World, running: RunningOperation, effect: engine.RecordMerge) -> None:
     checkpoint = effect.checkpoint
     changes = _local_changes(effect.taken, checkpoint)
-    fields = {"resource": checkpoint.resource, "key": checkpoint.key, "changes": changes}
     # The usual base is omitted, so that released histories keep their digests.
     newest = world.ledger.newest.get((checkpoint.resource, checkpoint.key))
     base = None if newest and newest.version == effect.base else effect.base
-    world.report(running, events.Merged, require_host(running), base=base, **fields)
+    world.report(running, events.Merged, require_host(running), base=base, changes=changes, **event_fields(checkpoint))
 
 
 def _local_changes(changes: tuple[Change, ...], checkpoint: Checkpoint) -> tuple[events.LocalChange, ...]:

@@ -24,14 +24,17 @@ def find_surviving_groups(world: World, node: str) -> tuple[str, ...]:
     return tuple(name for name in eligible if name not in unmonitored)
 
 
-def _is_at_rest(world: World, group: str) -> bool:
+def has_checkpoints(world: World, group: str) -> bool:
+    """Return whether a resource of the group has a checkpoint, or is getting one."""
     names = world.plan.groups[group].resources
-    if any(resource in names for resource, _ in world.checkpoints.claims):
-        return False
-    if any(map(world.list_checkpoints, names)):  # their watches end with the Cluster service
+    return any(map(world.list_checkpoints, names)) or any(resource in names for resource, _ in world.checkpoints.claims)
+
+
+def _is_at_rest(world: World, group: str) -> bool:
+    if has_checkpoints(world, group):  # their watches end with the Cluster service
         return False
     # A live migration leaves the role Online, and it fails with the service. Any other move makes it pending.
-    states = {world.cluster.state_of(name) for name in names}
+    states = set(map(world.cluster.state_of, world.plan.groups[group].resources))
     return states - {State.OFFLINE} == {State.ONLINE}
 
 
@@ -55,7 +58,7 @@ def readmit(world: World, because: tuple[int, ...]) -> None:
     members = world.cluster.members()
     for unmonitored in _list_unmonitored(world):
         if unmonitored.node in members:
-            for name in _list_online(world, unmonitored.group):
+            for name in list_online(world, unmonitored.group):
                 polls.start_polls(world, name, because)
     world.kill(
         lambda operation: isinstance(operation, AwaitIsolatedNode | RunUnmonitored) and operation.node in members
@@ -74,13 +77,13 @@ def _list_unmonitored(world: World) -> list[RunUnmonitored]:
     ]
 
 
-def _list_online(world: World, group: str) -> list[str]:
+def list_online(world: World, group: str) -> list[str]:
     names = world.plan.groups[group].resources if group in world.plan.groups else ()
     return [name for name in names if world.cluster.state_of(name) is State.ONLINE]
 
 
 def _stop_resources(world: World, group: str, node: str, because: tuple[int, ...]) -> None:
-    names = _list_online(world, group)
+    names = list_online(world, group)
     for name in names:
         if world.cluster.resources[name].process:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")

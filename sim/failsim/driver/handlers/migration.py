@@ -6,13 +6,13 @@ Assumed:  the switch takes no time. A real one pauses the machine, normally for 
 
 from failsim.cluster import effects
 from failsim.cluster.migration import rests_on_assumed_threshold
-from failsim.cluster.state import State
 from failsim.declarations import assumptions
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import polls
 from failsim.driver.handlers.cluster import set_owner
+from failsim.driver.handlers.isolation import has_checkpoints, list_online
 
 
 def _copy_memory(world: World, running: RunningOperation, effect: effects.CopyMemory) -> object:
@@ -29,11 +29,10 @@ def _copy_memory(world: World, running: RunningOperation, effect: effects.CopyMe
 
 
 def _switch_host(world: World, running: RunningOperation, effect: effects.SwitchHost) -> bool:
-    names = world.plan.groups[effect.group].resources
-    if any(map(world.list_checkpoints, names)) or any(resource in names for resource, _ in world.checkpoints.claims):
+    if has_checkpoints(world, effect.group):
         return False  # only a start restores checkpoints, and watches their keys on the new owner
 
-    online = [name for name in names if world.cluster.state_of(name) is State.ONLINE]
+    online = list_online(world, effect.group)
     for name in online:
         polls.stop_polls(world, name)
         world.machines[require_host(running)].end_process(name)

@@ -18,7 +18,7 @@ from failsim.driver.core.databases import NodeDatabase
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import processes
-from failsim.driver.handlers.images import SaveOnChange
+from failsim.driver.handlers.images import SaveOnChange, event_fields
 from failsim.history import events
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, RegFile, physical
@@ -122,7 +122,7 @@ def end_watch(world: World, node: str, checkpoint: Checkpoint, because: tuple[in
     unwatch(world, node, checkpoint)
     if not world.plan.obligations.resumes_monitoring:
         world.checkpoints.unmonitored |= {(node, checkpoint.resource, checkpoint.key)}
-    world.emit(events.WatchEnded, node, because, resource=checkpoint.resource, key=checkpoint.key)
+    world.emit(events.WatchEnded, node, because, **event_fields(checkpoint))
 
 
 def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
@@ -136,7 +136,7 @@ def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
 
 
 def _noticed(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
-    notice = world.emit(events.Notified, node, because, resource=checkpoint.resource, key=checkpoint.key)
+    notice = world.emit(events.Notified, node, because, **event_fields(checkpoint))
     operation = SaveOnChange(node, checkpoint)
     if operation not in world.operations:
         world.start(operation, (notice,))

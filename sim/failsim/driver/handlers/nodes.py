@@ -73,6 +73,7 @@ from failsim.driver.core.witness_holder import choose_next_holder
 from failsim.driver.core.world import DiskReported, EffectHandlers, Listeners, World
 from failsim.driver.core.world_parts import FormerOwner
 from failsim.driver.handlers import failed_starts, global_updates, isolation, membership, processes, replicas, stalls
+from failsim.driver.handlers.images import event_fields
 from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.replicas import disconnect_replica, set_engine
 from failsim.history import events
@@ -348,7 +349,7 @@ def _land_late(
 ) -> None:
     """Fail a save that was sent before the node froze and reaches a disk with a new owner."""
     error = world.disk.save_late(checkpoint, tree, node, tenure)
-    fields = {"resource": checkpoint.resource, "key": checkpoint.key, "version": world.disk.next_version(checkpoint)}
+    fields = {**event_fields(checkpoint), "version": world.disk.next_version(checkpoint)}
     world.emit(events.SaveFailed, node, because, trigger=Trigger.CHANGE, error=to_history_error(error), **fields)
 
 

@@ -258,7 +258,7 @@ def _has_changed_something(world: World) -> bool:
 
 def _has_removed_checkpoint(world: World) -> bool:
     return any(
-        not set(planned.checkpoints) <= {checkpoint.key for checkpoint in world.list_checkpoints(name)}
+        not set(planned.checkpoints).issubset(world.list_checkpointed_keys(name))
         for name, planned in world.plan.resources.items()
         if planned.checkpoints
     )

@@ -111,7 +111,7 @@ def list_edited_groups(world: World, request: RegistryRequest) -> Iterator[str]:
     keys = [physical(each.key) for each in (target, source) if each]
     for planned in world.plan.resources.values():
         # A checkpoint that the script has removed counts too: it may add it again.
-        roots = (*planned.checkpoints, *(each.key for each in world.list_checkpoints(planned.name)))
+        roots = (*planned.checkpoints, *world.list_checkpointed_keys(planned.name))
         if any(not keys or any(at.covers(key) or key.covers(at) for key in keys) for at in map(physical, roots)):
             yield planned.group
 
