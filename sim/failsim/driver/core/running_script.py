@@ -116,6 +116,11 @@ class RunningScript(Mutable):
         """The label for the writes of the current request."""
         return self.ask.label if isinstance(self.ask, Execute | Print) else None
 
+    @property
+    def location(self) -> Location:
+        """The line that it has reached."""
+        return Location(self.machine.reached)
+
     def record_result(self, status: int, error: Win32 | None, output: str) -> None:
         """Record the result of the current command, appending to its earlier output."""
         said = "\n".join(each for each in (self.answer.output if self.answer else "", output) if each)

@@ -38,16 +38,20 @@ def with_source(
     return replace(outcome, source=file.source) if isinstance(file, SavedKeyFile) else outcome
 
 
+def update_shadow_data(world: World, **fields: object) -> None:
+    world.ledger.learn(shadow_data=replace(world.ledger.facts.shadow_data, **fields))
+
+
 def record_read(world: World, here: str, request: Request, selected: str | None = None) -> None:
     """Remember the outdated data that a command on `here` reads. `selected`: the only value that the script sees."""
     target = request.target if isinstance(request, QueryKey | ExportKey | SaveKey) else getattr(request, "source", None)
     if target is None:
         return
-    ledger, name = world.ledger, selected or getattr(request, "name", None)
+    name = selected or getattr(request, "name", None)
     found = list_outdated_data(world, target.node or here, target.key)
     if reads := [each for each in found if name is None or each.setting.cell == events.cell(target.key, name)]:
-        earlier = (each for each in ledger.facts.shadow_data.reads if each not in reads)
-        ledger.learn(shadow_data=replace(ledger.facts.shadow_data, reads=(*earlier, *reads)))
+        earlier = (each for each in world.ledger.facts.shadow_data.reads if each not in reads)
+        update_shadow_data(world, reads=(*earlier, *reads))
 
 
 def record_copy(
@@ -83,32 +87,32 @@ def _infer_sources(world: World, node: str, derived: tuple[DerivedWrite, ...]) -
 
     It has `outdated` data if the setting is lost for certain. Otherwise the script may intend it, which is a warning.
     """
-    ledger = world.ledger
     for written, has_other_data, is_untraced in derived:
         current = list_current_data(world, written)
         if all(data == written.data for data in current):
             continue
 
         # Of several nodes, name the last one that had exactly this data, or else the last one that was read.
-        reads = [each for each in ledger.facts.shadow_data.reads if each.setting.cell == written.cell]
+        all_reads = world.ledger.facts.shadow_data.reads
+        reads = [each for each in all_reads if each.setting.cell == written.cell]
         equal = [each for each in reads if each.data == written.data]
-        read = (equal or reads or ledger.facts.shadow_data.reads)[-1]
+        read = (equal or reads or all_reads)[-1]
         # A loop over the nodes reads and writes each one's own data, after it has edited the owner node.
         is_intended = read.may_be_backup and (equal or read.node == node)
         is_suspect = has_other_data or is_untraced or (reads and not is_intended)
         if (equal or (reads and has_other_data)) and not is_intended:
             setting = read.setting._replace(data=current[0])
             yield KeySource(read.node, written.key, (written.key,), ((setting, written.data),))
-        elif is_suspect or not all(each.may_be_backup for each in reads or ledger.facts.shadow_data.reads):
+        elif is_suspect or not all(each.may_be_backup for each in reads or all_reads):
             yield KeySource(read.node, written.key, (written.key,), ())
 
 
 def record_skipped_write(world: World, command: int, node: str, written: Setting) -> None:
     """Record a change that a script leaves out because of outdated data, which is a warning."""
-    ledger = world.ledger
-    reads = [each for each in ledger.facts.shadow_data.reads if each.setting.cell == written.cell]
-    source = KeySource((reads or ledger.facts.shadow_data.reads)[-1].node, written.key, (written.key,), ())
-    ledger.add_key_copy(KeyCopy(command, node, source, is_on_owner=True, is_inferred=True))
+    all_reads = world.ledger.facts.shadow_data.reads
+    reads = [each for each in all_reads if each.setting.cell == written.cell]
+    source = KeySource((reads or all_reads)[-1].node, written.key, (written.key,), ())
+    world.ledger.add_key_copy(KeyCopy(command, node, source, is_on_owner=True, is_inferred=True))
 
 
 def list_current_data(world: World, setting: Setting) -> list[Data]:

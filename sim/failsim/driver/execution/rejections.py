@@ -20,7 +20,7 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import is_running
 from failsim.driver.handlers.start_failures import list_failing_groups
 from failsim.history import events
-from failsim.history.account import MAYBE_REJECTED, Entry, Location, Status
+from failsim.history.account import MAYBE_REJECTED, Entry, Status
 from failsim.history.ledger import Ledger
 from failsim.history.rejections import Rejection
 from failsim.registry import KeyPath, Win32, physical
@@ -109,7 +109,7 @@ def _make_doubt(world: World, index: int, error: str) -> Entry | None:
     if earlier is None:
         return None
     assert isinstance(script.ask, Execute)
-    location, text = script.ask.location or Location(script.machine.reached), script.ask.command.text
+    location, text = script.ask.location or script.location, script.ask.command.text
     is_blocked = error == "ERROR_DEPENDENT_SERVICES_RUNNING"
     how = "because a dependent service is still running" if is_blocked else f"with {error}"
     why = Reason.of(MAYBE_REJECTED, how=how, earlier=earlier)

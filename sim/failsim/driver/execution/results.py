@@ -122,16 +122,13 @@ def record_command(
     edits: tuple[Edit, ...],
 ) -> int:
     """Record a command and its immediate output, and its intended writes if it failed. Return the event id."""
-    script = world.scripts.get(index)
+    script, step = world.scripts.get(index), world.steps[index]
     _pass_result(world, index, status, error, output)
-    label = world.steps[index].label or (None if script is None else script.label)
-
-    repeat = world.steps[index].repeat
-    repetition, _ = world.progress.repetitions.get(index, (repeat, 0))  # the last repetition has no entry
+    label = step.label or (None if script is None else script.label)
+    repetition, _ = world.progress.repetitions.get(index, (step.repeat, 0))  # the last repetition has no entry
     # Commands from `may:` have no label.
     of_procedure = label is not None and world.ledger.begin.expect.changes is not None
-    act = world.steps[index].act
-    reread = isinstance(act, App) and act.reread
+    reread = isinstance(step.act, App) and step.act.reread
     if script is not None and script.seen and node == script.node:
         reread = take_reads(world, script, [events.cell(e.key, e.name) for e in edits if e.name is not None])
     number = world.emit(
@@ -145,8 +142,8 @@ def record_command(
         error=None if error is None else to_history_error(error),
         output=output,
         is_change=of_procedure and not is_read_only(command),
-        repetition=repetition if repeat > 1 else 0,
-        must_fail=world.steps[index].fails,
+        repetition=repetition if step.repeat > 1 else 0,
+        must_fail=step.fails,
         reread=reread,
     )
     ledger = world.ledger

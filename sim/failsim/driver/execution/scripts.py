@@ -40,7 +40,7 @@ from failsim.driver.handlers.state_questions import (
 )
 from failsim.driver.handlers.varied_times import allow_for_delay, take_command_delay, track_open_timing, track_polling
 from failsim.history import events
-from failsim.history.account import NO_ELEMENTS, STOPPED, UNKNOWN_VALUE, Entry, Location, Status
+from failsim.history.account import NO_ELEMENTS, STOPPED, UNKNOWN_VALUE, Entry, Status
 from failsim.history.inquiry import Inquiry, shorten
 from failsim.registry import KeyPath, as_typed
 from failsim.scenario import script_loader as loader
@@ -277,7 +277,7 @@ def _interrupted(world: World, index: int) -> None:
     script, act = world.scripts[index], _get_script(world, index)
     if act.resource:  # an application's child dies with its parent
         return
-    where = Location(script.machine.reached)
+    where = script.location
     why = f"{script.node} loses power while the script runs, so the remaining lines do not run"
     if world.ledger.is_disturbed:  # the operator sees the failure
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
@@ -317,7 +317,7 @@ def _serving_node(world: World, computer: str, command: Command) -> str:
 def _answer_query(world: World, _: RunningOperation, effect: AnswerQuery) -> None:
     script = world.scripts[effect.index]
     assert isinstance(script.ask, protocol.Query)
-    if (race := find_race(world, script, script.ask, Location(script.machine.reached))) is not None:
+    if (race := find_race(world, script, script.ask, script.location)) is not None:
         _note(world, effect.index, race)
     with ask_whether_node_is_down(world, script, script.ask):
         script.command, script.answer = None, _query(world, effect.index, script.ask)
@@ -401,13 +401,21 @@ def started_without_power(world: World) -> bool:
 
 def _tell(world: World, running: RunningOperation, index: int, text: str, status: int, output: str) -> None:
     """Record the script's output as a command event."""
-    script = world.scripts[index]
-    label = world.steps[index].label or script.label
-    fields = {"text": text, "by": events.OPERATOR, "step": index + 1, "label": label, "error": None}
-    fields["must_fail"] = world.steps[index].fails
-    status = int(status)  # an uncertain exit code has its own type
-    world.report(running, events.Command, script.node, status=status, output=output, **fields)
-    world.ledger.locate(running.because[-1], Location(script.machine.reached))
+    script, step = world.scripts[index], world.steps[index]
+    world.report(
+        running,
+        events.Command,
+        script.node,
+        text=text,
+        by=events.OPERATOR,
+        step=index + 1,
+        label=step.label or script.label,
+        status=int(status),  # an uncertain exit code has its own type
+        error=None,
+        output=output,
+        must_fail=step.fails,
+    )
+    world.ledger.locate(running.because[-1], script.location)
 
 
 def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> IssuedCommand:
@@ -415,7 +423,7 @@ def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> Iss
     asked = script.ask
     assert isinstance(asked, protocol.Execute)
     node = _serving_node(world, asked.node or script.node, asked.command)
-    location = asked.location or Location(script.machine.reached)
+    location = asked.location or script.location
     track_open_timing(world)
     if (race := find_race(world, script, asked, location)) is not None:
         _note(world, effect.index, race)

@@ -40,6 +40,7 @@ from failsim.driver.execution.key_copies import (
     list_current_data,
     list_outdated_data,
     record_read,
+    update_shadow_data,
 )
 from failsim.driver.execution.name_resolution import FileRequest, resolve_file, resolve_network_names, view_cluster
 from failsim.driver.handlers.node_registries import read_registry, select_registry
@@ -112,12 +113,12 @@ def _finish_shadow(world: World, script: RunningScript, asked: protocol.ScriptEn
         _catch_up(world, script, shadow, asked)
         script.skipped_writes = skipped
 
-    ledger = world.ledger
-    files = ledger.facts.shadow_data.files if script.trusted_files is None else script.trusted_files
+    shadow_data = world.ledger.facts.shadow_data
+    files = shadow_data.files if script.trusted_files is None else script.trusted_files
     # Add the files that only the script has written, unless they may contain outdated data other than a backup.
-    if files is not None and all(each.may_be_backup for each in ledger.facts.shadow_data.reads):
+    if files is not None and all(each.may_be_backup for each in shadow_data.reads):
         files = script.machine.disks.files | files
-    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, files=files))
+    update_shadow_data(world, files=files)
 
 
 def _drop_shadow(world: World, script: RunningScript) -> None:
@@ -126,7 +127,6 @@ def _drop_shadow(world: World, script: RunningScript) -> None:
     A new shadow starts at the script's next request. It is a copy of the script, so it inherits any outdated data in
     the variables. Therefore only the first shadow's writes are trusted.
     """
-    ledger = world.ledger
     if script.shadow and script.trusted_writes is None:
         # Predict its writes twice: with the case's answers, and with the default answers.
         in_case = script.shadow.copy()
@@ -143,7 +143,7 @@ def _drop_shadow(world: World, script: RunningScript) -> None:
                 if not (in_case.skipped_command and is_original_data(world, each))
             )
     script.shadow = None
-    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, files=None))
+    update_shadow_data(world, files=None)
 
 
 def _list_case_questions(inquiry: Inquiry) -> list[str]:
@@ -186,11 +186,10 @@ def _get_subject(asked: ShellRequest | None) -> object:
 
 def _advance(world: World, script: RunningScript, shadow: RunningScript, answer: Answer | None) -> None:
     """Send the shadow an answer, and run it up to its next request."""
-    ledger = world.ledger
     shadow.machine.disks = _view_shadow_files(world, script)
     shadow.ask = shadow.machine.advance(answer, shadow.inquiry)
     shadow.answer = None
-    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, files=shadow.machine.disks.files))
+    update_shadow_data(world, files=shadow.machine.disks.files)
 
 
 def _catch_up(world: World, script: RunningScript, shadow: RunningScript, asked: ShellRequest) -> bool:
@@ -228,9 +227,7 @@ def _predict_skipped_writes(world: World, script: RunningScript, ahead: RunningS
     # The prediction is incomplete: the shadow has reached the request limit, or has failed after a cluster command
     # that had no effect, such as a move. Assume that it would have set the data that the script last read.
     read = world.ledger.facts.shadow_data.reads[-1]
-    return (
-        (read.node, read.setting._replace(data=read.data), ahead.skipped_command or Location(ahead.machine.reached)),
-    )
+    return ((read.node, read.setting._replace(data=read.data), ahead.skipped_command or ahead.location),)
 
 
 def _predict_writes(
@@ -262,7 +259,7 @@ def _advance_alone(
     """Answer a request that only the shadow makes, and return its writes."""
     writes: _LocatedWrites = ()
     if isinstance(asked := ahead.ask, protocol.Execute):
-        location = asked.location or Location(ahead.machine.reached)
+        location = asked.location or ahead.location
         planned = _plan_writes(world, script, asked, is_shadow=True)
         outdated = [(read.node, read.setting.cell, read.data) for read in world.ledger.facts.shadow_data.reads]
         for (node, _, _), each in planned.items():
@@ -465,9 +462,8 @@ def _record_differences(world: World, script: RunningScript, asked: protocol.Exe
 
     `asked` is the shadow's command, and `writes` are those of the script's. Return those of `writes` that differ.
     """
-    ledger = world.ledger
     own_writes = _plan_writes(world, script, asked, is_shadow=True)
-    values = dict(ledger.facts.shadow_data.values)
+    values = dict(world.ledger.facts.shadow_data.values)
     differing = []
     for place, write in (own_writes | writes).items():
         node, key, _ = place
@@ -486,7 +482,7 @@ def _record_differences(world: World, script: RunningScript, asked: protocol.Exe
         else:
             values[place] = data, own
             differing += [write] if place in writes else []
-    ledger.learn(shadow_data=replace(ledger.facts.shadow_data, values=values))
+    update_shadow_data(world, values=values)
     return differing
 
 

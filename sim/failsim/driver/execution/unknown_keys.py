@@ -75,7 +75,7 @@ def record_uncertainty(world: World, index: int, node: str, command: Command, do
     location = Location(world.steps[index].place.line)
     script = world.scripts.get(index)
     if script is not None and isinstance(script.ask, Execute):
-        location = script.ask.location or Location(script.machine.reached)
+        location = script.ask.location or script.location
     if status is Status.UNRESOLVED:
         world.emit(events.PassedOver, node, step=index + 1, line=location.main_line, text=command.text, why=str(why))
     code = UNLISTED_KEY if get_reason_code(why) == UNLISTED_KEY else UNKNOWN_VALUE

@@ -41,7 +41,6 @@ from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import read_keys
 from failsim.driver.handlers.start_failures import NEVER_ASKED, assume_failure, list_changed_values, list_failing_groups
-from failsim.history.account import Location
 from failsim.history.questions import FAILS, NODE_EVENTS, SUCCEEDS, Question, QuestionKind
 from failsim.scenario.cases import ROLE
 from failsim.scenario.script_protocol import Execute, Inspect, Query
@@ -78,7 +77,7 @@ def _ask_initial_states(world: World, script: RunningScript, shown: Collection[s
     if world.settings.case is None or ledger.is_disturbed or _has_changed_something(world):
         return
 
-    location = Location(script.machine.reached)
+    location = script.location
     for claim, resources in _list_initial_claims(world, shown):
         question = Question(QuestionKind.INITIAL, location, claim, answers=(SUCCEEDS, FAILS), is_trial=True)
         # If the script has stopped the resources itself, their initial state makes no difference to this request.
@@ -243,7 +242,7 @@ def _ask_late_event(world: World, script: RunningScript, kind: QuestionKind, tex
     else:
         return False
 
-    question = Question(kind, Location(script.machine.reached), text, number, (SUCCEEDS, FAILS), is_trial=True)
+    question = Question(kind, script.location, text, number, (SUCCEEDS, FAILS), is_trial=True)
     has_happened = world.ask(question) == FAILS
     if has_happened:
         ledger.learn(has_other_answer=True)
