@@ -552,6 +552,11 @@ class World(Mutable, kw_only=True):
         return IN_FLIGHT
 
 
+def perform_again(handler: Handler) -> Handler:
+    """Return the landing for an effect that is simply performed again when it is woken."""
+    return lambda world, running, pending: handler(world, running, pending.effect)
+
+
 def _spawn(world: World, running: RunningOperation, effect: effects.Spawn) -> None:
     world.start(effect.operation, running.because)
 

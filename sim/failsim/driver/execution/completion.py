@@ -8,7 +8,7 @@ from failsim.commands.requests import FOREVER, Shell
 from failsim.driver.core.databases import AwaitUpdate
 from failsim.driver.core.outcomes import Edit, group_by_call
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
-from failsim.driver.core.world import AwaitReply, CompletionHandlers, EffectHandlers, World
+from failsim.driver.core.world import AwaitReply, CompletionHandlers, EffectHandlers, World, perform_again
 from failsim.driver.execution.results import (
     IssuedCommand,
     check_call,
@@ -108,14 +108,6 @@ def _make_edit(world: World, running: RunningOperation, effect: MakeEdit) -> obj
 def _await_update(world: World, running: RunningOperation, effect: AwaitUpdate) -> object:
     if effect.command not in world.progress.replies:
         return world.park(running, effect)
-    return _updated(world, running, effect)
-
-
-def _update_over(world: World, running: RunningOperation, pending: PendingEffect) -> bool:
-    return _updated(world, running, pending.effect)
-
-
-def _updated(world: World, running: RunningOperation, effect: AwaitUpdate) -> bool:
     error = world.progress.replies.pop(effect.command)
     if error is None:
         return True
@@ -180,4 +172,4 @@ PERFORMERS: EffectHandlers = {
     ConcludeCommand: _conclude,
 }
 
-LANDINGS: CompletionHandlers = {AwaitUpdate: _update_over, AwaitUntil: _waited_until}
+LANDINGS: CompletionHandlers = {AwaitUpdate: perform_again(_await_update), AwaitUntil: _waited_until}

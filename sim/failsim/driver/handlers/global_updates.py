@@ -24,7 +24,7 @@ from failsim.driver.core.assumptions import warn_of_settings
 from failsim.driver.core.databases import ActiveUpdate, AwaitListing, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, due_order, require_host
-from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World, perform_again
 from failsim.driver.handlers import cluster_changes, database_disk, node_registries, polls
 from failsim.driver.handlers.replicas import start_catching_up
 from failsim.history import events
@@ -90,10 +90,6 @@ def _ask(world: World, running: RunningOperation, effect: global_update.Ask) -> 
     update = LogRecord(databases.copies[locker].sequence + 1, effect.entries)
     databases.underway = ActiveUpdate(effect.ticket, effect.sender, update)
     return (locker, *(node for node in cluster.members() if node != locker))
-
-
-def _asked(world: World, running: RunningOperation, pending: PendingEffect) -> object:
-    return _ask(world, running, pending.effect)
 
 
 def _write_ahead(world: World, _: RunningOperation, effect: global_update.WriteAhead) -> Win32 | None:
@@ -364,4 +360,4 @@ PERFORMERS: EffectHandlers = {
     engine.EnterList: _change_list,
     engine.LeaveList: _change_list,
 }
-LANDINGS: CompletionHandlers = {global_update.Ask: _asked, AwaitListing: _list_changed}
+LANDINGS: CompletionHandlers = {global_update.Ask: perform_again(_ask), AwaitListing: _list_changed}

@@ -8,8 +8,8 @@ from failsim.cluster import effects
 from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.quorum_log import RecoveryFailure
 from failsim.cluster.state import Mode, with_node
-from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
-from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
+from failsim.driver.core.pending_effects import RunningOperation
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World, perform_again
 from failsim.driver.handlers import cluster_changes, database_disk
 from failsim.history import events
 
@@ -30,10 +30,6 @@ def _join(world: World, running: RunningOperation, effect: effects.JoinDatabase)
     if sponsor is not None:
         _load(world, running, effect.node, sponsor, world.database.copies[sponsor])
     return None
-
-
-def _joined(world: World, running: RunningOperation, pending: PendingEffect) -> object:
-    return _join(world, running, pending.effect)
 
 
 def _form(world: World, running: RunningOperation, effect: effects.FormDatabase) -> None:
@@ -105,4 +101,4 @@ def _log_unusable(world: World, running: RunningOperation, node: str, unusable: 
 
 
 PERFORMERS: EffectHandlers = {effects.JoinDatabase: _join, effects.FormDatabase: _form}
-LANDINGS: CompletionHandlers = {effects.JoinDatabase: _joined}
+LANDINGS: CompletionHandlers = {effects.JoinDatabase: perform_again(_join)}

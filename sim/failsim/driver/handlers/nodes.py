@@ -22,7 +22,7 @@ Holds:    only `_power_off` turns a computer off.
 Facts:    fact 44 (an owner loses the disk to a challenger), 79 (a slow owner), 81 (what dies with the service).
 """
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -44,7 +44,7 @@ from failsim.cluster.membership import (
     TakeGroup,
 )
 from failsim.cluster.node import LeaveCluster, Reboot, RestartService
-from failsim.cluster.profile import longest, shortest
+from failsim.cluster.profile import Span, longest, shortest
 from failsim.cluster.profiles.common import RESTART_TIME
 from failsim.cluster.properties import isolation_period
 from failsim.cluster.quorum import MayStart
@@ -223,10 +223,7 @@ def _list_earliest_repairs(world: World) -> Iterator[int]:
 def _find_earliest_start(world: World, index: int) -> int:
     if index >= (world.ledger.run_setup.step_count or 0):
         return 0  # a `may:` fault or a failure rate
-    time = 0
-    for step in world.steps[: index + 1]:
-        time = shortest(step.when.time) if isinstance(step.when, At) else time + shortest(step.when.delay)
-    return time
+    return _list_start_times(world.steps[: index + 1], shortest)[-1]
 
 
 def schedule_restart(world: World, node: str, because: tuple[int, ...]) -> None:
@@ -237,11 +234,16 @@ def schedule_restart(world: World, node: str, because: tuple[int, ...]) -> None:
 
 def _sort_by_time(steps: Iterable[Step]) -> list[int]:
     """Return the indexes of the steps in the order in which they are due. A time range counts as its end."""
+    times = _list_start_times(steps, longest)
+    return sorted(range(len(times)), key=times.__getitem__)
+
+
+def _list_start_times(steps: Iterable[Step], bound: Callable[[Span], int]) -> list[int]:
     time, times = 0, []
     for step in steps:
-        time = longest(step.when.time) if isinstance(step.when, At) else time + longest(step.when.delay)
+        time = bound(step.when.time) if isinstance(step.when, At) else time + bound(step.when.delay)
         times.append(time)
-    return sorted(range(len(times)), key=times.__getitem__)
+    return times
 
 
 def _list_starts_and_stops(act: object, node: str) -> Iterator[NodeVerb]:
