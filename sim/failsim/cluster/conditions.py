@@ -10,13 +10,11 @@ from failsim.cluster.network import Missed, NetworkLink, list_heartbeat_links, l
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import earliest_thresholds, heartbeat_thresholds, isolation_period, priority
 from failsim.cluster.reservation import DiskReservation
-from failsim.cluster.state import PENDING, ClusterState, Mode, NodeStatus, Stage, State
+from failsim.cluster.state import PENDING, STOPPED, ClusterState, Mode, NodeStatus, Stage, State
 from failsim.json_types import Frozen
 
 MEMBERSHIP = ""
 """In `Condition.reads`, the pseudo-resource for nodes, views, connectivity and ownership of the quorum disk."""
-
-STOPPED = frozenset({State.OFFLINE, State.FAILED})
 
 
 class Condition(Frozen):
@@ -345,7 +343,7 @@ class HasHeir(Condition):
     node: str
 
     def holds(self, cluster: ClusterState) -> bool:
-        if self.group not in cluster.groups or cluster.groups[self.group].owner != self.node:
+        if not cluster.owns(self.node, self.group):
             return True
         # An anti-affined group of higher priority that has also lost its node must be placed before this one.
         for rival in cluster.plan.rivals.get(self.group, ()):
@@ -368,7 +366,7 @@ class HasHost(GroupCondition):
     node: str
 
     def holds(self, cluster: ClusterState) -> bool:
-        if self.group not in cluster.groups or cluster.groups[self.group].owner != self.node:
+        if not cluster.owns(self.node, self.group):
             return True
         return not cluster.is_paused(self.node) or cluster.best_owner(self.group) is not None
 
@@ -379,8 +377,7 @@ class HasPossibleOwner(GroupCondition):
     node: str
 
     def is_misplaced(self, cluster: ClusterState) -> bool:
-        seen = cluster.groups.get(self.group)
-        return seen is not None and seen.owner == self.node and not cluster.may_own(self.node, self.group)
+        return cluster.owns(self.node, self.group) and not cluster.may_own(self.node, self.group)
 
     def target(self, cluster: ClusterState) -> str | None:
         """Return the possible owner to which the group can move now, if there is one."""
@@ -393,28 +390,26 @@ class HasPossibleOwner(GroupCondition):
         return not self.is_misplaced(cluster) or self.target(cluster) is not None
 
 
-class ProcessGone(Condition):
-    """The resource is online, but its process has exited."""
+class _ResourceCondition(Condition):
+    """A condition that `reads` only one resource."""
 
     resource: str
 
     @property
     def reads(self) -> tuple[str, ...]:
         return (self.resource,)
+
+
+class ProcessGone(_ResourceCondition):
+    """The resource is online, but its process has exited."""
 
     def holds(self, cluster: ClusterState) -> bool:
         seen = cluster.resources.get(self.resource)
         return seen is not None and seen.state is State.ONLINE and not seen.process
 
 
-class ProcessUnhealthy(Condition):
+class ProcessUnhealthy(_ResourceCondition):
     """The resource is online, but its process has exited, or hangs and the health check can detect that."""
-
-    resource: str
-
-    @property
-    def reads(self) -> tuple[str, ...]:
-        return (self.resource,)
 
     def holds(self, cluster: ClusterState) -> bool:
         seen = cluster.resources.get(self.resource)

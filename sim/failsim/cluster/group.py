@@ -47,8 +47,7 @@ class HasReachableHost(HasHost):
     """Like `HasHost`, but another host counts only if the paused node can hand the group over to it."""
 
     def holds(self, cluster: ClusterState) -> bool:
-        group = cluster.groups.get(self.group)
-        if group is None or group.owner != self.node or not cluster.is_paused(self.node):
+        if not cluster.owns(self.node, self.group) or not cluster.is_paused(self.node):
             return True
         target = cluster.best_owner(self.group)
         return target is not None and can_hand_over(cluster, self.group, self.node, target)
@@ -68,7 +67,7 @@ class OnlineGroup(Operation):
         if cluster.is_paused(self.host) and Stopped(cluster.plan.groups[self.group].resources).holds(cluster):
             assert self.host is not None
             cluster = yield from wait_for(HasReachableHost(self.group, self.host))
-            if self.group not in cluster.groups or cluster.groups[self.group].owner != self.host:
+            if not cluster.owns(self.host, self.group):
                 return
             other = cluster.best_owner(self.group)
             if cluster.is_paused(self.host) and other is not None:

@@ -289,7 +289,7 @@ class AwaitIsolatedNode(Operation):
         yield effects.ReportIsolation(self.node, self.group)
         yield effects.Lapse(self.period)
         cluster = yield from look()
-        if self.group in cluster.groups and cluster.groups[self.group].owner == self.node:
+        if cluster.owns(self.node, self.group):
             yield from spawn(TakeGroup(None, self.group, self.node))
 
 
@@ -330,7 +330,7 @@ class TakeGroup(Operation):
     def bring_online(self) -> Op[None]:
         """Wait for a host and bring the group online there. That may be its old owner, if it returns first."""
         cluster = yield from effects.wait_for(HasHeir(self.group, self.node))
-        if self.group not in cluster.groups or cluster.groups[self.group].owner != self.node:
+        if not cluster.owns(self.node, self.group):
             return
         target = self.node
         if not cluster.answers(self.node):

@@ -14,7 +14,7 @@ from enum import StrEnum
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import MayJoin, MembershipCondition
 from failsim.cluster.effects import PickHolder, Register, look, preempt, reserve, reset_bus, sleep, take_quorum
-from failsim.cluster.profile import Window
+from failsim.cluster.profile import longest, shortest
 from failsim.cluster.state import ClusterState, Mode, NodeStatus
 from failsim.cluster.votes import newest_votes
 
@@ -93,10 +93,7 @@ class MayRestart(MayStart):
 def is_arbitration_sound(cluster: ClusterState) -> bool:
     """Return whether arbitration is reliable: the disk honors reservations and its owner renews in time."""
     timing = cluster.plan.timing
-    wait, renewal = timing["arbitration_wait"], timing["reservation_renewal"]
-    shortest = wait.low if isinstance(wait, Window) else wait
-    longest = renewal.high if isinstance(renewal, Window) else renewal
-    return not cluster.ignores and longest < shortest
+    return not cluster.ignores and longest(timing["reservation_renewal"]) < shortest(timing["arbitration_wait"])
 
 
 def has_running_holder(cluster: ClusterState, besides: str) -> bool:

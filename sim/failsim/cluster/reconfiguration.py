@@ -18,6 +18,7 @@ from failsim.cluster.properties import HEARTBEAT_RANGES, with_cluster_properties
 from failsim.cluster.state import (
     OFFLINE,
     PENDING,
+    STOPPED,
     ClusterState,
     Group,
     NodeStatus,
@@ -140,7 +141,7 @@ def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
     names = cluster.plan.groups[cluster.plan.resources[resource].group].resources
     if cluster.plan.profile is not Profile.NT4:
         names = (resource,)
-    return any(cluster.state_of(name) not in (State.OFFLINE, State.FAILED) for name in names)
+    return any(cluster.state_of(name) not in STOPPED for name in names)
 
 
 # --- dependencies -------------------------------------------------------------------------------------------
@@ -183,12 +184,11 @@ class RemoveDependency(ConfigChange, tag=True):
             return Win32.RESOURCE_NOT_FOUND
         if self.on not in _needs(cluster, self.resource):
             return Win32.DEPENDENCY_NOT_FOUND
-        stopped = (State.OFFLINE, State.FAILED)
         if cluster.plan.profile is not Profile.NT4:
             groups = cluster.plan.resources[self.resource].requirements
-            in_use = cluster.state_of(self.resource) not in stopped and cluster.state_of(self.on) is State.ONLINE
+            in_use = cluster.state_of(self.resource) not in STOPPED and cluster.state_of(self.on) is State.ONLINE
             return Win32.RESOURCE_ONLINE if in_use and (self.on,) not in groups else None
-        both = all(cluster.state_of(name) in stopped for name in (self.resource, self.on))
+        both = all(cluster.state_of(name) in STOPPED for name in (self.resource, self.on))
         return None if both else Win32.INVALID_STATE
 
     def applied(self, cluster: ClusterState, here: str) -> ClusterState:
@@ -241,7 +241,7 @@ def _while_online(cluster: ClusterState, change: AddDependency | SetDependencies
     may_change = state is State.ONLINE and cluster.plan.profile is not Profile.NT4
     if may_change and change.applied(cluster, "").is_supported(change.resource):
         return None
-    return Win32.RESOURCE_ONLINE if state in (State.ONLINE, *PENDING) else None
+    return None if state in STOPPED else Win32.RESOURCE_ONLINE
 
 
 # --- resources, groups and nodes ----------------------------------------------------------------------------
@@ -283,9 +283,9 @@ class DeleteResource(ConfigChange, tag=True):
             return Win32.RESOURCE_NOT_FOUND
         if cluster.dependents(self.resource):
             return Win32.DEPENDENT_RESOURCE_EXISTS
-        if cluster.groups[cluster.plan.resources[self.resource].group].moving:
+        if cluster.group_of(self.resource).moving:
             return Win32.CLUSTER_GROUP_MOVING
-        return None if cluster.state_of(self.resource) in (State.OFFLINE, State.FAILED) else Win32.IO_PENDING
+        return None if cluster.state_of(self.resource) in STOPPED else Win32.IO_PENDING
 
     def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         planned = cluster.plan.resources.get(self.resource)
@@ -314,7 +314,7 @@ class ChangeGroup(ConfigChange, tag=True):
         if self.group not in plan.groups:
             return Win32.GROUP_NOT_FOUND
 
-        source = cluster.groups[plan.resources[self.resource].group]
+        source = cluster.group_of(self.resource)
         destination = cluster.groups[self.group]
         if source.moving or destination.moving:
             return Win32.CLUSTER_GROUP_MOVING

@@ -36,8 +36,7 @@ def preempt(disk: DiskReservation, node: str) -> DiskReservation | None:
     """Take the disk and remove the old holder's registration. Return None (a conflict) if not registered."""
     if node not in disk.registered:
         return None
-    left = disk.registered - ({disk.holder} if disk.holder is not None and disk.holder != node else set())
-    return DiskReservation(left, node)
+    return DiskReservation((disk.registered - {disk.holder}) | {node}, node)
 
 
 def defend(disk: DiskReservation) -> DiskReservation:

@@ -163,7 +163,7 @@ class TakeOffline(Operation):
     def find_affected(self, cluster: ClusterState) -> tuple[str, ...]:
         """Return the direct dependents that stop first: those that have no alternative, or are stopping anyway."""
         dependents = cluster.dependents(self.resource)
-        if cluster.groups[cluster.plan.resources[self.resource].group].moving:
+        if cluster.group_of(self.resource).moving:
             return dependents
         lost = cluster.stopping_with(self.resource)
         return tuple(each for each in dependents if each in lost or cluster.state_of(each) is State.OFFLINE_PENDING)
@@ -261,7 +261,7 @@ class Recover(Operation):
         if resource_property(cluster.plan, self.resource, "RestartAction") == 0:
             return False
         # A group that is on its way comes online where it goes.
-        return not cluster.groups[cluster.plan.resources[self.resource].group].moving
+        return not cluster.group_of(self.resource).moving
 
     def restart(self, dependents: tuple[str, ...], *, is_retry: bool = False) -> Op[None]:
         """After RestartDelay, bring the resource online, then its dependents (KB 171791)."""

@@ -71,6 +71,7 @@ class Process(StrEnum):
 
 
 PENDING = frozenset({State.ONLINE_PENDING, State.OFFLINE_PENDING})
+STOPPED = frozenset({State.OFFLINE, State.FAILED})
 
 
 class Stage(StrEnum):
@@ -255,6 +256,13 @@ class ClusterState(Frozen):
 
     def owner(self, resource: str) -> str:
         return self.groups[self.plan.resources[resource].group].owner
+
+    def group_of(self, resource: str) -> Group:
+        return self.groups[self.plan.resources[resource].group]
+
+    def owns(self, node: str | None, group: str) -> bool:
+        """Return whether the group still exists, and the node is its owner."""
+        return group in self.groups and self.groups[group].owner == node
 
     # --- connectivity ---
 
@@ -863,8 +871,7 @@ def with_departure(cluster: ClusterState, node: str) -> ClusterState:
     members = tuple(member for member in cluster.view.members if member != node)
     cluster = with_votes(cluster, members, agreeing=informed)
     view = MembershipView(cluster.view.epoch + 1, members, owner, cluster.votes)
-    nodes = {name: replace(seen, view=view) if name in informed else seen for name, seen in cluster.nodes.items()}
-    return replace(cluster, view=view, nodes=nodes)
+    return replace(with_nodes(cluster, informed, view=view), view=view)
 
 
 def can_receive_from(cluster: ClusterState, other: str, node: str) -> bool:

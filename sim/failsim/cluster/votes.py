@@ -69,6 +69,11 @@ class QuorumConfiguration(Frozen, kw_only=True):
         return self.model in WITNESSED
 
     @property
+    def has_disk(self) -> bool:
+        """Whether it has a witness disk or a quorum disk."""
+        return self.has_witness and not self.model.is_share
+
+    @property
     def witness_name(self) -> str:
         """The name of a witness that can be stopped, or ""."""
         return (self.witness or "witness") if self.can_stop_witness else ""

@@ -311,7 +311,7 @@ def list_client_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
 def list_risky_settings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     """Yield a warning for each dangerous setting, in a file or after a command (facts 75, 223, 234)."""
     has_pool = any(storage.pool for storage in plan.storage.values())
-    if has_pool and plan.quorum.has_witness and not plan.quorum.model.is_share:
+    if has_pool and plan.quorum.has_disk:
         problem = "Storage Spaces Direct does not support a disk witness, but one is simulated."
         if not plan.stated_quorum.model:
             problem = (

@@ -15,7 +15,7 @@ from failsim.cluster.components import storage
 from failsim.cluster.components.blockers import find_blocker, find_volume_owner
 from failsim.cluster.conditions import Condition
 from failsim.cluster.plan import ClusterPlan, per_plan
-from failsim.cluster.state import ClusterState, State
+from failsim.cluster.state import ClusterState
 from failsim.json_types import Frozen
 
 
@@ -34,7 +34,7 @@ class Copy(Frozen):
     def list_sources(self, cluster: ClusterState) -> list[str]:
         """Return the members that write to the data. For a node that redirects its I/O, the volume's owner does."""
         held = (name for name in cluster.resources if cluster.plan.storage_of.get(name) == self.name)
-        running = (name for name in held if cluster.state_of(name) is State.ONLINE and cluster.resources[name].process)
+        running = (name for name in held if cluster.resources[name].is_running)
         active = cluster.active()
         writers = {
             find_volume_owner(cluster, name, node) or node
@@ -55,7 +55,7 @@ class Replica(Copy):
     """A replica of an availability group. `name`: the group's resource."""
 
     def is_behind(self, cluster: ClusterState) -> bool:
-        return self.place in cluster.groups[cluster.plan.resources[self.name].group].unsynchronized
+        return self.place in cluster.group_of(self.name).unsynchronized
 
     def list_sources(self, cluster: ClusterState) -> list[str]:
         return [cluster.owner(self.name)] if cluster.has_primary(self.name) else []

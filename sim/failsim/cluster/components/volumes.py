@@ -67,8 +67,12 @@ def is_served(cluster: ClusterState, volume: str) -> bool:
     seen, owner = cluster.resources[volume], cluster.owner(volume)
     if not seen.wanted or seen.hung:
         return False
-    is_online = seen.state is State.ONLINE and seen.process
-    if is_online and owner in cluster.view.members and cluster.is_up(owner) and _is_usable(cluster, volume, owner):
+    if (
+        seen.is_running
+        and owner in cluster.view.members
+        and cluster.is_up(owner)
+        and _is_usable(cluster, volume, owner)
+    ):
         return True
     return volume not in cluster.lost_volumes and _is_under_way(cluster, volume)
 

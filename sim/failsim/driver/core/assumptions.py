@@ -144,7 +144,7 @@ def _list_for_storage(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]
     if machines := list_unstored_machines(plan):
         yield assumptions.VM_STORAGE.note(*machines)
     storage = plan.storage.get(str(fault.storage))
-    has_disk = plan.quorum.has_witness and not plan.quorum.model.is_share
+    has_disk = plan.quorum.has_disk
     if storage and has_disk and not (plan.witness_storage or storage.pool):
         yield assumptions.SEPARATE_QUORUM_DISK.note()
 
@@ -193,7 +193,7 @@ def list_for_view(cluster: ClusterState, members: tuple[str, ...]) -> Iterator[S
 
     if cluster.cuts and len(members) == 1:
         if has_lost_paths(plan.networks_of(first), first, cluster.unavailable):
-            if plan.quorum.has_witness and not plan.quorum.model.is_share:
+            if plan.quorum.has_disk:
                 yield assumptions.DISCONNECTED_OWNER.note()
         elif plan.address_networks and not (plan.sites or cluster.unavailable):
             yield assumptions.PARTITION.note()

@@ -38,6 +38,7 @@ from failsim.cluster.properties import by_priority
 from failsim.cluster.resource import BringOnline, HandleFailure, TakeOffline, find_start_obstacle
 from failsim.cluster.state import (
     PENDING,
+    STOPPED,
     ClusterState,
     Mode,
     NodeStatus,
@@ -414,7 +415,7 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
         # The image would be stored on the disk that needs it (fact 22: a candidate; assumed for every disk).
         return ClusterResponse(Win32.INVALID_OPERATION_ON_QUORUM)
 
-    is_down = world.cluster.resources[name].state in (State.OFFLINE, State.FAILED)
+    is_down = world.cluster.resources[name].state in STOPPED
     # Unless the engine reads it on the owner, a stopped resource's first image comes from the command's node.
     reads_locally = adds and is_down and not world.plan.obligations.first_checkpoint_from_owner
     host = node if reads_locally and world.cluster.answers(node) else owner

@@ -35,14 +35,9 @@ def _guarded(world: World, mapping: dict[str, T], sources: Callable[[], Iterable
 
 def network_name_owners(world: World) -> dict[str, str]:
     """Map each online network name to the owner node of its group (fact 191)."""
-    resources = world.cluster.resources
-    names = world.plan.network_names.items()
-    online = (
-        (name, resource)
-        for name, resource in names
-        if resource in resources and resources[resource].state is State.ONLINE
-    )
-    return _guarded(world, {name: world.cluster.owner(resource) for name, resource in online}, lambda: names)
+    cluster, names = world.cluster, world.plan.network_names.items()
+    online = {name: cluster.owner(resource) for name, resource in names if cluster.state_of(resource) is State.ONLINE}
+    return _guarded(world, online, lambda: names)
 
 
 def _allow_read(key: KeyPath) -> None:

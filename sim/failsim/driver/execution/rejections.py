@@ -185,7 +185,7 @@ def _is_node_state_reached(world: World, verb: NodeVerb, name: str) -> bool:
 
 def _stays_in_state(world: World, name: str, verb: ResourceVerb | GroupVerb) -> bool:
     """Whether a resource is in the requested state. One that is offline only for a move will start again."""
-    resource, group = world.cluster.resources[name], world.cluster.groups[world.plan.resources[name].group]
+    resource, group = world.cluster.resources[name], world.cluster.group_of(name)
     if verb in (ResourceVerb.ONLINE, GroupVerb.ONLINE):
         return resource.state is State.ONLINE
     return resource.state is State.OFFLINE and not (group.moving and resource.wanted)

@@ -141,6 +141,6 @@ def _is_in_effect(world: World, target: Target) -> bool:
         return is_being_changed or not any(key.covers(target.key) for key in world.list_checkpointed_keys(name))
 
     # A resource that went offline only with its dependency comes online after a move or a failover.
-    resource, group = cluster.resources[name], cluster.groups[cluster.plan.resources[name].group]
+    resource, group = cluster.resources[name], cluster.group_of(name)
     stays_on_owner = not group.moving and cluster.answers(group.owner)
     return not resource.wanted or (stays_on_owner and resource.state in (State.OFFLINE, State.OFFLINE_PENDING))

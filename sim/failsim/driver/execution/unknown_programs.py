@@ -2,7 +2,6 @@
 
 from msgspec.structs import replace
 
-from failsim.cluster.conditions import ProcessGone
 from failsim.cluster.state import State
 from failsim.commands.reasons import DECLARE_KEY, REWRITE_EDIT
 from failsim.driver.core.world import World
@@ -52,7 +51,7 @@ def advise_on_program(world: World, asked: Skipped, script: str) -> Skipped:
     # Guess whose settings the program changes: preferably those of a stopped resource, then of one on this node.
     cluster = world.cluster
     keys = {name: as_typed(listed[0].key) for name in cluster.resources if (listed := world.list_checkpoints(name))}
-    stopped = [name for name in keys if cluster.state_of(name) is not State.ONLINE or ProcessGone(name).holds(cluster)]
+    stopped = [name for name in keys if not cluster.resources[name].is_running]
     mentioned = [name for name in keys if name.lower() in script.lower()] or list(keys)
     owned = [name for name in mentioned if cluster.owner(name) == node]
     # A resource that has been offline from the start is the least likely one, unless the script names it.

@@ -65,8 +65,8 @@ def _prevail(world: World, running: RunningOperation, effect: effects.Prevail) -
 
 def _has_lost_images(world: World, forming: tuple[str, ...]) -> bool:
     """Whether neither these nodes nor a disk witness have the newest image of some checkpoint, as after disk losses."""
-    quorum, outdated = world.plan.quorum, world.database.outdated_images
-    if quorum.has_witness and not quorum.model.is_share and world.cluster.reaches_witness(*forming):
+    outdated = world.database.outdated_images
+    if world.plan.quorum.has_disk and world.cluster.reaches_witness(*forming):
         return False
     return any(
         all(outdated.get((node, checkpoint)) not in (None, world.disk.newest(checkpoint)) for node in forming)
@@ -79,8 +79,8 @@ def list_lost_images(world: World) -> Iterator[dict[str, Any]]:
 
     The previous image counts if a node still has it. Older ones are not tracked, so their writes count as lost.
     """
-    quorum, outdated, ledger = world.plan.quorum, world.database.outdated_images, world.ledger
-    if quorum.has_witness and not quorum.model.is_share:
+    outdated, ledger = world.database.outdated_images, world.ledger
+    if world.plan.quorum.has_disk:
         return
     for checkpoint in dict.fromkeys(checkpoint for _, checkpoint in outdated):
         resource, key = place = checkpoint.resource, checkpoint.key

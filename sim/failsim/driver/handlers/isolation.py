@@ -88,8 +88,7 @@ def _stop_resources(world: World, group: str, node: str, because: tuple[int, ...
         if world.cluster.resources[name].process:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")
         world.emit(events.ResourceState, node, because, resource=name, state=State.OFFLINE)
-    stopped = state.with_resources(world.cluster, names, state=State.OFFLINE, process=False, hung=False, failures=())
-    world.changed(stopped)
+    world.changed(state.with_resources_reset(world.cluster, names))
 
 
 def _stop_unmonitored(world: World, running: RunningOperation, effect: effects.StopUnmonitored) -> None:

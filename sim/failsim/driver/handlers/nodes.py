@@ -326,8 +326,7 @@ def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
 
 def _log_removal(world: World, node: str, because: tuple[int, ...], *, owned_quorum: bool) -> None:
     """Log why the service of a thawed node has stopped. Only a disk's owner can lose a reservation (fact 44)."""
-    quorum = world.plan.quorum
-    if owned_quorum and quorum.has_witness and not quorum.model.is_share:
+    if owned_quorum and world.plan.quorum.has_disk:
         text = "The node was not part of the cluster any more when it went on; its Cluster service stopped."
         world.log_event(node, because, SOURCE, RESERVATION_LOST, text)
     elif world.cluster.nodes[node].mode is Mode.RESTARTS:

@@ -89,7 +89,7 @@ def awaits_engine(world: World, node: str, resource: str) -> bool:
     """Return whether the availability group has failed on the node, and comes online there once its engine runs."""
     cluster, seen = world.cluster, world.cluster.resources[resource]
     is_hosted = cluster.owner(resource) == node and cluster.is_up(node)
-    is_moving = cluster.groups[world.plan.resources[resource].group].moving
+    is_moving = cluster.group_of(resource).moving
     return is_hosted and seen.state is state.State.FAILED and seen.wanted and not is_moving
 
 

@@ -59,7 +59,7 @@ def ask_whether_resource_has_failed(world: World, script: RunningScript, asked: 
 
     _ask_initial_states(world, script, shown)
     for name, planned in world.plan.resources.items():
-        is_online = cluster.state_of(name) is State.ONLINE and cluster.resources[name].process
+        is_online = cluster.resources[name].is_running
         if not (is_online and _would_show_failure(world, shown, name) and Hosted(planned.group).holds(cluster)):
             continue
         if _ask_late_event(world, script, QuestionKind.STATE, f"the state of {name}"):

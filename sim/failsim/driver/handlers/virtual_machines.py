@@ -61,7 +61,7 @@ def update_pause(world: World, name: str, minutes: int, because: tuple[int, ...]
     current = next(
         (each.operation for each in world.operations.about(name) if isinstance(each.operation, AwaitStorage)), None
     )
-    runs = cluster.resources[name].process and cluster.state_of(name) is State.ONLINE
+    runs = cluster.resources[name].is_running
     wait = find_io_wait(cluster, name, node) if runs else None
     if not (minutes or current or wait):
         return False
