@@ -36,7 +36,7 @@ def preempt(disk: DiskReservation, node: str) -> DiskReservation | None:
     """Take the disk and remove the old holder's registration. Return None (a conflict) if not registered."""
     if node not in disk.registered:
         return None
-    return DiskReservation((disk.registered - {disk.holder}) | {node}, node)
+    return DiskReservation(disk.registered.difference({disk.holder}) | {node}, node)
 
 
 def defend(disk: DiskReservation) -> DiskReservation:

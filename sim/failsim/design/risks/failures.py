@@ -130,9 +130,8 @@ def _explain_votes(plan: ClusterPlan, failure: Failure) -> str:
 def _explain_network(plan: ClusterPlan, failure: Failure, answer: Answer) -> str:
     if failure.kind is Kind.NETWORK and failure.names == plan.internal_networks:
         return "it is the only network between the nodes"
-    has_disk = plan.quorum.has_disk
     lacks_owner = {Phrase.NO_OWNER, Phrase.NO_OTHER_OWNER}.intersection(list_kinds(answer.parts))
-    if failure.kind is Kind.CABLE and has_disk and lacks_owner:
+    if failure.kind is Kind.CABLE and plan.quorum.has_disk and lacks_owner:
         # Server 2003 has a rule of its own for this failure, which is not simulated (fact 273).
         outcome = "but Server 2003 may differ (KB 286342)" if plan.since("2003") else "so the rest lose quorum"
         return f"the node is assumed to keep the quorum disk, {outcome}"

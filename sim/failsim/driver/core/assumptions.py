@@ -144,8 +144,7 @@ def _list_for_storage(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]
     if machines := list_unstored_machines(plan):
         yield assumptions.VM_STORAGE.note(*machines)
     storage = plan.storage.get(str(fault.storage))
-    has_disk = plan.quorum.has_disk
-    if storage and has_disk and not (plan.witness_storage or storage.pool):
+    if storage and plan.quorum.has_disk and not (plan.witness_storage or storage.pool):
         yield assumptions.SEPARATE_QUORUM_DISK.note()
 
 

@@ -277,13 +277,12 @@ def _interrupted(world: World, index: int) -> None:
     script, act = world.scripts[index], _get_script(world, index)
     if act.resource:  # an application's child dies with its parent
         return
-    where = script.location
     why = f"{script.node} loses power while the script runs, so the remaining lines do not run"
     if world.ledger.is_disturbed:  # the operator sees the failure
-        _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
+        _note(world, index, Entry(Status.NOT_REACHED, script.location, act.name, why))
     elif world.expects_changes:
         remedy = "check the script without that fault, or run it on a node that stays up"
-        _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
+        _note(world, index, Entry(Status.UNRESOLVED, script.location, act.name, why, remedy))
 
 
 def _answer_at_once(world: World, index: int, asked: ShellRequest) -> Answer | None:
