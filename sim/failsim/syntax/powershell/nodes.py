@@ -350,46 +350,47 @@ class If(Statement):
     otherwise: Nodes | None
 
 
-class While(Statement):
+class Loop(Statement, kw_only=True):
+    """A statement that `break` and `continue` apply to. Its `label` is in lowercase."""
+
+    label: str | None = None
+
+
+class While(Loop):
     """`while (condition) { body }`."""
 
-    label: str | None
     condition: Node
     body: Nodes
 
 
-class Do(Statement):
+class Do(Loop):
     """`do { body }` with `while` or `until`."""
 
-    label: str | None
     body: Nodes
     condition: Node
     until: bool
 
 
-class For(Statement):
+class For(Loop):
     """`for (initializer; condition; iterator) { body }`."""
 
-    label: str | None
     initializer: Nodes
     condition: Nodes
     iterator: Nodes
     body: Nodes
 
 
-class ForEach(Statement):
+class ForEach(Loop):
     """`foreach ($variable in collection) { body }`."""
 
-    label: str | None
     variable: str
     collection: Node
     body: Nodes
 
 
-class Switch(Statement):
+class Switch(Loop):
     """`switch`. Each clause is a test (None for `default`) and a body."""
 
-    label: str | None
     flags: frozenset[str]
     subject: Node
     clauses: tuple[tuple[Node | None, Nodes], ...]
@@ -421,14 +422,17 @@ class Trap(Statement):
     body: Nodes
 
 
-class Break(Statement):
+class LoopJump(Statement):
     label: str | None
     computed: Node | None = None  # the expression in `break $name`; `label` is then its source text
 
 
-class Continue(Statement):
-    label: str | None
-    computed: Node | None = None  # the expression in `continue $name`; `label` is then its source text
+class Break(LoopJump):
+    """`break`."""
+
+
+class Continue(LoopJump):
+    """`continue`."""
 
 
 class Return(Statement):

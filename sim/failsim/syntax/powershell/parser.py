@@ -149,7 +149,8 @@ class Parser(DeclarationParser):
         # A keyword must be a whole word: `ForEach-Object` is a command.
         word = self.take_word()
         if word in _STATEMENTS and (self.peek().isspace() or self.ends_at("({;}#,)&|")):
-            return _STATEMENTS[word](self, begin, label[1].lower() if label else None, word)
+            node = _STATEMENTS[word](self, begin, word)
+            return replace(node, label=label[1].lower()) if label and isinstance(node, ast.Loop) else node
 
         self.at = begin
         resource = self.resource() if self.within == "configuration" else None
@@ -164,7 +165,7 @@ class Parser(DeclarationParser):
         self.needs(")", keyword)
         return condition
 
-    def _if(self, begin: int, _: str | None, __: str) -> Node:
+    def _if(self, begin: int, _: str) -> Node:
         branches = [(self._condition("if"), self.block("if"))]
         while self._continues("elseif"):
             branches.append((self._condition("elseif"), self.block("elseif")))
@@ -180,26 +181,26 @@ class Parser(DeclarationParser):
         self.breaks()
         return True
 
-    def _while(self, begin: int, label: str | None, word: str) -> Node:
-        return ast.While(begin, label, self._condition(word), self.block(word))
+    def _while(self, begin: int, word: str) -> Node:
+        return ast.While(begin, self._condition(word), self.block(word))
 
-    def _do(self, begin: int, label: str | None, word: str) -> Node:
+    def _do(self, begin: int, word: str) -> Node:
         body = self.block(word)
         self.breaks()
         end = self.word()
         if end not in ("while", "until"):
             raise self.problem("expected 'while (...)' or 'until (...)' after 'do { ... }'")
         self.at += len(end)
-        return ast.Do(begin, label, body, self._condition(end), end == "until")
+        return ast.Do(begin, body, self._condition(end), end == "until")
 
-    def _for(self, begin: int, label: str | None, word: str) -> Node:
+    def _for(self, begin: int, word: str) -> Node:
         self.breaks()
         self.needs("(", word)
         initializer = self._for_part()
         condition = self._for_part()
         iterator = self._for_part(is_last=True)
         self.needs(")", word)
-        return ast.For(begin, label, initializer, condition, iterator, self.block(word))
+        return ast.For(begin, initializer, condition, iterator, self.block(word))
 
     def _for_part(self, *, is_last: bool = False) -> Nodes:
         """Parse one of the three parts of `for (...; ...; ...)`, and its separator. It may be empty."""
@@ -219,7 +220,7 @@ class Parser(DeclarationParser):
             return tuple(pipelines)
         raise self.problem("expected ';' between the parts of 'for (...; ...; ...)'")
 
-    def _foreach(self, begin: int, label: str | None, word: str) -> Node:
+    def _foreach(self, begin: int, word: str) -> Node:
         self.breaks()
         while self.within == "workflow" and (flag := self.skip(PARAMETER)):  # -Parallel, -ThrottleLimit
             self.breaks()
@@ -235,9 +236,9 @@ class Parser(DeclarationParser):
         collection = self.chain()
         self.breaks()
         self.needs(")", word)
-        return ast.ForEach(begin, label, variable["braced"] or variable["plain"], collection, self.block(word))
+        return ast.ForEach(begin, variable["braced"] or variable["plain"], collection, self.block(word))
 
-    def _switch(self, begin: int, label: str | None, word: str) -> Node:
+    def _switch(self, begin: int, word: str) -> Node:
         flags: set[str] = set()
         self.breaks()
         while flag := self.skip(PARAMETER):
@@ -254,7 +255,7 @@ class Parser(DeclarationParser):
         while True:
             self.skip(SEPARATORS)
             if self.takes("}"):
-                return ast.Switch(begin, label, frozenset(flags), subject, tuple(clauses))
+                return ast.Switch(begin, frozenset(flags), subject, tuple(clauses))
             if self.ends_at():
                 raise self.problem("missing closing '}' for this switch", begin)
             if self.word() == "default" and re.match(r"default(?:\s|#[^\n]*\n)*\{", self.text[self.at :], re.I):
@@ -275,7 +276,7 @@ class Parser(DeclarationParser):
         """Build the cmdlet call that the syntax from `begin` to here stands for."""
         return ast.Command(begin, "", ast.Constant(begin, name), arguments, self.at)
 
-    def _data(self, begin: int, _: str | None, word: str) -> Node:
+    def _data(self, begin: int, word: str) -> Node:
         """Parse `data NAME { ... }`."""
         self.breaks()
         name = self.take_word()
@@ -286,7 +287,7 @@ class Parser(DeclarationParser):
         value = ast.Subexpression(begin, self.block(word))
         return ast.Assignment(begin, ast.Variable(begin, name), "", value) if name else value
 
-    def _function(self, begin: int, _: str | None, word: str) -> Node:
+    def _function(self, begin: int, word: str) -> Node:
         self.breaks()
         name = self.require(_FUNCTION_NAME, f"expected a name after '{word}', as in '{word} Restart-Role {{ ... }}'")
         self.breaks()
@@ -317,7 +318,7 @@ class Parser(DeclarationParser):
             script = ast.Script(script.at, (), (), (), (ast.Unsupported(begin, word, code), output), ())
         return ast.Function(begin, name[0], script, text)
 
-    def _try(self, begin: int, _: str | None, word: str) -> Node:
+    def _try(self, begin: int, word: str) -> Node:
         body, catches = self.block(word), list[tuple[tuple[str, ...], Nodes]]()
         while self._continues("catch"):
             kinds = []
@@ -334,12 +335,12 @@ class Parser(DeclarationParser):
             raise self.problem("expected 'catch { ... }' or 'finally { ... }' after 'try { ... }'")
         return ast.Try(begin, body, tuple(catches), final)
 
-    def _trap(self, begin: int, _: str | None, word: str) -> Node:
+    def _trap(self, begin: int, word: str) -> Node:
         self.breaks()
         kinds = (self.type_name(),) if self.sees("[") else ()
         return ast.Trap(begin, kinds, self.block(word))
 
-    def _loop_jump(self, begin: int, _: str | None, word: str) -> Node:
+    def _loop_jump(self, begin: int, word: str) -> Node:
         """Parse `break LABEL` or `continue LABEL`."""
         self.blank()
         start = self.at
@@ -353,16 +354,13 @@ class Parser(DeclarationParser):
             return kind(begin, ast.constant_name(label) or None)
         return kind(begin, self.text[start : self.at], None if isinstance(label, ast.Number) else label)
 
-    def _exit_statement(self, begin: int, _: str | None, word: str) -> Node:
+    def _exit_statement(self, begin: int, word: str) -> Node:
         """Parse `return`, `exit` or `throw`, with an optional value."""
         self.blank()
         value = None if self.ends_at(_END_OF_STATEMENT) else self.chain()
         return _EXITS[word](begin, value)
 
-    def _define(self, begin: int, _: str | None, word: str) -> Node:
-        return self.definition(begin, word)
-
-    def _using(self, begin: int, _: str | None, __: str) -> Node:
+    def _using(self, begin: int, _: str) -> Node:
         """`using module` is Import-Module; namespaces and assemblies run no code."""
         self.blank()
         kind = self.take_word()
@@ -612,7 +610,7 @@ def _hides_catch(earlier: tuple[str, ...], later: list[str]) -> bool:
 
 
 def _is_closed(statement: Node) -> bool:
-    return _is_closed(statement.value) if isinstance(statement, ast.Assignment) else type(statement) in _CLOSED
+    return _is_closed(statement.value) if isinstance(statement, ast.Assignment) else isinstance(statement, _CLOSED)
 
 
 def _is_assignable(value: Node) -> bool:
@@ -639,7 +637,7 @@ _EXITS = {"return": ast.Return, "exit": ast.Exit, "throw": ast.Throw}
 _END_OF_STATEMENT = "\r\n;})#"
 _SIGNED = "-+$(0123456789.'\" ![@{,"
 """The characters that can start the operand of a unary `+` or `-`."""
-_STATEMENTS: dict[str, Callable[[Parser, int, str | None, str], Node]] = {
+_STATEMENTS: dict[str, Callable[[Parser, int, str], Node]] = {
     "if": Parser._if,
     "while": Parser._while,
     "do": Parser._do,
@@ -653,12 +651,9 @@ _STATEMENTS: dict[str, Callable[[Parser, int, str | None, str], Node]] = {
     **dict.fromkeys(("function", "filter", "workflow", "configuration"), Parser._function),
     **dict.fromkeys(("break", "continue"), Parser._loop_jump),
     **dict.fromkeys(_EXITS, Parser._exit_statement),
-    **dict.fromkeys(("class", "enum"), Parser._define),
+    **dict.fromkeys(("class", "enum"), Parser.definition),
 }
-_CLOSED = (
-    *(ast.If, ast.While, ast.Do, ast.For, ast.ForEach, ast.Switch, ast.Function, ast.Try, ast.Trap),
-    *(ast.Break, ast.Continue, ast.Background, ast.Empty, ast.Unsupported),
-)
+_CLOSED = (ast.If, ast.Loop, ast.Function, ast.Try, ast.Trap, ast.LoopJump, ast.Background, ast.Empty, ast.Unsupported)
 """Statements that need no separator: another may follow on the same line."""
 
 

@@ -353,7 +353,7 @@ class Emitter:
 
     def guarded(self, node: Node) -> None:
         """Compile a statement so that an error in it is reported and the next statement runs."""
-        if isinstance(node, ast.Empty | ast.Break | ast.Continue):
+        if isinstance(node, ast.Empty | ast.LoopJump):
             self.statement(node)
             return
         after = self.new_label()
@@ -396,7 +396,7 @@ class Emitter:
                 self._try(node)
             case ast.Trap():  # in no list of statements, as in `$x = trap { }`
                 self.emit(node.at, ops.UnsupportedOp("trap", self.branch(*node.body)))
-            case ast.Break() | ast.Continue() | ast.Return() | ast.Exit() | ast.Throw():
+            case ast.LoopJump() | ast.Return() | ast.Exit() | ast.Throw():
                 self._jump_statement(node)
             case ast.Redirected():
                 self._write_redirected(node)
@@ -408,7 +408,7 @@ class Emitter:
 
     def _jump_statement(self, node: Node) -> None:
         match node:
-            case ast.Break() | ast.Continue():
+            case ast.LoopJump():
                 jump = ops.BreakOp if isinstance(node, ast.Break) else ops.ContinueOp
                 self.apply(node.at, jump(node.label, node.computed is not None), *node.children())
             case ast.Return():
@@ -957,11 +957,11 @@ def _check_finally(body: Nodes) -> None:
         match node:
             case ast.Script() | ast.Trap():
                 continue
-            case ast.While() | ast.For() | ast.Do() | ast.ForEach() | ast.Switch():
+            case ast.Loop():
                 labels = *labels, None, node.label
-            case ast.Break() | ast.Continue() if (None if node.computed else node.label) in labels:
+            case ast.LoopJump() if (None if node.computed else node.label) in labels:
                 pass
-            case ast.Break() | ast.Continue() | ast.Return():
+            case ast.LoopJump() | ast.Return():
                 keyword = type(node).__name__.lower()
                 raise ParseError(f"'{keyword}' cannot leave a 'finally' block; move it after the block", node.at)
         waiting += ((child, labels) for child in node.children())

@@ -32,7 +32,7 @@ _NO_EVIDENCE = Finding(Status.UNRESOLVED, SourceCoverage.NO_EVIDENCE)
 _NEVER_RUN = Finding(Status.UNRESOLVED, Reason("the script block that contains it was never run", code="block-not-run"))
 ONLY_FUNCTIONS = Reason.of("only-functions")
 _MAX_CALL_DEPTH = 30
-_JUMPS = ast.Exit, ast.Return, ast.Break, ast.Continue, ast.Throw
+_JUMPS = ast.Exit, ast.Return, ast.LoopJump, ast.Throw
 _SETTLED = "get-", "test-", "write-", "out-null", "select", "where", "foreach", "start-sleep"
 """The commands for which the script and the cluster file decide whether they fail, unless a question does."""
 _PER_CALL = ("_", "psitem", "args", "input", "matches")

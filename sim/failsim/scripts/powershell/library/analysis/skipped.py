@@ -145,13 +145,13 @@ class EffectAnalysis:
                     self._walk(condition)
                     self._walk_all(branch, is_output=is_output)
                 self._walk_all(node.otherwise, is_output=is_output)
-            case ast.While() | ast.For() | ast.Do() | ast.ForEach() | ast.Switch():
+            case ast.Loop():
                 self._loops += 1
                 self._walk_loop(node, is_output=is_output)
                 self._loops -= 1
             case ast.Try():
                 self._walk_try(node, is_output=is_output)
-            case ast.Break() | ast.Continue():
+            case ast.LoopJump():
                 if not self._loops:
                     self.jumps.setdefault("loop", self._get_place(node))
             case ast.Return() | ast.Exit() | ast.Throw():

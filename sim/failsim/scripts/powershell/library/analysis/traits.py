@@ -194,7 +194,7 @@ class ScriptTraits:
                 own = Summary(Trait.RETURNS)
             case ast.Exit() | ast.Throw():
                 own = Summary(Trait.STOPS)
-            case ast.Break() | ast.Continue() | ast.Function() | ast.Trap() | ast.Unsupported():
+            case ast.LoopJump() | ast.Function() | ast.Trap() | ast.Unsupported():
                 own = Summary(Trait.OTHER)
             case ast.Cast() if node.type_name.lower() == "ref":
                 own = Summary(Trait.OTHER)
