@@ -409,8 +409,8 @@ class Emitter:
     def _jump_statement(self, node: Node) -> None:
         match node:
             case ast.LoopJump():
-                jump = ops.BreakOp if isinstance(node, ast.Break) else ops.ContinueOp
-                self.apply(node.at, jump(node.label, node.computed is not None), *node.children())
+                jump = ops.LoopJumpOp(isinstance(node, ast.Break), node.label, node.computed is not None)
+                self.apply(node.at, jump, *node.children())
             case ast.Return():
                 if isinstance(node.value, ast.Assignment):
                     self.apply(node.at, ops.WriteOp(), node.value)
@@ -505,9 +505,8 @@ class Emitter:
     def _chain(self, node: ast.Chain) -> None:
         self.statement(node.operands[0])
         for left, (operator, right) in zip(node.operands, node.links(), strict=False):
-            end = self.new_label()
-            jump = ops.JumpIfFailedOp if operator == "&&" else ops.JumpIfSucceededOp
-            self.emit(node.at, jump(end, SkippedBranch(self.compiler, (right,), int(operator == "&&"), left)))
+            is_or, end = operator == "||", self.new_label()
+            self.emit(node.at, ops.ChainOp(is_or, end, SkippedBranch(self.compiler, (right,), int(not is_or), left)))
             self.statement(right)
             self.bind(end)
 
@@ -780,7 +779,7 @@ class Emitter:
                 self.compiler.catch_depth -= 1
                 self.emit(at, ops.CloseOp(), ops.JumpOp(end, "an earlier catch block handles the error"))
                 self.bind(next_catch)
-            self.emit(at, ops.RethrowOp())
+            self.emit(at, ops.ResumeUnwindOp())
         self.bind(end)
 
         if final is not None:

@@ -212,17 +212,11 @@ class RepeatOp(Op):
     body: SkippedBranch
 
 
-class JumpIfFailedOp(Op):
-    """Skip the right side of `&&` if the left side failed."""
+class ChainOp(Op):
+    """Skip the right side of `&&` if the left side failed, or that of `||` if it succeeded."""
 
-    to: int
-    right: SkippedBranch
-
-
-class JumpIfSucceededOp(Op):
-    """Skip the right side of `||` if the left side succeeded."""
-
-    to: int
+    is_or: bool
+    end: int
     right: SkippedBranch
 
 
@@ -388,14 +382,12 @@ class RunOp(Op):
     keeps_status: bool = False
 
 
-class BreakOp(Op):
-    label: str | None
-    is_computed: bool = False  # the label is on the stack instead
+class LoopJumpOp(Op):
+    """Run `break` or `continue`."""
 
-
-class ContinueOp(Op):
+    is_break: bool
     label: str | None
-    is_computed: bool = False  # the label is on the stack instead
+    is_computed: bool  # the label is on the stack instead
 
 
 class ReturnOp(Op):
@@ -443,9 +435,5 @@ class EndTrapOp(Op):
     """End a trap and show its error."""
 
 
-class RethrowOp(Op):
-    """Propagate an error that no `catch` block handles."""
-
-
 class ResumeUnwindOp(Op):
-    """Resume the unwinding, if any, that a `finally` block interrupted."""
+    """Resume the unwinding, if any, after a `finally` block, or after `catch` blocks that do not match."""

@@ -61,7 +61,14 @@ def _jump(shell: PSState, frame: CallFrame, op: ops.JumpOp) -> None:
 
 
 def _if(shell: PSState, frame: CallFrame, op: ops.IfOp) -> None:
-    if _test_condition(shell, frame, op.end, op.branches) is False:
+    holds: bool | Unknown | None = truth_or_unknown(shell, frame.pop())
+    if type(holds) is not Unknown:
+        holds = timed.decide(shell, frame, op.branches, op.end, holds=bool(holds))
+    elif is_create_if_missing(shell, frame, holds, op.branches):
+        holds = bool(holds.among[0])  # the value that the scenario alone implies
+    else:
+        holds = branches.decide(shell, frame, holds, op.branches, op.end)
+    if holds is False:
         shell.skip(frame, op.otherwise, Reason.of("branch-not-taken", where=shell.location(), outcome="false"))
 
 
@@ -82,16 +89,6 @@ def _while(shell: PSState, frame: CallFrame, op: ops.WhileOp) -> None:
 def _report_empty_loop(shell: PSState, body: SkippedBranch) -> None:
     why = Reason(f"the loop on {shell.location()} ran zero times", DESCRIBE_INPUT, NO_ELEMENTS)
     shell.evidence_of(body.source).miss(body.points, why)
-
-
-def _test_condition(shell: PSState, frame: CallFrame, after: int, branch: SkippedBranch) -> bool | None:
-    """Pop and test a condition. If it stays unknown, skip to `after` and return None."""
-    holds = truth_or_unknown(shell, frame.pop())
-    if type(holds) is not Unknown:
-        return timed.decide(shell, frame, branch, after, holds=holds)
-    if is_create_if_missing(shell, frame, holds, branch):
-        return bool(holds.among[0])  # the value that the scenario alone implies
-    return branches.decide(shell, frame, holds, branch, after)
 
 
 def _run_section(shell: PSState, frame: CallFrame, op: ops.SectionOp) -> None:
@@ -116,30 +113,23 @@ def _repeat(shell: PSState, frame: CallFrame, op: ops.RepeatOp) -> None:
         frame.at = op.to
 
 
-def _jump_if_failed(shell: PSState, frame: CallFrame, op: ops.JumpIfFailedOp) -> None:
-    if _has_succeeded(shell, frame, op.right, op.to) is False:
-        why = "the command before '&&' fails"
-        shell.miss(frame, op.to, stopped_reason(why))
-        frame.at = op.to
-
-
-def _jump_if_succeeded(shell: PSState, frame: CallFrame, op: ops.JumpIfSucceededOp) -> None:
-    if _has_succeeded(shell, frame, op.right, op.to):
-        shell.skip(frame, op.to, "the command before '||' succeeds")
-
-
-def _has_succeeded(shell: PSState, frame: CallFrame, right: SkippedBranch, after: int) -> bool | None:
-    """Test the status for `&&` or `||`. If it stays unknown, skip to `after` and return None."""
+def _chain(shell: PSState, frame: CallFrame, op: ops.ChainOp) -> None:
+    """Test the status for `&&` or `||`."""
     report_result_check()
     if shell.succeeded is False:
         report_handled()
         report_handler(at=shell.location())
-    if type(shell.succeeded) is not Unknown:
-        return bool(shell.succeeded)
-    holds = branches.decide(shell, frame, shell.succeeded, right, after)
-    if holds is not None:
+    if type(shell.succeeded) is Unknown:
+        holds = branches.decide(shell, frame, shell.succeeded, op.right, op.end)
+        if holds is None:
+            return
         shell.succeeded = holds
-    return holds
+
+    if op.is_or and shell.succeeded:
+        shell.skip(frame, op.end, "the command before '||' succeeds")
+    elif not op.is_or and not shell.succeeded:
+        shell.miss(frame, op.end, stopped_reason("the command before '&&' fails"))
+        frame.at = op.end
 
 
 def _jump_if_bound(shell: PSState, frame: CallFrame, op: ops.JumpIfBoundOp) -> None:
@@ -348,10 +338,10 @@ def _run_pipeline(shell: PSState, frame: CallFrame, op: ops.RunOp) -> None:
     shell.frames.append(PipelineFrame(stages, first, frame.code.lines[frame.at - 1], succeeded=succeeded))
 
 
-def _leave_round(shell: PSState, frame: CallFrame, op: ops.BreakOp | ops.ContinueOp) -> None:
+def _leave_round(shell: PSState, frame: CallFrame, op: ops.LoopJumpOp) -> None:
     """Run `break` or `continue`. An empty label is the same as none. Raises UnknownValueError."""
     label = to_ps_string(_hide_assumed(frame.pop_or_null())).lower() if op.is_computed else op.label
-    signal = BreakSignal if isinstance(op, ops.BreakOp) else ContinueSignal
+    signal = BreakSignal if op.is_break else ContinueSignal
     shell.leave(signal(label or None))
 
 
@@ -482,8 +472,7 @@ def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:
     shell.evidence_of(op.traps.source).skip(others, "its trap handles a different error type")
 
     if handler is None:
-        frame.push(signal)
-        shell.frames.insert(shell.frames.index(frame) + 1, Continuation(_rethrow, (frame,)))
+        shell.frames.insert(shell.frames.index(frame) + 1, Continuation(PSState.leave, (signal,)))
         return
     shell.succeeded = False
     _take_error(shell, signal.record, prints=False)
@@ -491,10 +480,6 @@ def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:
     scope = Scope(frame.scope)
     scope.variables["_"] = signal.record
     shell.call(handler, scope, frame.out).values.append(signal.record)  # the trap may overwrite `$_`
-
-
-def _rethrow(shell: PSState, frame: CallFrame) -> None:
-    shell.leave(frame.pop())
 
 
 def _end_trap(shell: PSState, frame: CallFrame, _op: ops.EndTrapOp) -> None:
@@ -515,8 +500,7 @@ STEPS: dict[type[ops.Op], Callable[..., None]] = {
     ops.JumpOp: _jump,
     ops.RepeatOp: _repeat,
     ops.IfOp: _if,
-    ops.JumpIfFailedOp: _jump_if_failed,
-    ops.JumpIfSucceededOp: _jump_if_succeeded,
+    ops.ChainOp: _chain,
     ops.JumpIfBoundOp: _jump_if_bound,
     ops.DefaultOp: _set_default,
     ops.RequireParameterOp: _require_parameter,
@@ -537,8 +521,7 @@ STEPS: dict[type[ops.Op], Callable[..., None]] = {
     ops.FunctionOp: _define_function,
     ops.CommandOp: _build_invocation,
     ops.RunOp: _run_pipeline,
-    ops.BreakOp: _leave_round,
-    ops.ContinueOp: _leave_round,
+    ops.LoopJumpOp: _leave_round,
     ops.ReturnOp: lambda shell, *_: _return(shell, ReturnSignal()),
     ops.ExitOp: _exit,
     ops.ThrowOp: _throw,
@@ -550,7 +533,6 @@ STEPS: dict[type[ops.Op], Callable[..., None]] = {
     ops.TrapOp: _trap,
     ops.ReopenTrapsOp: _reopen_traps,
     ops.EndTrapOp: _end_trap,
-    ops.RethrowOp: lambda shell, frame, _: _rethrow(shell, frame),
     ops.ResumeUnwindOp: _resume_unwind,
     ops.SetSucceededOp: _set_succeeded,
     ops.CheckEnumerationOp: _check_enumeration,
