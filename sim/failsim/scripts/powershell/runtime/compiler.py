@@ -375,8 +375,10 @@ class Emitter:
                 self._pipeline(node.at, node.elements)
             case ast.Chain():
                 self._chain(node)
-            case ast.Assignment(at, target, operator, value):
-                self._assign(at, target, operator, value)
+            case ast.Assignment() | ast.Increment():
+                self.apply(node.at, ops.PopOp(), node)
+                if _resets_status(node):
+                    self.emit(node.at, ops.SetSucceededOp())
             case ast.If(at, branches, otherwise):
                 self._if(at, branches, otherwise)
             case ast.While():
@@ -400,9 +402,6 @@ class Emitter:
                 self._jump_statement(node)
             case ast.Redirected():
                 self._write_redirected(node)
-            case ast.Increment():
-                self.value(node)
-                self.emit(node.at, ops.PopOp(), ops.SetSucceededOp())
             case _:
                 self.apply(node.at, ops.WriteOp(), node)
 
@@ -438,8 +437,7 @@ class Emitter:
         if isinstance(expression, ast.Subexpression):
             self.statements(expression.body)
         else:
-            self.value(expression)
-            self.emit(at, ops.WriteOp(keeps_status=isinstance(expression, ast.ArrayExpression)))
+            self.apply(at, ops.WriteOp(keeps_status=isinstance(expression, ast.ArrayExpression)), expression)
         self.emit(at, ops.CloseOp())
 
     def _redirected(self, node: ast.Redirected) -> None:
@@ -464,8 +462,7 @@ class Emitter:
             self._result(node)
             return
         self.emit(node.at, ops.RedirectOp(node.redirections))
-        self.value(node.expression)
-        self.emit(node.at, ops.CloseOp())
+        self.apply(node.at, ops.CloseOp(), node.expression)
 
     def _pipeline(self, at: int, elements: Nodes) -> None:
         has_input = not isinstance(elements[0], ast.Command)
@@ -482,25 +479,9 @@ class Emitter:
 
     def _call(self, node: ast.Command) -> None:
         """Put a command with its arguments on the stack."""
-        self.value(node.name)
-        arguments: list[ops.CompiledArgument] = []
-        for argument in node.arguments:
-            match argument:
-                case ast.ValueArgument(value=value):
-                    self.value(value)
-                    arguments.append(ops.CompiledArgument("value", "", _get_number_text(value)))
-                case ast.NamedArgument(name=name, value=Node() as value):
-                    self.value(value)
-                    arguments.append(ops.CompiledArgument("named", name, _get_number_text(value)))
-                case ast.NamedArgument():
-                    arguments.append(ops.CompiledArgument("parameter", argument.name))
-                case ast.Splat():
-                    arguments.append(ops.CompiledArgument("splat", argument.name))
-                case ast.Verbatim():
-                    arguments.append(ops.CompiledArgument("rest", argument.text))
-
+        arguments = tuple(map(_compile_argument, node.arguments))
         text = self.compiler.text[node.at : node.end].strip()
-        self.emit(node.at, ops.CommandOp(node.operator, tuple(arguments), text, node.redirections))
+        self.apply(node.at, ops.CommandOp(node.operator, arguments, text, node.redirections), node.name, *node.values)
 
     def _chain(self, node: ast.Chain) -> None:
         self.statement(node.operands[0])
@@ -509,12 +490,6 @@ class Emitter:
             self.emit(node.at, ops.ChainOp(is_or, end, SkippedBranch(self.compiler, (right,), int(not is_or), left)))
             self.statement(right)
             self.bind(end)
-
-    def _assign(self, at: int, target: Node, operator: str, value: Node) -> None:
-        self._assign_value(at, target, operator, value)
-        self.emit(at, ops.PopOp())
-        if _resets_status(value):
-            self.emit(at, ops.SetSucceededOp())
 
     def _assign_value(self, at: int, target: Node, operator: str, value: Node) -> None:
         """Assign, and leave the value on the stack."""
@@ -860,14 +835,13 @@ class Emitter:
         match node:
             case ast.Unary():
                 self.apply(node.at, ops.UnaryOp(node.operator), node.operand)
-            case ast.Binary():
+            case ast.Binary() | ast.Logical():
                 self.value(node.operands[0])
                 for operator, right in node.links():
-                    self.apply(node.at, ops.BinaryOp(operator), right)
-            case ast.Logical():
-                self.value(node.operands[0])
-                for operator, right in node.links():
-                    self._logic(node, operator, right)
+                    if operator in ("and", "or"):
+                        self._short_circuit(node, right, is_or=operator == "or")
+                    else:
+                        self.apply(node.at, ops.BinaryOp(operator), right)
             case ast.Cast():
                 self._cast(node.at, node.type_name, node.operand)
             case ast.Increment():
@@ -891,14 +865,10 @@ class Emitter:
                 )
                 self.compiler.selected[self.inventory.point(command_sites.COMMAND, at)] = name
 
-    def _logic(self, node: ast.Logical, operator: str, right: Node) -> None:
-        at, is_or = node.at, operator == "or"
-        if operator == "xor":
-            self.apply(at, ops.BinaryOp("xor"), right)
-            return
+    def _short_circuit(self, node: Node, right: Node, *, is_or: bool) -> None:
         end = self.new_label()
-        self.emit(at, ops.ShortCircuitOp(is_or, end, SkippedBranch(self.compiler, (right,), int(not is_or), node)))
-        self.apply(at, ops.LogicalOp(is_or), right)
+        self.emit(node.at, ops.ShortCircuitOp(is_or, end, SkippedBranch(self.compiler, (right,), int(not is_or), node)))
+        self.apply(node.at, ops.LogicalOp(is_or), right)
         self.bind(end)
 
     def _cast(self, at: int, name: str, operand: Node) -> None:
@@ -992,7 +962,19 @@ def _buffers(command: ast.Command) -> bool:
 _ENUMERATES = ("keys", "values", "getenumerator")
 
 
-def _get_number_text(node: Node) -> str | None:
+def _compile_argument(argument: ast.Argument) -> ops.CompiledArgument:
+    if isinstance(argument, ast.ValueArgument):
+        return ops.CompiledArgument("value", "", _get_number_text(argument.value))
+    if isinstance(argument, ast.Splat):
+        return ops.CompiledArgument("splat", argument.name)
+    if isinstance(argument, ast.Verbatim):
+        return ops.CompiledArgument("rest", argument.text)
+    return ops.CompiledArgument(
+        "named" if argument.value else "parameter", argument.name, _get_number_text(argument.value)
+    )
+
+
+def _get_number_text(node: Node | None) -> str | None:
     return node.text if isinstance(node, ast.Number) else None
 
 
