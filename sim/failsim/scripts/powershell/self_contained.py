@@ -9,6 +9,7 @@ from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS, normalize_program_name
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, default_env_var
+from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
@@ -91,7 +92,7 @@ def _list_assigned(part: Node, text: str) -> set[str]:
                 names.add(name)
             case ast.Command():
                 names.update(_NAMED_VARIABLE.findall(text[node.at : node.end]))
-    return {name.lower().rpartition(":")[2] for name in names}
+    return set(map(strip_scope_prefix, names))
 
 
 _ANY_VARIABLE = "*"  # what a dot-sourced file may set

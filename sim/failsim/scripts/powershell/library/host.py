@@ -142,7 +142,7 @@ def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     action = to_ps_string(given[0]).lower()
     report_handler(None if action in _SILENT else REPORTED, shell.location())
     error = shell.variable("_")
-    is_in_handler = isinstance(error, values.PSObject) and error.kind.endswith("ErrorRecord")
+    is_in_handler = values.has_type_suffix(error, "ErrorRecord")
     shell.complained |= shell.has_caught and is_in_handler and action not in _SILENT
     if action == "stop":
         text = "The command stopped because the warning action is set to Stop."

@@ -211,9 +211,8 @@ AUTOMATIC: dict[str, Callable[[Any], PSValue]] = {
     "pshome": lambda _: "C:\\Windows\\System32\\WindowsPowerShell\\v1.0",
     **{
         name.lower(): _make_unknown_reader(name)
-        for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")
+        for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace", "foreach", "switch")
     },
-    **{name: _make_unknown_reader(name) for name in ("foreach", "switch")},
     "myinvocation": make_my_invocation,
     "psboundparameters": lambda _: Hashtable(generic=True),
     "pscmdlet": lambda _: None,  # only advanced functions and scripts have one

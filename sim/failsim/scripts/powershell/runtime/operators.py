@@ -57,7 +57,7 @@ def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
     if operator == "..":
         return _range(left, right)
     if operator == "f":
-        return format_string(to_ps_string(left), list(right) if isinstance(right, list) else [right])
+        return format_string(to_ps_string(left), as_list(right))
     if operator in ("band", "bor", "bxor"):
         return _apply_bitwise(operator, left, right)
     if operator in ("and", "or", "xor"):

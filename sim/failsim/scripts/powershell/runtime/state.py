@@ -99,7 +99,9 @@ _HIDDEN_EXIT_CODE = Reason(
     "depends on how the script is started, because it assigns $LASTEXITCODE", "assign $global:LASTEXITCODE instead"
 )
 _COPIED_TYPES = frozenset({PSObject, values.Hashtable, values.Array, values.ArrayList, ScriptBlock})
-_PREFERENCES = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
+ERROR_ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
+STOP_ACTIONS = ("stop", "1")
+_SILENT_ACTIONS = ("silentlycontinue", "ignore", "0")
 _DISCARD_ERRORS = RedirectBlock((Redirection("2", "$null"),), None)
 
 Args = TypeVarTuple("Args")
@@ -559,7 +561,7 @@ class PSState:
         """Record an error and display it, unless it was already `shown`. The script continues."""
         self.succeeded = False
         self.remember(record)
-        if self.preference(action) in ("silentlycontinue", "ignore", "0"):
+        if self.preference(action) in _SILENT_ACTIONS:
             return
 
         stage, is_redirected = self.acting(), self.get_error_target() in ("&1", "$null")
@@ -567,7 +569,7 @@ class PSState:
         caller_action = ""
         if (remote := self.find_remote()) and not self.find_redirection("2", start=remote[0])[0]:
             caller_action, record = remote[1].action, copy_error(record, remote[1].computer)
-        if caller_action not in ("stop", "1", "silentlycontinue", "ignore", "0"):
+        if caller_action not in STOP_ACTIONS + _SILENT_ACTIONS:
             self.merge_into_output("2", [record])
         if caller_action:
             self.then(type(self).forward_remote_error, record)
@@ -593,7 +595,7 @@ class PSState:
             report_handler(at=self.location())
         if not shown and (stage := self.acting()) is not None:
             stage.failure_reason = error.text
-        if effective in ("stop", "1"):
+        if effective in STOP_ACTIONS:
             self.throw(self.record(error))
             raise Unwind
         if effective != "ignore":
@@ -611,7 +613,7 @@ class PSState:
             self.fail_job(record)
         elif action == "job":
             self.pass_over_line(self._current_text(), f"the job fails: {record.text}")
-        elif self.preference(action) in ("stop", "1"):
+        elif self.preference(action) in STOP_ACTIONS:
             self.throw(record)
         elif self.preference(action) != "ignore":
             self.report_error(record, action)
@@ -779,7 +781,7 @@ class PSState:
         error = self.variable("_")  # an ErrorRecord inside `catch` or `trap`
         if isinstance(signal, ReturnSignal | ExitSignal) and self.errors and _is_reported(self.errors[0]):
             error = self.errors[0]
-        if isinstance(error, PSObject) and error.kind.endswith("ErrorRecord"):
+        if values.has_type_suffix(error, "ErrorRecord"):
             why = _explain_error("stopped.after-handler", error, keyword=keyword, where=where)
             return SkipCause(why, known=False)
         if isinstance(signal, LoopSignal) and not any(map(signal.targets, self._loops())):
@@ -826,7 +828,7 @@ class PSState:
     def _continues_after(self, error: ErrorSignal) -> bool:
         """Return whether the next statement runs: no `try` would catch the error, and it does not end the script."""
         is_known = type(self.variable("ErrorActionPreference")) is not Unknown
-        error.is_escalated |= is_known and self.preference() in ("stop", "1")
+        error.is_escalated |= is_known and self.preference() in STOP_ACTIONS
         if error.is_escalated or (error.ends_script and not error.thrown):
             return False
         # A `try` outside the current remote block cannot catch the error. An error in `catch` ends that block too.
@@ -839,7 +841,7 @@ class PSState:
         if not is_known:
             return True  # `report_error` reports the unknown value, after the unwinding has ended
         # Even `throw` is suppressed if errors are silenced.
-        return not error.thrown or self.preference() in ("silentlycontinue", "ignore", "0")
+        return not error.thrown or self.preference() in _SILENT_ACTIONS
 
     # --- variables
 
@@ -966,7 +968,7 @@ class PSState:
         is_number = isinstance(value, str | int) and str(value) in ("0", "1")
         if is_number and not re.search(r"(?i)erroractionpreference(?!\s*=)", self.code.source.bare):
             return
-        if isinstance(value, str | int | None) and (text := values.to_ps_string(value)).lower() not in _PREFERENCES:
+        if isinstance(value, str | int | None) and (text := values.to_ps_string(value)).lower() not in ERROR_ACTIONS:
             problem = unsupported(f"the error preference '{text}'")
             why = needs_edit_reason(problem, "use 'Stop', 'Continue' or 'SilentlyContinue'")
             self.pass_over_line("$ErrorActionPreference = ...", why)
@@ -1129,7 +1131,7 @@ def _is_reported(record: PSValue) -> bool:
     thrown = record.get("Exception") if isinstance(record, PSObject) else None
     if isinstance(thrown, PSObject):
         thrown = thrown.get("SerializedRemoteException") or thrown
-    return isinstance(thrown, PSObject) and thrown.kind.endswith("WriteErrorException")
+    return values.has_type_suffix(thrown, "WriteErrorException")
 
 
 def _explain_error(kind: str, record: PSObject, **arguments: object) -> Reason:

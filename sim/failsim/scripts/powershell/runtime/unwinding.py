@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, ClassVar, Literal, TypeGuard
 
 from failsim.scripts.powershell.runtime.compiler import SkippedBranch
@@ -29,10 +29,11 @@ class ErrorSignal(Signal):
     """
 
     record: PSObject
-    ends_script: bool = field(kw_only=True)
-    thrown: bool = field(default=False, kw_only=True)
-    is_escalated: bool = field(default=False, kw_only=True)
-    receiver: object = field(default=None, kw_only=True)
+    _: KW_ONLY
+    ends_script: bool
+    thrown: bool = False
+    is_escalated: bool = False
+    receiver: object = None
 
 
 @dataclass(slots=True, eq=False)

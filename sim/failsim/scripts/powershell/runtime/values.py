@@ -504,6 +504,11 @@ def is_object(value: object, kind: str) -> TypeGuard[PSObject]:
     return isinstance(value, PSObject) and value.kind == kind
 
 
+def has_type_suffix(value: object, suffix: str) -> TypeGuard[PSObject]:
+    """Whether the value is an object whose type name ends in this way, as with `Exception`."""
+    return isinstance(value, PSObject) and value.kind.endswith(suffix)
+
+
 def has_member(value: object, name: str) -> TypeGuard[PSObject]:
     """Whether the value is an object with this property."""
     return isinstance(value, PSObject) and value.has(name)
@@ -541,23 +546,22 @@ def collected(items: list[PSValue]) -> PSValue:
 # --- names of types -----------------------------------------------------------------------------------------
 
 _SHORT_NAMES = {
-    bool: "Boolean", int: "Int32", float: "Double", str: "String", Decimal: "Decimal", Char: "Char", Single: "Single",
-    Hashtable: "Hashtable", ScriptBlock: "ScriptBlock", Date: "DateTime", TimeSpan: "TimeSpan",
-    TypeLiteral: "RuntimeType", Switch: "SwitchParameter", ArrayList: "ArrayList", Assumed: "String",
+    bool: "Boolean", int: "Int32", float: "Double", str: "String", Assumed: "String", Date: "DateTime",
+    TypeLiteral: "RuntimeType", Switch: "SwitchParameter",
 }  # fmt: skip
+"""The .NET names of the classes that are named differently here."""
+_SYSTEM_TYPES = (
+    "Int16", "Int32", "Int64", "UInt16", "UInt32", "UInt64", "Byte", "SByte", "Single", "Double", "Decimal", "Boolean",
+    "String", "Char", "Object", "Array", "DateTime", "TimeSpan", "Void", "Regex", "Math", "Convert", "Guid", "Version",
+    "Type", "Exception", "Environment", "Ref", "Enum",
+)  # fmt: skip
 ALIASES = {
-    "int": "System.Int32", "int32": "System.Int32", "long": "System.Int64", "int64": "System.Int64",
-    "uint32": "System.UInt32", "uint": "System.UInt32", "uint64": "System.UInt64", "ulong": "System.UInt64",
-    "int16": "System.Int16", "short": "System.Int16", "uint16": "System.UInt16", "ushort": "System.UInt16",
-    "byte": "System.Byte", "sbyte": "System.SByte", "bool": "System.Boolean", "boolean": "System.Boolean",
-    "string": "System.String", "char": "System.Char", "double": "System.Double", "float": "System.Single",
-    "single": "System.Single", "decimal": "System.Decimal", "object": "System.Object", "psobject": CUSTOM,
-    "pscustomobject": CUSTOM, "hashtable": "System.Collections.Hashtable", "array": "System.Array",
-    "datetime": "System.DateTime", "timespan": "System.TimeSpan", "void": "System.Void", "regex": "System.Regex",
+    **{name.lower(): f"System.{name}" for name in _SYSTEM_TYPES},
+    "int": "System.Int32", "long": "System.Int64", "short": "System.Int16", "float": "System.Single",
+    "uint": "System.UInt32", "ulong": "System.UInt64", "ushort": "System.UInt16", "bool": "System.Boolean",
+    "psobject": CUSTOM, "pscustomobject": CUSTOM, "hashtable": "System.Collections.Hashtable",
     "scriptblock": "System.Management.Automation.ScriptBlock", "switch": "System.Management.Automation.SwitchParameter",
-    "ordered": "System.Collections.Specialized.OrderedDictionary", "math": "System.Math", "convert": "System.Convert",
-    "guid": "System.Guid", "version": "System.Version", "xml": "System.Xml.XmlDocument", "type": "System.Type",
-    "exception": "System.Exception", "environment": "System.Environment", "ref": "System.Ref", "enum": "System.Enum",
+    "ordered": "System.Collections.Specialized.OrderedDictionary", "xml": "System.Xml.XmlDocument",
     "collections.arraylist": "System.Collections.ArrayList", "arraylist": "System.Collections.ArrayList",
 }  # fmt: skip
 
@@ -1023,7 +1027,7 @@ def version(text: str) -> PSObject:
     return PSObject("System.Version", zip(VERSION_PARTS, numbers, strict=True), text)
 
 
-def is_unknown_exception(value: PSValue) -> bool:
+def is_unknown_exception(value: PSValue) -> TypeGuard[PSObject]:
     return has_member(value, UNKNOWN_DETAILS) and value.kind.endswith("Exception")
 
 
@@ -1050,8 +1054,8 @@ def is_instance(value: PSValue, name: str) -> bool:
     if full == "system.valuetype":
         return isinstance(value, bool | int | float | Decimal | Char)
     if full == "system.exception":
-        return isinstance(value, PSObject) and value.kind.endswith("Exception")
-    if full.endswith("exception") and isinstance(value, PSObject) and is_unknown_exception(value):
+        return has_type_suffix(value, "Exception")
+    if full.endswith("exception") and is_unknown_exception(value):
         _require_details(value)
     return get_full_type_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
 

@@ -30,7 +30,7 @@ from failsim.scripts.powershell.runtime.frames import (
 )
 from failsim.scripts.powershell.runtime.parameters import convert_argument
 from failsim.scripts.powershell.runtime.serialization import REMOTE_EXCEPTION
-from failsim.scripts.powershell.runtime.state import SIMULATED, PSState
+from failsim.scripts.powershell.runtime.state import SIMULATED, STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.unwinding import (
     BreakSignal,
     ContinueSignal,
@@ -370,7 +370,7 @@ def _find_handled_error(shell: PSState) -> PSObject | None:
         if type(frame) is CallFrame:
             saved = (block.value for block in reversed(frame.open) if isinstance(block, SavedVariable))
             for value in (frame.scope.variables.get("_"), *saved):
-                if isinstance(value, PSObject) and value.kind.endswith("ErrorRecord"):
+                if values.has_type_suffix(value, "ErrorRecord"):
                     return value
     return None
 
@@ -384,17 +384,15 @@ def _throw(shell: PSState, frame: CallFrame, op: ops.ThrowOp) -> None:
             shell.pass_over_line("throw", unsupported("rethrowing an error that is no longer in $_"))
             return
 
-    if isinstance(value, PSObject) and value.kind.endswith("ErrorRecord"):
-        shell.leave(ErrorSignal(value, ends_script=True, thrown=True))
-        return
-
-    if isinstance(value, PSObject) and value.kind.endswith("Exception"):
+    if values.has_type_suffix(value, "ErrorRecord"):
+        record = value
+    elif values.has_type_suffix(value, "Exception"):
         text = host.get_message(value.get("Message"))
-        error = ScriptError(text, text, value.kind)
+        record = shell.record(ScriptError(text, text, value.kind))
     else:
         text = "ScriptHalted" if value is None else host.get_message(value)
-        error = ScriptError(text, text)
-    shell.leave(ErrorSignal(shell.record(error), ends_script=True, thrown=True))
+        record = shell.record(ScriptError(text, text))
+    shell.leave(ErrorSignal(record, ends_script=True, thrown=True))
 
 
 _MODELLED_ERRORS = ("itemnotfoundexception", "psargumentexception", "unauthorizedaccessexception", "securityexception")
@@ -484,7 +482,7 @@ def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:
 
 def _end_trap(shell: PSState, frame: CallFrame, _op: ops.EndTrapOp) -> None:
     """End a trap: show the error, unless errors stop the script."""
-    if shell.preference() in ("stop", "1"):
+    if shell.preference() in STOP_ACTIONS:
         why = unsupported("continuing after a trap", " when $ErrorActionPreference is 'Stop'")
         shell.pass_over_line("trap", why)
     shell.report_error(frame.values[0])

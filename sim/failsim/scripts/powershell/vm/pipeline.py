@@ -22,7 +22,7 @@ from failsim.scripts.powershell.runtime.compiler import Code
 from failsim.scripts.powershell.runtime.frames import CallFrame, Continuation, FeedFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.identities import anonymize
 from failsim.scripts.powershell.runtime.parameters import binding_error
-from failsim.scripts.powershell.runtime.state import PSState
+from failsim.scripts.powershell.runtime.state import ERROR_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, to_ps_string
 from failsim.scripts.powershell.vm import branches, functions
 from failsim.scripts.questions import record_invocation, report_unknown_name
@@ -81,12 +81,9 @@ def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
         table.BEGIN[cmdlet.name](shell, stage)
 
 
-_ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
-
-
 def _resolve_action(given: str) -> str:
     """Resolve an `-ErrorAction` that is given as a number or a prefix. Raises ScriptError."""
-    matching = [name for number, name in enumerate(_ACTIONS) if name.startswith(given) or given == str(number)]
+    matching = [name for number, name in enumerate(ERROR_ACTIONS) if name.startswith(given) or given == str(number)]
     if len(matching) != 1:
         raise binding_error(f"invalid -ErrorAction '{given}'; use a value such as Stop, Continue or SilentlyContinue")
     return matching[0]

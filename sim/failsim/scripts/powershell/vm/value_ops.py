@@ -110,7 +110,7 @@ def _is_unset(frame: CallFrame, name: str) -> bool:
     prefix, _, plain = name.rpartition(":")
     if prefix not in ("", "script", "global", "local", "private", "variable"):
         return False
-    scope = frame.scope.root if prefix in ("script", "global") else frame.scope
+    scope = _get_named_scope(frame, name)
     # `$LASTEXITCODE` exists only after a program has run.
     return scope.holder(plain) is None and (plain == "lastexitcode" or not is_builtin_variable(plain))
 
@@ -135,7 +135,7 @@ def _get_own_variable(shell: PSState, frame: CallFrame, op: ops.GetOwnOp) -> Non
 
 
 def _make_reference(_: PSState, frame: CallFrame, op: ops.ReferenceOp) -> None:
-    low = op.name.lower().rpartition(":")[2]
+    low = strip_scope_prefix(op.name)
     scope = _get_named_scope(frame, op.name)
     frame.push(values.Reference((scope.holder(low) or scope).variables, low))
 
@@ -206,12 +206,12 @@ def _set_variable(shell: PSState, frame: CallFrame, op: ops.SetOp) -> None:
     if type(frame.top) is str and op.name.lower().startswith("function:"):
         frame.top = modules.compile_block(frame.top, shell.line())
 
-    attributes = scope.validators.get(strip_scope_prefix(op.name))
+    name = strip_scope_prefix(op.name)
+    attributes = scope.validators.get(name)
     if attributes is None:
         frame.top = shell.assign(op.name, frame.top, op.type_name)
         return
 
-    name = strip_scope_prefix(op.name)
     declared = Parameter(name, op.type_name or scope.type_constraints.get(name, ""), attributes)
     shell.then(validation.assign_validated, frame, op.name, op.type_name)
     validation.validate(shell, declared, convert_argument(declared, frame.top), shell.line())
