@@ -98,6 +98,9 @@ class _Seen:
                 other = next((self(body) for test, body in node.clauses if test is None), None)
                 clauses = [[self(test), self(body)] for test, body in node.clauses if test is not None]
                 return [kind, line, node.label, self(node.subject), clauses, other]
+            case ast.Loop():
+                *parts, label = self(node.parts())
+                return [kind, line, label, *parts]
             case ast.If() | ast.Try():
                 return [kind, line, *self(node.parts())]
             case ast.Hashtable():
