@@ -15,15 +15,16 @@ or a cause. It never changes a verdict, except that `--strict` fails on the warn
 | `chance`               | Did a tie-breaker decide this run? | x   |        |       | x    |      |       |         |
 | `dependencies`         | Does an engine setting decide?     | -v  |        |       |      |      |       |         |
 
-Columns:  `check` is also `check --within` and `failsim.check`. `init` is `init --check`. `test` is `report --check` and
-          `pytest --failsim-check`, which are a `run` without those options. A test skips `chance` after a proof, and in
-          a large cluster. No step applies to the cases of a procedure, for which `runbook` has its own searches.
+Columns:  `check` is also `failsim.check`, which skips step 4 with `details=False`. `init` is `init --suite --check`.
+          `test` is `report --check` and `pytest --failsim-check`, which are a `run` without those options. A test skips
+          `chance` after a proof, and in a large cluster. A loss map makes only `slow_end` and `deciding`.
+          No step applies to the cases of a procedure, for which `runbook` has its own searches.
 Numbers:  the steps of `check_and_rerun`, which the tuples below select.
 x:        made when the result is first asked for `estimate`, `deciding`, `diagnosis` or `chances`, so a command
           pays only for what it shows. -v: only with `--verbose`.
-Limits:   each step reports its branches to the search's `progress` callback, which can stop it, and has a `BranchLimit`
-          or another count of its own. The other reruns make a limited number of runs with `runs.job.Job.rerun`, and
-          search with `check.recheck`. Only `chance` and `dependencies` ignore `runs.deadline`.
+Limits:   each step reports its branches to the search's `progress` callback, which can stop it. Steps 2 to 4 also
+          limit their branches. The other reruns make a limited number of runs, and search with `check.recheck`.
+          Of those, only `chance` and `dependencies` ignore `runs.deadline`.
 Checked:  `tests/explore/test_reruns.py`.
 """
 
