@@ -12,7 +12,7 @@ from failsim import winreg
 from failsim.strategies import ClusterMachine
 
 KEY = r"SOFTWARE\Contoso\Orders"
-ROLES = {"Order's Role": {"resources": {"Orders": {"checkpoints": [KEY]}}}}
+ROLES = {"Order's and Bob\u2019s Role": {"resources": {"Orders": {"checkpoints": [KEY]}}}}
 (ROLE,) = ROLES
 
 
@@ -63,6 +63,23 @@ def test_edits_change_numbers_and_strings():
     machine.edit("Mode")
     machine.edit_and_move("Port", ROLE)
     assert machine.sim.registry("NODE2")[rf"HKLM\{KEY}"] == {"Port": 1080, "Jobs": 0, "Mode": "fastx"}
+
+
+def test_crashes_also_quote_the_role_that_they_start():
+    def writes_once(process):
+        yield process.sleep("1s")
+        write("Jobs", 1)
+        yield process.sleep("1h")
+
+    def stop(sim):
+        sim.do(f'Stop-ClusterGroup "{ROLE}"')
+
+    def during(sim):
+        sim.advance("2s")
+        stop(sim)
+
+    sims = failsim.crashes(machine_class().cluster, applications={"Orders": writes_once}, during=during)
+    assert {sim.role(ROLE).online for sim in sims} == {True}
 
 
 def test_it_fails_on_an_overwrite():

@@ -35,6 +35,7 @@ from failsim.history.notes import ScenarioNote
 from failsim.registry import physical
 from failsim.results import Run
 from failsim.scenario.times import format_time
+from failsim.syntax.quoting import quote_powershell
 
 MAX_POINTS = 1000
 
@@ -345,7 +346,7 @@ class CrashSimulation(Simulation):
             if not self.node(node).running:
                 self.fault("boot", node=node)
         if not self._wait(is_back, within) and self.role(role).resources[write.resource] == "Offline":
-            self.do("Start-ClusterGroup '{}'".format(role.replace("'", "''")), wait=False)
+            self.do(f"Start-ClusterGroup {quote_powershell(role)}", wait=False)
             self._wait(is_back, within)
 
     def _is_saved(self, role: str, node: str) -> bool:

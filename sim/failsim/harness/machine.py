@@ -29,6 +29,7 @@ from failsim.history.fates import Fate
 from failsim.history.notes import RISKY_SETTING
 from failsim.judge.fates.application_writes import is_unavoidable_loss
 from failsim.results import Run
+from failsim.syntax.quoting import quote_powershell
 from failsim.syntax.yaml_document import did_you_mean
 
 MAX_SAVE_TIME = 60_000_000
@@ -144,7 +145,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @_rule(lambda self: self.sim.roles, role=_ROLES)
     def move(self, role: str) -> None:
-        self.sim.do(f"Move-ClusterGroup {_quote(role)}")
+        self.sim.do(f"Move-ClusterGroup {quote_powershell(role)}")
 
     @_rule(lambda self: self._editable and not self._is_partitioned, name=_EDITABLE, role=_ROLES)
     def edit_and_move(self, name: str, role: str) -> None:
@@ -154,7 +155,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @_rule(node=_NODES)
     def drain(self, node: str) -> None:
-        self.sim.do(f"Suspend-ClusterNode {_quote(node)} -Drain -Wait")
+        self.sim.do(f"Suspend-ClusterNode {quote_powershell(node)} -Drain -Wait")
 
     @_rule(node=_NODES)
     def crash(self, node: str) -> None:
@@ -188,10 +189,10 @@ class ClusterMachine(RuleBasedStateMachine):
         self.sim.advance(self.settling_time)
         for node in self.sim.nodes:
             if self.sim.node(node).state == "Paused":
-                self.sim.do(f"Resume-ClusterNode {_quote(node)}")
+                self.sim.do(f"Resume-ClusterNode {quote_powershell(node)}")
         for role in self.sim.roles:
             if not self.sim.role(role).online:
-                self.sim.do(f"Start-ClusterGroup {_quote(role)}")
+                self.sim.do(f"Start-ClusterGroup {quote_powershell(role)}")
 
     @_rule(seconds=st.integers(1, 60))
     def wait(self, seconds: int) -> None:
@@ -239,11 +240,11 @@ class OperatorMachine(ClusterMachine):
 
     @_rule(lambda self: self.sim.roles, role=_ROLES)
     def stop(self, role: str) -> None:
-        self.sim.do(f"Stop-ClusterGroup {_quote(role)}")
+        self.sim.do(f"Stop-ClusterGroup {quote_powershell(role)}")
 
     @_rule(lambda self: self.sim.roles, role=_ROLES)
     def start(self, role: str) -> None:
-        self.sim.do(f"Start-ClusterGroup {_quote(role)}")
+        self.sim.do(f"Start-ClusterGroup {quote_powershell(role)}")
 
     @_rule(lambda self: self._editable, name=_EDITABLE, node=_PASSIVE_NODES_FIRST)
     def edit_on(self, name: str, node: str) -> None:
@@ -265,10 +266,6 @@ class OperatorMachine(ClusterMachine):
         # without any earlier step, so Hypothesis can delete them all.
         owners = [self.sim.role(role).owner for role, *_, name in self._list_values() if name == self._editable[0]]
         return sorted(self.sim.nodes, key=lambda node: node in owners)
-
-
-def _quote(name: str) -> str:
-    return "'" + name.replace("'", "''") + "'"
 
 
 def _describe_problems(result: Run, *, with_fix: bool) -> Iterator[str]:
