@@ -158,3 +158,11 @@ def test_a_setting_can_be_printed_as_a_word(tmp_path):
     write_printed(tmp_path, {"Priority": "Low", "DrainOnShutdown": False, "RetryPeriodOnFailure": -1})
     expected = {"Priority": 1000, "DrainOnShutdown": 0, "RetryPeriodOnFailure": NEVER}
     assert read_imported(tmp_path, expected) == expected
+
+
+@pytest.mark.parametrize("printed", [NEVER, -1])
+def test_the_documented_maximum_is_not_taken_for_the_default(tmp_path, printed):
+    names = ["QuarantineDuration", "QuarantineThreshold"]
+    names += ["RestartThreshold", "RestartPeriod", "RestartDelay", "PendingTimeout"]
+    write_printed(tmp_path, dict.fromkeys(names, printed))
+    assert read_imported(tmp_path, names) == dict.fromkeys(names, NEVER)

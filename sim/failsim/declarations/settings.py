@@ -54,7 +54,7 @@ class Setting(Frozen):
     highest: int = NEVER
 
     can_be_never: bool = False
-    """Whether `NEVER` turns off what the default does. Otherwise, `import` takes that value for "not set"."""
+    """Whether `import` keeps `NEVER`, as "never" or "no limit". Otherwise, it takes that value for "not set"."""
 
     only_in_defaults: bool = False
     """Whether it belongs to a resource type or to Hyper-V. A file states it under the cluster's `defaults:`."""
@@ -77,8 +77,8 @@ SETTINGS = {
     "CrossSiteThreshold": Setting(CLUSTER, 20, since="2016", lowest=1),
     # The witness and quarantine (facts 221, 169).
     "WitnessRestartInterval": Setting(CLUSTER, since="2008", unit="min", timer="witness_restart", lowest=1),
-    "QuarantineThreshold": Setting(CLUSTER, since="2016", timer="quarantine_threshold", lowest=1),
-    "QuarantineDuration": Setting(CLUSTER, since="2016", unit="s", timer="quarantine_duration"),
+    "QuarantineThreshold": Setting(CLUSTER, since="2016", timer="quarantine_threshold", lowest=1, can_be_never=True),
+    "QuarantineDuration": Setting(CLUSTER, since="2016", unit="s", timer="quarantine_duration", can_be_never=True),
     # Placement (facts 217, 218).
     "ClusterEnforcedAntiAffinity": Setting(CLUSTER, 0, since="2012", highest=1, words=SWITCH),
     "Priority": Setting(
@@ -94,13 +94,13 @@ SETTINGS = {
     "FailbackWindowEnd": Setting(ROLE, highest=23),
     # Monitoring and restarts (facts 63 to 66).
     "RestartAction": Setting(RESOURCE, highest=2),
-    "RestartThreshold": Setting(RESOURCE),
-    "RestartPeriod": Setting(RESOURCE, unit="ms"),
-    "RestartDelay": Setting(RESOURCE, unit="ms"),
+    "RestartThreshold": Setting(RESOURCE, can_be_never=True),
+    "RestartPeriod": Setting(RESOURCE, unit="ms", can_be_never=True),
+    "RestartDelay": Setting(RESOURCE, unit="ms", can_be_never=True),
     "RetryPeriodOnFailure": Setting(RESOURCE, unit="ms", can_be_never=True),
     "LooksAlivePollInterval": Setting(RESOURCE, unit="ms", timer="looks_alive"),
     "IsAlivePollInterval": Setting(RESOURCE, unit="ms", timer="is_alive"),
-    "PendingTimeout": Setting(RESOURCE, unit="ms", timer="pending_timeout"),
+    "PendingTimeout": Setting(RESOURCE, unit="ms", timer="pending_timeout", can_be_never=True),
     # SQL Server (fact 223).
     "HealthCheckTimeout": Setting(PRIVATE, 30_000, unit="ms", lowest=15_000),
     "LeaseTimeout": Setting(PRIVATE, 20_000, unit="ms"),
