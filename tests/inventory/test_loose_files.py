@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import random
+from contextlib import suppress
+from itertools import combinations
 from pathlib import Path
 
 import pytest
@@ -12,6 +14,7 @@ import failsim
 from failsim import ClusterError, ScenarioError, audit, import_cluster
 from failsim.history import events
 from failsim.inventory import Cluster, read_cluster
+from failsim.inventory.loose_files import ClusterBuilder
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
 from tests import sizes
 from tests.inventory.collected import Planted
@@ -68,6 +71,25 @@ def test_simulated_cmdlet_output_round_trips(tmp_path: Path) -> None:
         ("R 1", "G 1", "Online"),
         ("S", "G 1", "Online"),
     ]
+
+
+def test_a_parameter_without_a_name_is_no_cluster_data(tmp_path: Path) -> None:
+    (tmp_path / "p.json").write_text('[{"Object": "R", "Value": 1}]', encoding="utf-8")
+    with pytest.raises(ClusterError, match="not a collected cluster"):
+        audit(tmp_path)
+
+
+@pytest.mark.parametrize("value", ["R", 1, None, ["R"], {"Name": "R"}])
+def test_a_row_may_lack_any_column(value: object) -> None:
+    columns = (
+        *("Name", "Object", "Value", "Resource", "Group", "Node", "Status", "Cluster", "ClusterObject", "ParentName"),
+        *("QuorumResource", "DependencyExpression", "OwnerGroup", "OwnerNode", "NodeWeight", "RegistryCheckpoints"),
+    )
+    for chosen in (each for count in (1, 2, 3) for each in combinations(columns, count)):
+        builder = ClusterBuilder()
+        with suppress(ValueError):  # the file is reported as unused
+            builder.take_printed(json.dumps(dict.fromkeys(chosen, value)).encode(), "rows.json")
+        assert not builder.cut_checkpoint()
 
 
 def test_the_tables_of_cluster_exe_are_read(tmp_path: Path) -> None:

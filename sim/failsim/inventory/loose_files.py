@@ -180,7 +180,7 @@ class ClusterBuilder(Struct):
             return self._add_to_list(row.get("resource"), "DependsOn", [self._full_name(expression)])
         if "clusterobject" in row:  # Get-ClusterOwnerNode
             return self._add_to_list(row["clusterobject"], "PossibleOwners", _parse_list(row.get("ownernodes")))
-        if "object" in row and "value" in row:  # Get-ClusterParameter
+        if row.keys() >= {"object", "name", "value"}:  # Get-ClusterParameter
             return self._add_parameter(row)
         if "status" in row and "node" in row:  # `cluster resource`, `cluster group` and `cluster node`
             properties = {**row, "ownernode": row["node"], "state": row["status"]}
@@ -319,7 +319,7 @@ class ClusterBuilder(Struct):
 
     def _add_parameter(self, row: Row) -> bool:
         entry = self._add_entry(self.resources, row["object"])
-        if entry and not is_truncated(as_text(row.get("name"))):
+        if entry and not is_truncated(as_text(row["name"])):
             entry.setdefault("Parameters", {}).setdefault(as_text(row["name"]), row["value"])
         return True
 
