@@ -5,6 +5,7 @@ the same to Windows. Every setting of `SETTINGS` takes part, so a new one is tes
 """
 
 import json
+from pathlib import Path
 
 import pytest
 
@@ -235,3 +236,13 @@ def test_a_review_with_stated_ids_equals_that_of_the_sorted_list():
         }
 
     assert review("ABC", {"A": 1, "C": 2, "B": 3}) == review("ACB", {})
+
+
+def test_the_model_reads_every_setting():
+    """A row removes the warning that its property is ignored, so the row alone could give a wrong pass."""
+    root = Path(failsim.__file__).parent
+    files = [path for package in ("cluster", "driver", "scenario") for path in (root / package).rglob("*.py")]
+    files += [path for path in (root / "declarations").glob("*.py") if path.stem != "settings"]
+    model = "".join(path.read_text(encoding="utf-8") for path in files)
+    unread = [name for name, setting in SETTINGS.items() if not setting.timer and f'"{name}"' not in model]
+    assert unread == [], "read it with effective_value where the behavior changes"
