@@ -3,7 +3,7 @@
 A CI service acts on certain text in a job's output: it can set variables, hide output or report a result. Everything
 that failsim prints from its input goes through this module, except a script that the user asked for (`--fix`).
 
-Holds:    the result of `make_log_safe` is one line, valid in XML, and unchanged by a second call.
+Invariant: the result of `make_log_safe` is one line, valid in XML, and unchanged by a second call.
 """
 
 import re

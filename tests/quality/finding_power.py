@@ -7,9 +7,9 @@ where somebody would see it: the same choices come to something else than they d
 cause of a write, an anomaly, a resource's last state and owner, a law of `tests.laws` that the history breaks, or an
 assertion of the model itself.
 
-Holds:   the table is a function of the code, whoever makes it, on however many processors.
-Units:   a *start* is a seed to begin with; there are STARTS of them, evenly spaced among RUNS seeds, and what one needs
-         is how many runs it takes from there until one shows the mistake, going on at seed 0 after the last.
+Invariant: the table is a function of the code, whoever makes it, on however many processors.
+Units:     a *start* is a seed to begin with; there are STARTS of them, evenly spaced among RUNS seeds, and what one
+           needs is how many runs it takes from there until one shows the mistake, going on at seed 0 after the last.
 """
 
 from __future__ import annotations

@@ -6,12 +6,12 @@ resource is online, and when the resource is taken offline. It is restored when 
 For each resource, `before_online` runs first, then `save_on_change` whenever a watch fires, and finally
 `before_offline` and `after_offline`, or `after_failure`. The package's docstring defines the terms.
 
-Holds:    the engine never loses a save that was reported as successful, nor a change made between notification and
-          read. A failed save or restore never stops the resource (events 1080 and 1024, KB 251284, KB 316772).
-Never:    direct use of I/O, a clock or the registry; the driver provides them through effects.
-Assumed:  a save starts at the notification, and another follows if the key changed meanwhile; a failed save is retried
-          after `checkpoint_retry` while online and once more at offline; no save when the resource fails, unless
-          `Obligations` require it (facts 13, 41, 73, 142-144).
+Invariant: the engine never loses a save that was reported as successful, nor a change made between notification and
+           read. A failed save or restore never stops the resource (events 1080 and 1024, KB 251284, KB 316772).
+Never:     direct use of I/O, a clock or the registry; the driver provides them through effects.
+Assumed:   a save starts at the notification, and another follows if the key changed meanwhile; a failed save is retried
+           after `checkpoint_retry` while online and once more at offline; no save when the resource fails, unless
+           `Obligations` require it (facts 13, 41, 73, 142-144).
 """
 
 from failsim.checkpoint import effects

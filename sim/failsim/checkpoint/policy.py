@@ -18,9 +18,9 @@ directly under HKLM, fact 96). They are therefore flushed with the data, so a po
 instant and never makes an old value look like an edit. The base is marked unknown while it might be wrong: during a
 save or a restore.
 
-Holds:    `merge` never brings back what the checkpoint deleted, and each local change ends up in the image or in the
-          undo file.
-Assumed:  all of it. On a node without a base, every difference counts as a local change, and none is merged.
+Invariant: `merge` never brings back what the checkpoint deleted, and each local change ends up in the image or in the
+           undo file.
+Assumed:   all of it. On a node without a base, every difference counts as a local change, and none is merged.
 """
 
 from collections.abc import Iterable, Iterator

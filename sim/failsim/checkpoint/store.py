@@ -12,15 +12,16 @@ when `save` returns the image. A removal is a save of a *tombstone*, which is an
     MSCS\<resource GUID>\00000001-undo-1.reg          local changes that a restore undid (policy `quarantine`)
     MSCS\<resource GUID>\00000001.CPT                 the published copy for ordinary tools; not authoritative
 
-Holds:    an acknowledged image survives any crash; an unacknowledged one is complete or absent; a removed checkpoint
-          stays removed; an unreadable file under its final name is reported and kept, never silently repaired; at most
-          one owner's saves are acknowledged at a time.
-How:      write a temporary file, flush, rename, flush the folder. A file that has its final name is therefore complete.
-Fencing:  a takeover claims, scans, writes its index, and then checks the claims again. The owner reads only indexed
-          images and its own, so a stale owner's late image is ignored. A save is acknowledged only if no newer claim
-          exists, because the next owner may have missed it. Claims are never withdrawn.
-Assumed:  a node runs one Cluster service at a time, so two owners in one epoch have different names.
-Docs:     sim/failsim/checkpoint/STORE.md explains why a crash at each effect is safe.
+Invariant: an acknowledged image survives any crash; an unacknowledged one is complete or absent; a removed checkpoint
+           stays removed; an unreadable file under its final name is reported and kept, never silently repaired; at most
+           one owner's saves are acknowledged at a time.
+How:       write a temporary file, flush, rename, flush the folder. A file that has its final name is therefore
+           complete.
+Fencing:   a takeover claims, scans, writes its index, and then checks the claims again. The owner reads only indexed
+           images and its own, so a stale owner's late image is ignored. A save is acknowledged only if no newer claim
+           exists, because the next owner may have missed it. Claims are never withdrawn.
+Assumed:   a node runs one Cluster service at a time, so two owners in one epoch have different names.
+Docs:      sim/failsim/checkpoint/STORE.md explains why a crash at each effect is safe.
 """
 
 import re

@@ -1,7 +1,7 @@
 """The options that name an output. They check the path while the command line is parsed.
 
-Holds:   a command does no work whose result it cannot save, and a forgotten output name, as in `--page a.yaml b.yaml`,
-         does not replace the next file on the command line with a file of another kind.
+Invariant: a command does no work whose result it cannot save, and a forgotten output name, as in
+           `--page a.yaml b.yaml`, does not replace the next file on the command line with a file of another kind.
 """
 
 import errno

@@ -3,8 +3,8 @@
 A process reads its keys at startup, so an invalid value makes it fail while coming online. With `Reads.ALWAYS` it also
 dies as soon as a value becomes invalid; otherwise it dies at its next start. The Resource Monitor detects this at its
 next poll (fact 62: alive means that the process exists).
-Holds:    a valid value has the required type; a string is not a number.
-Assumed:  the whole model; no document says how an application uses its registry.
+Invariant: a valid value has the required type; a string is not a number.
+Assumed:   the whole model; no document says how an application uses its registry.
 """
 
 from enum import StrEnum

@@ -3,14 +3,14 @@ r"""Global update protocol: atomic broadcast of a cluster database change to all
 A node's copy is the `HKLM\Cluster` hive (CLUSDB: fact 117) plus its last sequence number. The sender asks the locker
 node for the lock. The locker applies the update first, then every other member in order; a member that fails to apply
 it is removed. If the locker fails, the sender gets the error and the next node becomes the locker (fact 87).
-Holds:    an acknowledged update is in every member's copy; a refused one is in none. If the sender dies after a node
-          has applied the update, the locker, or the next node that has it, completes it.
-Log:      while the quorum log is on, the quorum owner logs the update before any node applies it. An update that cannot
-          be logged is refused (fact 42: "cluster registry changes may be prevented").
-Assumed:  the message delay (`global_update`, zero); write-ahead logging; a node that dies during an update keeps its
-          old CLUSDB; the next locker is the first member in plan order; an update waits for a frozen or disconnected
-          member until it answers, or a regroup removes it.
-Codes:    ERROR_CLUSTER_DATABASE_SEQMISMATCH (5083) for an update that is out of sequence.
+Invariant: an acknowledged update is in every member's copy; a refused one is in none. If the sender dies after a node
+           has applied the update, the locker, or the next node that has it, completes it.
+Log:       while the quorum log is on, the quorum owner logs the update before any node applies it. An update that
+           cannot be logged is refused (fact 42: "cluster registry changes may be prevented").
+Assumed:   the message delay (`global_update`, zero); write-ahead logging; a node that dies during an update keeps its
+           old CLUSDB; the next locker is the first member in plan order; an update waits for a frozen or disconnected
+           member until it answers, or a regroup removes it.
+Codes:     ERROR_CLUSTER_DATABASE_SEQMISMATCH (5083) for an update that is out of sequence.
 """
 
 from failsim.checkpoint.effects import Op

@@ -6,12 +6,12 @@ independently. `failsim.cluster.quorum` decides which side survives.
 The operations start each other in this order: `HearNode` counts missed heartbeats, `Regroup` splits the nodes into
 sides, `GoOn` arbitrates for one side and installs its view, and `TakeGroup` moves each group of a lost node.
 
-Stages:   see `failsim.cluster.regroup`. Each has a timer (`regroup_activate` and so on), 0 by default (assumed: the
-          durations are undocumented, and in Windows arbitration takes far longer).
-Holds:    at most one view is active as long as the quorum disk behaves as documented; an epoch is never reused.
-Events:   1135 (node removed); 1038 (reservation lost); up to Server 2003, 1123 and 1122 (KB 892422); facts 44, 210.
-Assumed:  a removed node stops when it hears a member of the cluster; a pruned node learns of it at once; a lossy
-          link that reaches the threshold is broken in both directions for that regroup.
+Stages:    see `failsim.cluster.regroup`. Each has a timer (`regroup_activate` and so on), 0 by default (assumed: the
+           durations are undocumented, and in Windows arbitration takes far longer).
+Invariant: at most one view is active as long as the quorum disk behaves as documented; an epoch is never reused.
+Events:    1135 (node removed); 1038 (reservation lost); up to Server 2003, 1123 and 1122 (KB 892422); facts 44, 210.
+Assumed:   a removed node stops when it hears a member of the cluster; a pruned node learns of it at once; a lossy
+           link that reaches the threshold is broken in both directions for that regroup.
 """
 
 from typing import Any

@@ -7,11 +7,11 @@ A checkpoint is taken when a cluster forms, when a node goes down, when the log 
 (fact 85); each resets the log. Updates are logged while a node is down (fact 86).
 The forming node loads the checkpoint, if its digest matches the log, and replays the log. It uses its own CLUSDB only
 if these files are missing or inconsistent, regardless of which is older (fact 84).
-Holds:    an acknowledged record survives any crash, as does a checkpoint (or the previous one) with its log: a new file
-          is complete under its name before the old one is deleted (`store.put`). Replay skips records that the
-          checkpoint contains; a gap makes the log inconsistent.
-Assumed:  the log format; that appending rewrites the log through a temporary file.
-Limit:    a disk that ignores reservations may lose a stale owner's log records; epochs protect only images.
+Invariant: an acknowledged record survives any crash, as does a checkpoint (or the previous one) with its log: a new
+           file is complete under its name before the old one is deleted (`store.put`). Replay skips records that the
+           checkpoint contains; a gap makes the log inconsistent.
+Assumed:   the log format; that appending rewrites the log through a temporary file.
+Limit:     a disk that ignores reservations may lose a stale owner's log records; epochs protect only images.
 """
 
 import re

@@ -1,12 +1,12 @@
 """The regroup algorithm: compute the surviving sets of nodes from the connectivity graph.
 
-Stages:   activate (a node that lost a member announces it, and all that hear it take part), closing (each learns the
-          participants and their connectivity), pruning (reduce to a fully connected set, which must have the quorum
-          resource), cleanup 1 and 2 (settle the lost nodes' pending work), stabilized (a new view). "Nodes move
-          together, the survivors must contain the quorum owner" (Vogels et al., FTCS 1998; fact 76).
-Holds:    survivors hear each other in both directions; sets of survivors are disjoint.
-Assumed:  among fully connected sets, the one with the quorum owner wins, then the largest. A tie is a choice
-          (`list_prunings`). Nodes relay information about other nodes.
+Stages:    activate (a node that lost a member announces it, and all that hear it take part), closing (each learns the
+           participants and their connectivity), pruning (reduce to a fully connected set, which must have the quorum
+           resource), cleanup 1 and 2 (settle the lost nodes' pending work), stabilized (a new view). "Nodes move
+           together, the survivors must contain the quorum owner" (Vogels et al., FTCS 1998; fact 76).
+Invariant: survivors hear each other in both directions; sets of survivors are disjoint.
+Assumed:   among fully connected sets, the one with the quorum owner wins, then the largest. A tie is a choice
+           (`list_prunings`). Nodes relay information about other nodes.
 These functions are pure; `failsim.cluster.membership` runs them and adds the timing.
 """
 

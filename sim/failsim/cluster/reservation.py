@@ -3,11 +3,11 @@
 A node registers its key and may then reserve the disk. The reservation outlives its holder until another registered
 node preempts it; unlike in `nt4`, no bus reset breaks it. Every `reservation_renewal`, the holder defends by removing
 other registrations. A challenger registers, waits `arbitration_wait`, and preempts if it is still registered.
-Holds:    a disk has at most one holder, which is registered; a defending holder is not preempted, a stopped one is.
-Never:    a disk that forgets registrations or grants wrongly (`ignore-reservations` applies only to bus resets).
-Sources:  SPC-3 5.6 (registering, reserving, preempting); fact 82 (Clear-ClusterDiskReservation speaks of "the
-          persistent reservation"); electricmonk.org.uk 2012-11-15 ("disks are never left in an unprotected state").
-Assumed:  the defense, by analogy with `nt4` (fact 78); it is not documented for this generation.
+Invariant: a disk has at most one holder, which is registered; a defending holder is not preempted, a stopped one is.
+Never:     a disk that forgets registrations or grants wrongly (`ignore-reservations` applies only to bus resets).
+Sources:   SPC-3 5.6 (registering, reserving, preempting); fact 82 (Clear-ClusterDiskReservation speaks of "the
+           persistent reservation"); electricmonk.org.uk 2012-11-15 ("disks are never left in an unprotected state").
+Assumed:   the defense, by analogy with `nt4` (fact 78); it is not documented for this generation.
 """
 
 from failsim.json_types import Frozen

@@ -4,15 +4,15 @@ Every node has a vote unless its NodeWeight is 0, and so does the witness. Conne
 than half of the votes. Dynamic quorum removes the votes of departed nodes and keeps the total odd, so a cluster that
 loses nodes one by one survives down to the last.
 
-Holds:    at most one side of a partition has quorum, now or later, despite any reassignments, provided that each side
-          uses the newest votes it knows and the witness votes for only one (tests/laws/test_votes.py).
-Never:    a vote is given to a non-member, or removed by nodes without quorum.
-Sources:  Set-ClusterQuorum's page (the models); MSDN clusters-dynamicquorum, nodes-nodeweight, witnessdynamicweight;
-          askcore 2016-03-21 (never below three votes where there is a witness).
-Random:   which node loses its vote when the total is even, unless LowerQuorumPriorityNodeID names one ("randomly",
-          dizdarevic.ba 2013-10). The default is the lowest node number, as technet440.rssing.com article3122 observed.
-          `VoteAssignment.lots` lists the candidates, and `without` selects another.
-Assumed:  the choice is not repeated while the candidates stay the same.
+Invariant: at most one side of a partition has quorum, now or later, despite any reassignments, provided that each side
+           uses the newest votes it knows and the witness votes for only one (tests/laws/test_votes.py).
+Never:     a vote is given to a non-member, or removed by nodes without quorum.
+Sources:   Set-ClusterQuorum's page (the models); MSDN clusters-dynamicquorum, nodes-nodeweight, witnessdynamicweight;
+           askcore 2016-03-21 (never below three votes where there is a witness).
+Random:    which node loses its vote when the total is even, unless LowerQuorumPriorityNodeID names one ("randomly",
+           dizdarevic.ba 2013-10). The default is the lowest node number, as technet440.rssing.com article3122 observed.
+           `VoteAssignment.lots` lists the candidates, and `without` selects another.
+Assumed:   the choice is not repeated while the candidates stay the same.
 """
 
 from __future__ import annotations

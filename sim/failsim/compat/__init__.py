@@ -7,7 +7,7 @@ otherwise fail.
 `failsim/__init__.py` installs `OldNameFinder`. For a module that exists, it uses `_CurrentLoader`, which adds a
 `__getattr__` for the module's old names. For an old path, it uses `_MovedLoader`, which imports the current module.
 
-Holds:    an old module path gives the current module itself, never a second copy.
+Invariant: an old module path gives the current module itself, never a second copy.
 """
 
 from __future__ import annotations

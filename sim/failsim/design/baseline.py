@@ -2,9 +2,9 @@
 
 If a role has a new owner, its downtime is compared with the baseline's longest one for the same type of failure.
 
-Holds:    an inconclusive answer never counts as unchanged. A pair that the baseline lacks is not compared.
-          Single failures decide first: if a single point of failure is removed, a worse pair is only a trade-off.
-Checked:  `tests/design/test_regressions.py`.
+Invariant: an inconclusive answer never counts as unchanged. A pair that the baseline lacks is not compared.
+           Single failures decide first: if a single point of failure is removed, a worse pair is only a trade-off.
+Checked:   `tests/design/test_regressions.py`.
 """
 
 from collections.abc import Hashable, Iterator

@@ -1,6 +1,6 @@
 """Limits an internal error to its cell, so that a review can still answer the others.
 
-Holds:    such a cell is inconclusive for every role. Unless a caller asks for it, the error is raised instead.
+Invariant: such a cell is inconclusive for every role. Unless a caller asks for it, the error is raised instead.
 """
 
 from collections.abc import Callable

@@ -1,6 +1,6 @@
 """The conclusion of a review: the single points of failure, the longest recovery and the best change.
 
-Holds:    the single points of failure are "none" only if every single failure was searched to the end and is survived.
+Invariant: the single points of failure are "none" only if every single failure was searched to the end and is survived.
 """
 
 from collections.abc import Sequence

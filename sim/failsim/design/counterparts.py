@@ -1,8 +1,8 @@
 """Which variant, component and role of a baseline corresponds to which of a changed design.
 
-Holds:    equal names correspond, whatever their case and their place in a list.
-Assumed:  names that were added replace those of the same kind that were removed, in the order listed. Otherwise,
-          renaming a node would exempt its failures from the comparison. The result lists each such match.
+Invariant: equal names correspond, whatever their case and their place in a list.
+Assumed:   names that were added replace those of the same kind that were removed, in the order listed. Otherwise,
+           renaming a node would exempt its failures from the comparison. The result lists each such match.
 """
 
 from collections.abc import Collection, Hashable, Iterator, Sequence

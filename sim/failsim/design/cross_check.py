@@ -1,6 +1,6 @@
 """Compares the answers of a review with runs of the whole cluster, which use none of the search's shortcuts.
 
-Holds:    an answer that one of these runs contradicts becomes inconclusive. Agreement proves nothing.
+Invariant: an answer that one of these runs contradicts becomes inconclusive. Agreement proves nothing.
 """
 
 from collections.abc import Iterator

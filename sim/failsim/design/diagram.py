@@ -1,7 +1,7 @@
 """The data from which the review page draws a design: its components, its answers, and example runs.
 
-Holds:    the answers come from the review. Members, votes and owners come from seeded runs of the whole cluster,
-          because the review searches roles separately, and only one of several equivalent failures.
+Invariant: the answers come from the review. Members, votes and owners come from seeded runs of the whole cluster,
+           because the review searches roles separately, and only one of several equivalent failures.
 """
 
 from collections import Counter

@@ -2,11 +2,11 @@
 
 Each situation is one plain run, which edits all keys of a role. Roles that differ only in names share their runs.
 
-Holds:    a fate is `unknown` if its run fails, does not reach the situation, or has no time left.
-Never:    an effect on the result of a review, or a key whose checkpoint the cluster may not have.
-Assumed:  the role's resources are online at the start, even if they are offline or failed in the design.
-Limit:    a run has one timing. An edit at the very start of a move, or longer before a crash, can still be saved.
-Checked:  `tests/design/test_edits.py`.
+Invariant: a fate is `unknown` if its run fails, does not reach the situation, or has no time left.
+Never:     an effect on the result of a review, or a key whose checkpoint the cluster may not have.
+Assumed:   the role's resources are online at the start, even if they are offline or failed in the design.
+Limit:     a run has one timing. An edit at the very start of a move, or longer before a crash, can still be saved.
+Checked:   `tests/design/test_edits.py`.
 """
 
 from collections.abc import Hashable, Iterator, Sequence

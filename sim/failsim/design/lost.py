@@ -1,8 +1,8 @@
 """The losses that a failure causes at any timing, so that a review need not search for a recovery.
 
-Holds:    a role that needs a resource that no node can start stays down, so one run is enough to explain why.
-          That is true for any FailoverThreshold, so a run need not use up a high one.
-Checked:  `tests/design/test_against_check.py`.
+Invariant: a role that needs a resource that no node can start stays down, so one run is enough to explain why.
+           That is true for any FailoverThreshold, so a run need not use up a high one.
+Checked:   `tests/design/test_against_check.py`.
 """
 
 from msgspec.structs import replace

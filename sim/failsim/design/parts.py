@@ -1,10 +1,10 @@
 """The parts of a design that can be searched separately, and the searches that are equal except for names.
 
-Holds:    a role behaves in its part as in the whole cluster (`explore.parts`), apart from the other writers to its
-          storage (point 5, `sharing.writers`) and the queue for checkpoint images (point 9, `sharing.queue`).
-          Two searches with the same key have the same runs after renaming. Where the cluster picks the first suitable
-          node, the renaming keeps the order of the nodes that survive the first failure; see `_Layout`.
-Checked:  `tests/design/test_against_check.py` and `test_reductions.py`.
+Invariant: a role behaves in its part as in the whole cluster (`explore.parts`), apart from the other writers to its
+           storage (point 5, `sharing.writers`) and the queue for checkpoint images (point 9, `sharing.queue`).
+           Two searches with the same key have the same runs after renaming. Where the cluster picks the first suitable
+           node, the renaming keeps the order of the nodes that survive the first failure; see `_Layout`.
+Checked:   `tests/design/test_against_check.py` and `test_reductions.py`.
 """
 
 from collections.abc import Hashable, Sequence

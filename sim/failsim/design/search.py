@@ -1,7 +1,7 @@
 """The review of a design: one complete search for each distinct part and failure.
 
-Holds:    `yes` and `no` need a search that is complete, except that one run confirms what `lost` finds.
-          A run that ends before a fault is noticed proves nothing.
+Invariant: `yes` and `no` need a search that is complete, except that one run confirms what `lost` finds.
+           A run that ends before a fault is noticed proves nothing.
 """
 
 from collections.abc import Callable, Hashable, Iterable

@@ -1,6 +1,6 @@
 """Runs the searches of a review, each once: in this process, and in a pool once the review has proved slow.
 
-Holds:    the answers do not depend on the number of processes, because no choice of a search does.
+Invariant: the answers do not depend on the number of processes, because no choice of a search does.
 """
 
 from collections.abc import Callable, Hashable, Iterator

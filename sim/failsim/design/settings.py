@@ -1,7 +1,7 @@
 """The effect of a failover on registry data that differs between the nodes.
 
-Holds:    every node that can host a role is compared, so the result does not depend on where a failure moves the role.
-Assumed:  a checkpoint equals its key on the role's owner, as at the start of every run.
+Invariant: every node that can host a role is compared, so the result does not depend on where a failure moves the role.
+Assumed:   a checkpoint equals its key on the role's owner, as at the start of every run.
 """
 
 from collections.abc import Iterator

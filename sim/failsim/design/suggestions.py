@@ -1,7 +1,7 @@
 """Changes to a design that a complete review shows to be useful, each with its trade-offs.
 
-Holds:    every suggestion passes `--baseline` against the design, because the same comparison decides.
-Checked:  `tests/design/test_suggestions.py`.
+Invariant: every suggestion passes `--baseline` against the design, because the same comparison decides.
+Checked:   `tests/design/test_suggestions.py`.
 
 The candidates are a witness (in the cloud, from Server 2016 on), dynamic quorum, votes and storage replication, and two
 of these if one is not enough. A disaster recovery node gets no vote, and a site without automatic failover may lose its

@@ -7,9 +7,9 @@ be read in advance to find the next streak.
 Most are never read, as in the Boyer-Moore string search. If a streak takes 4 losses and heartbeat 4 arrives, no streak
 can end before heartbeat 8, so 1 to 3 do not matter.
 
-Holds:    the history is the same as if every heartbeat were simulated. Skipped losses are not in `Choices.taken`: in a
-          replay, those heartbeats arrive.
-Units:    microseconds of simulated time.
+Invariant: the history is the same as if every heartbeat were simulated. Skipped losses are not in `Choices.taken`: in a
+           replay, those heartbeats arrive.
+Units:     microseconds of simulated time.
 """
 
 from failsim.cluster.conditions import lossy_links

@@ -1,7 +1,7 @@
 """End-of-run audit: check that the history explains the final state.
 
-Holds:    the state that the ledger derives from events alone equals every registry, the newest image of every
-          checkpoint, every copy of the cluster database, and the database on the quorum disk.
+Invariant: the state that the ledger derives from events alone equals every registry, the newest image of every
+           checkpoint, every copy of the cluster database, and the database on the quorum disk.
 """
 
 from failsim.checkpoint.policy import HIVE

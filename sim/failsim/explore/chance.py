@@ -1,7 +1,7 @@
 """Whether chance decided the result of one run: a tie-breaker, the witness's holder, an order, or an assumption.
 
-Method:   the run is repeated with one of these choices changed at a time, up to `MAX_RUNS` times.
-Holds:    every reported choice has a run in which other expectations fail. An empty result proves nothing.
+Method:    the run is repeated with one of these choices changed at a time, up to `MAX_RUNS` times.
+Invariant: every reported choice has a run in which other expectations fail. An empty result proves nothing.
 """
 
 from collections.abc import Iterator, Sequence

@@ -3,14 +3,14 @@
 The search itself is in `failsim.explore.checker`. This module starts it, and builds a `Check` from what it finds.
 `check` lists the stages; each `_with_...` function is one that adds to the result.
 
-Terms:    a *schedule* is one choice of all timings and faults. Schedules are counted by their `Outcome`, and the
-          *witness* of an outcome is its shortest schedule. A *variant* is one of the clusters that the scenario allows
-          (`runs.alternatives`). A *slice* is the cluster without the groups that seem not to matter
-          (`checker.slicing`).
-Holds:    `complete` is true only if every run within the bounds is equivalent to a counted schedule. `left` lists what
-          is undecided (the schedule limit, a time that difference constraints cannot express, Ctrl-C). Every reported
-          schedule was rerun in the concrete simulator, with a byte-identical history.
-Bounds:   the full time windows of the scenario; ties; the faults of `may:` at any instant before the end.
+Terms:     a *schedule* is one choice of all timings and faults. Schedules are counted by their `Outcome`, and the
+           *witness* of an outcome is its shortest schedule. A *variant* is one of the clusters that the scenario allows
+           (`runs.alternatives`). A *slice* is the cluster without the groups that seem not to matter
+           (`checker.slicing`).
+Invariant: `complete` is true only if every run within the bounds is equivalent to a counted schedule. `left` lists what
+           is undecided (the schedule limit, a time that difference constraints cannot express, Ctrl-C). Every reported
+           schedule was rerun in the concrete simulator, with a byte-identical history.
+Bounds:    the full time windows of the scenario; ties; the faults of `may:` at any instant before the end.
 """
 
 from __future__ import annotations
@@ -771,9 +771,9 @@ def _search_availability(
 def _needs_one_search(work: CheckJob) -> bool:
     """Return whether the search for availability can answer for the search for writes (`Reduction.KNOWN`).
 
-    Holds:    its states include all that the other search keeps, so its endings include every outcome and account.
-              The exceptions are `members.peers`, which preserves only outages, and `recovery`, which forgets the
-              rejected commands that fail `changes:`.
+    Invariant: its states include all that the other search keeps, so its endings include every outcome and account.
+               The exceptions are `members.peers`, which preserves only outages, and `recovery`, which forgets the
+               rejected commands that fail `changes:`.
     """
     scenario, expect = work.scenario, work.scenario.expect
     if Reduction.KNOWN not in work.reductions or not expect.has_availability or may_have_peers(scenario):

@@ -1,9 +1,9 @@
 """Which assumed settings decide a result. `chance` asks the same about the choices within a run.
 
-Method:   runs are repeated with one of `assumed_settings` changed at a time. A large search repeats only examples.
-Holds:    every reported setting has a run with another result, or its note says that it was not tested.
-          Without expectations, the result is the fates of the writes, and whether roles and quorum come back.
-Limits:   other values, combinations of settings, and the other timings of a large search are not tried.
+Method:    runs are repeated with one of `assumed_settings` changed at a time. A large search repeats only examples.
+Invariant: every reported setting has a run with another result, or its note says that it was not tested.
+           Without expectations, the result is the fates of the writes, and whether roles and quorum come back.
+Limits:    other values, combinations of settings, and the other timings of a large search are not tried.
 """
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence

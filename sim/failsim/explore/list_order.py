@@ -4,13 +4,13 @@ The search varies what Windows leaves open. Three things follow the lists instea
 nodes in order of ID (facts 151, 152), the first node owns the quorum disk up to Server 2003, and roles that move
 together queue for their checkpoints in listed order.
 
-Method:   the check is repeated briefly in other orders. Owners and the nodes of commands stay as they are.
-          Other orders of the nodes are tried only if a role moved from or to a node that it does not prefer,
-          or if a step can change its preferred owners.
-Holds:    a result is reported to depend on the order only if another order has the opposite verdict.
-Limits:   every order of up to three nodes is tried; of more nodes, only swaps and rotations.
-          In a report on a suite, a pass is checked again only if the default run fails with both lists reversed,
-          and a test with an expected failure is not.
+Method:    the check is repeated briefly in other orders. Owners and the nodes of commands stay as they are.
+           Other orders of the nodes are tried only if a role moved from or to a node that it does not prefer,
+           or if a step can change its preferred owners.
+Invariant: a result is reported to depend on the order only if another order has the opposite verdict.
+Limits:    every order of up to three nodes is tried; of more nodes, only swaps and rotations.
+           In a report on a suite, a pass is checked again only if the default run fails with both lists reversed,
+           and a test with an expected failure is not.
 """
 
 from collections.abc import Iterator

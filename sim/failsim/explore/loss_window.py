@@ -3,9 +3,9 @@
 The fates come from the map. The states and events come from two *reference runs*, with the shortest and the longest
 timers, in which the mapped step comes last. So they show what that step would find at each time.
 
-Holds:    a boundary is named after an event only if both reference runs have that event there. A fix is a part of the
-          map in which every run passes.
-Units:    microseconds.
+Invariant: a boundary is named after an event only if both reference runs have that event there. A fix is a part of the
+           map in which every run passes.
+Units:     microseconds.
 """
 
 from __future__ import annotations

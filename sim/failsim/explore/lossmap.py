@@ -2,9 +2,9 @@
 
 The search is in `checker.map_search`. This module starts it, and builds a `LossMap` from what it finds.
 
-Holds:    every run that draws the windows lies in a piece with its fates. Where pieces with different fates overlap,
-          another choice decides the outcome.
-Units:    microseconds.
+Invariant: every run that draws the windows lies in a piece with its fates. Where pieces with different fates overlap,
+           another choice decides the outcome.
+Units:     microseconds.
 """
 
 from __future__ import annotations

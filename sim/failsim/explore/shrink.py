@@ -4,8 +4,8 @@ Steps, faults, cluster layout, registries, times, commands, values, timers and s
 run's choices are first written into the scenario (`inline_choices`). A candidate from `shrinker.passes` is then
 accepted if it loads, still shows the target, and is smaller by `size_key`.
 
-Holds:   the release stays the same. Shrinking is deterministic, and idempotent because only smaller candidates are
-accepted. Every step of the result runs, unless the input had steps that did not.
+Invariant: the release stays the same. Shrinking is deterministic, and idempotent because only smaller candidates are
+           accepted. Every step of the result runs, unless the input had steps that did not.
 """
 
 import json

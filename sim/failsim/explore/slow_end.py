@@ -1,12 +1,12 @@
 """Estimates the downtime if each duration that the user has not stated is at the slow end of its range.
 
-Method:   the worst runs are repeated with the same choices, with slow starts and stops, and with live migrations that
-          queue. If that breaks one of the user's own limits, bisection finds how long those durations may be.
-Holds:    every limit was met in runs with the budget that a warning gives.
-Limits:   it is no proof. With slow durations, another timing can be the worst one. A limited search looks for that
-          only if the scenario has limits, and leaves the time of a fault or step open.
-Checked:  `tests/explore/test_slow_end.py`.
-Units:    microseconds.
+Method:    the worst runs are repeated with the same choices, with slow starts and stops, and with live migrations that
+           queue. If that breaks one of the user's own limits, bisection finds how long those durations may be.
+Invariant: every limit was met in runs with the budget that a warning gives.
+Limits:    it is no proof. With slow durations, another timing can be the worst one. A limited search looks for that
+           only if the scenario has limits, and leaves the time of a fault or step open.
+Checked:   `tests/explore/test_slow_end.py`.
+Units:     microseconds.
 """
 
 from collections import defaultdict

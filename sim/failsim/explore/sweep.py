@@ -3,9 +3,10 @@
 Run 17 of a sweep is the run of `--seed 17`, including the faults of `may:`, on any worker and in any order. Run 17 of a
 guided sweep (`failsim.explore.runs.guided`) differs from it but is also deterministic; its token reproduces it.
 
-Holds:   the result depends only on the scenario and N, not on the executor, batches, interruptions or resumptions. The
-first seed of each outcome is rerun locally and must give the same outcome. The exception is a folder in which another
-release stored every requested seed: its figures are shown with a note, and cannot pass if a rerun finds a difference.
+Invariant: the result depends only on the scenario and N, not on the executor, batches, interruptions or resumptions.
+           The first seed of each outcome is rerun locally and must give the same outcome. The exception is a folder in
+           which another release stored every requested seed: its figures are shown with a note, and cannot pass if a
+           rerun finds a difference.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Whether a test fails only because a release corrected the model, and which edit keeps its earlier result.
 
-Method:   the test is repeated with the corrections of one release after another undone, newest first. Once it passes,
-          those that it does not need are put back.
-Holds:    each edit that is reported has the same effect as its `undo`, with which the test has passed.
+Method:    the test is repeated with the corrections of one release after another undone, newest first. Once it passes,
+           those that it does not need are put back.
+Invariant: each edit that is reported has the same effect as its `undo`, with which the test has passed.
 """
 
 from collections.abc import Callable, Iterator, Sequence

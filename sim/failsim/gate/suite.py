@@ -3,7 +3,7 @@
 A worker judges a test and renders its reports, because both repeat the run many times and a run cannot be pickled.
 The main process loads the tests: that is quick, and only then are the variants of a file known.
 
-Holds:    a test's reports do not depend on the number of processes, unless a limit stops it.
+Invariant: a test's reports do not depend on the number of processes, unless a limit stops it.
 """
 
 import pickle

@@ -2,10 +2,10 @@
 
 `failsim.explore.parts` argues why that is sound.
 
-Holds:    of the tests of one file that differ only in names, the first by name also runs on the whole cluster. Unless
-          both of its runs agree, none of those tests is judged on its part. So the order of the tests does not matter.
-Never:    a part gives any other result than a pass or an expected failure. The whole cluster judges the rest.
-Checked:  `tests/laws/test_suite_parts.py`.
+Invariant: of the tests of one file that differ only in names, the first by name also runs on the whole cluster. Unless
+           both of its runs agree, none of those tests is judged on its part. So the order of the tests does not matter.
+Never:     a part gives any other result than a pass or an expected failure. The whole cluster judges the rest.
+Checked:   `tests/laws/test_suite_parts.py`.
 """
 
 from collections.abc import Hashable, Iterable

@@ -5,9 +5,9 @@ its margin stays. A lost prerequisite, such as a second site, leaves an `unteste
 changed row gets a comment such as `failsim [from 17s to 29s, ...]`, which the next change replaces unless the user has
 added text outside the brackets.
 
-Holds:   a row that still fits is not changed. An objective changes only with the name of its role.
-         Every limit, skip, comment or cell of the user's that is replaced or removed is quoted in the result.
-         After all differences are applied, there are none, and only what `list_failing` yields fails.
+Invariant: a row that still fits is not changed. An objective changes only with the name of its role.
+           Every limit, skip, comment or cell of the user's that is replaced or removed is quoted in the result.
+           After all differences are applied, there are none, and only what `list_failing` yields fails.
 """
 
 from collections.abc import Iterable, Iterator

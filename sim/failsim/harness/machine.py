@@ -1,8 +1,8 @@
 """Hypothesis state machines that disturb a simulated cluster and look for lost updates.
 
-Holds:    the rules of `ClusterMachine` lose no edit. They edit only on the owner of an online role, never during a
-          partition, and wait for the save. So a failure is caused by an application, by a rule of the user, or by the
-          cluster's design.
+Invariant: the rules of `ClusterMachine` lose no edit. They edit only on the owner of an online role, never during a
+           partition, and wait for the save. So a failure is caused by an application, by a rule of the user, or by the
+           cluster's design.
 """
 
 import sys

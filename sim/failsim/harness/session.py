@@ -2,9 +2,9 @@
 
 Each step is loaded and run by the same code as a step of a scenario, and is kept in that form for the export.
 
-Holds:   outside the driver, nothing is due at the current instant. A recorded scenario starts its steps at just such
-         points (`Scenario.recorded`), so it repeats the run exactly.
-Units:   microseconds.
+Invariant: outside the driver, nothing is due at the current instant. A recorded scenario starts its steps at just such
+           points (`Scenario.recorded`), so it repeats the run exactly.
+Units:     microseconds.
 """
 
 from collections.abc import Callable, Iterator

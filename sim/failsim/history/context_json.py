@@ -1,7 +1,7 @@
 """Converts a `RunContext` to and from the `context` field of a saved `end` event.
 
-Holds:    a field that has its default is omitted, and an unknown field is ignored, so other releases can read the file.
-          The bytes depend neither on the order of a set nor on the folder of the scenario.
+Invariant: a field that has its default is omitted, and an unknown field is ignored, so other releases can read the
+           file. The bytes depend neither on the order of a set nor on the folder of the scenario.
 """
 
 from collections.abc import Callable, Iterator, Mapping

@@ -3,7 +3,7 @@
 An *identity* is a string that names one unknown value. Two values with the same identity are certainly equal, so a
 second test of the same identity gets the same answer. An empty identity is never remembered.
 
-Holds:    the answers depend only on the case and on the questions asked before.
+Invariant: the answers depend only on the case and on the questions asked before.
 """
 
 from __future__ import annotations

@@ -1,13 +1,13 @@
 r"""The provenance ledger: tracks, from events alone, which writes are in effect in which place.
 
-Places:   each node's registry, each checkpoint image, each node's copy of the cluster database (`HKLM\Cluster`), and
-          the quorum disk's copy (its checkpoint and the quorum log together).
-Cell:     one value of one key, or the key itself (None). Names are case-folded, as Windows ignores case.
-Standing: the writes in effect in each cell. A write is in effect from when it is made, saved or restored there until
-          different data replaces it. After a write of equal data, both are in effect.
-Assumed:  the contents of an image that was never read (`Begin.assumed`), wherever it is restored. A write that survives
-          only if that assumption is right moves from `standing` to `doubted`.
-Holds:    the ledger keeps its own tree for each place, so registry values carry no provenance.
+Places:    each node's registry, each checkpoint image, each node's copy of the cluster database (`HKLM\Cluster`), and
+           the quorum disk's copy (its checkpoint and the quorum log together).
+Cell:      one value of one key, or the key itself (None). Names are case-folded, as Windows ignores case.
+Standing:  the writes in effect in each cell. A write is in effect from when it is made, saved or restored there until
+           different data replaces it. After a write of equal data, both are in effect.
+Assumed:   the contents of an image that was never read (`Begin.assumed`), wherever it is restored. A write that
+           survives only if that assumption is right moves from `standing` to `doubted`.
+Invariant: the ledger keeps its own tree for each place, so registry values carry no provenance.
 
 A write is identified by its number, `Write.write`. It enters the `standing` of its node (`_write`). A save copies the
 part below the checkpointed key into an `Image` (`_save_started`), which becomes `newest` once it is stored (`_saved`).

@@ -1,9 +1,9 @@
 """The baseline of an audit: a file of accepted findings, so that a nightly job reports only new ones.
 
-Holds:    the file has names and fingerprints, and no registry data. A finding is accepted only while its data is
-          unchanged. Gaps in the collected data are not findings, so no baseline accepts them.
-Masked:   the collector's hashes differ in every collection. The key's last write time is used instead of masked data.
-          Without that time, a change cannot be detected, so the finding is never accepted.
+Invariant: the file has names and fingerprints, and no registry data. A finding is accepted only while its data is
+           unchanged. Gaps in the collected data are not findings, so no baseline accepts them.
+Masked:    the collector's hashes differ in every collection. The key's last write time is used instead of masked data.
+           Without that time, a change cannot be detected, so the finding is never accepted.
 """
 
 import hashlib

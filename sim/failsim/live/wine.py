@@ -1,14 +1,14 @@
 """An independent Win32 registry: a Wine prefix, controlled through a resident agent program.
 
-Models:   one machine. The prefix is its disk, and its wineserver is the kernel that holds the registry. `agent.c` makes
-          one registry call per input line; `reg.exe` is Wine's own.
-Faults:   power loss: the wineserver gets SIGKILL, and changes not yet written to the prefix are lost.
-Never:    touches another prefix's processes: the server is found by its lock, not by its name.
-Holds:    a prefix leaves no processes behind when its context manager exits or Python ends. If all its programs die,
-          the wineserver exits by itself (`-p0`; observed).
-Without:  Windows services, desktop and menus, which a registry does not need and which each add a process. This cuts
-          creation from 5 s to 2.5 s and startup from 0.9 s to 0.2 s (observed).
-Needs:    `wine` and `x86_64-w64-mingw32-gcc` on the path; see `describe_missing_tools`.
+Models:    one machine. The prefix is its disk, and its wineserver is the kernel that holds the registry. `agent.c`
+           makes one registry call per input line; `reg.exe` is Wine's own.
+Faults:    power loss: the wineserver gets SIGKILL, and changes not yet written to the prefix are lost.
+Never:     touches another prefix's processes: the server is found by its lock, not by its name.
+Invariant: a prefix leaves no processes behind when its context manager exits or Python ends. If all its programs die,
+           the wineserver exits by itself (`-p0`; observed).
+Without:   Windows services, desktop and menus, which a registry does not need and which each add a process. This cuts
+           creation from 5 s to 2.5 s and startup from 0.9 s to 0.2 s (observed).
+Needs:     `wine` and `x86_64-w64-mingw32-gcc` on the path; see `describe_missing_tools`.
 
 The server folder is in the temporary folder: `.wine-UID/server-DEVICE-INODE` (man wineserver, FILES), or on Debian
 `NAME/server-DEVICE-INODE` with NAME in the prefix's file `wineserver` (both observed). The server locks the file `lock`

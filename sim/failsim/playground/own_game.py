@@ -3,7 +3,7 @@
 Each request has all of the user's actions. The simulation continues from the previous request if they extend it, and
 otherwise starts again, as after Undo.
 
-Holds:    files are read only by `OwnGame.__init__`. An answer does not depend on which requests came before.
+Invariant: files are read only by `OwnGame.__init__`. An answer does not depend on which requests came before.
 """
 
 import os

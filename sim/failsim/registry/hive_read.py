@@ -1,16 +1,16 @@
 """Hive file parser. Any input yields a tree or a `HiveError`, in time and memory proportional to its size.
 
-Holds:    `read_hive(write_hive(tree)) == tree.without_volatile()`.
-Safety:   the base block's checksum and every bin's cell chain are checked first. Each record is visited once, and only
-          in a cell that is in use and large enough, so cycles and shared cells cannot blow up (security cells are
-          shared, but discarded). Depth is limited to 512.
-Strict:   also checks subkey order, name hashes, parent pointers, the ring and reference counts of security cells, and
-          name limits. Otherwise hives are accepted as Windows and other writers leave them. Both modes accept data over
-          16344 bytes as segments or, as hivex writes it, in one cell.
-Rejected: a dirty hive (interrupted write), a transaction log, versions other than 1.3 to 1.5, and duplicate names in
-          one key. Corrupt data is undetectable: only the base block has a checksum.
-Dropped:  timestamps (see `read_written`), security, and the root key's name. A predefined handle becomes a key without
-          values.
+Invariant: `read_hive(write_hive(tree)) == tree.without_volatile()`.
+Safety:    the base block's checksum and every bin's cell chain are checked first. Each record is visited once, and only
+           in a cell that is in use and large enough, so cycles and shared cells cannot blow up (security cells are
+           shared, but discarded). Depth is limited to 512.
+Strict:    also checks subkey order, name hashes, parent pointers, the ring and reference counts of security cells, and
+           name limits. Otherwise hives are accepted as Windows and other writers leave them. Both modes accept data
+           over 16344 bytes as segments or, as hivex writes it, in one cell.
+Rejected:  a dirty hive (interrupted write), a transaction log, versions other than 1.3 to 1.5, and duplicate names in
+           one key. Corrupt data is undetectable: only the base block has a checksum.
+Dropped:   timestamps (see `read_written`), security, and the root key's name. A predefined handle becomes a key without
+           values.
 """
 
 import struct

@@ -1,11 +1,11 @@
 """Deterministic hive file writer: equal trees and arguments give equal bytes on any machine.
 
-Holds:    names keep their case; volatile keys are omitted (fact 97); subkeys are in the format's order, values in the
-          tree's. Unused bytes are zero, and all keys share the hive's timestamp and one security cell.
-Security: trees carry none, so hives get full control for SYSTEM and Administrators, and read access for Everyone.
-Errors:   ValueError for names or nesting beyond the Windows limits (fact 95).
-Facts:    the regf specification; ReactOS (cmindex.c) for the list length at which `ri` is needed. Each big data segment
-          has 4 spare bytes, because hivex counts them.
+Invariant: names keep their case; volatile keys are omitted (fact 97); subkeys are in the format's order, values in the
+           tree's. Unused bytes are zero, and all keys share the hive's timestamp and one security cell.
+Security:  trees carry none, so hives get full control for SYSTEM and Administrators, and read access for Everyone.
+Errors:    ValueError for names or nesting beyond the Windows limits (fact 95).
+Facts:     the regf specification; ReactOS (cmindex.c) for the list length at which `ri` is needed. Each big data
+           segment has 4 spare bytes, because hivex counts them.
 """
 
 import struct

@@ -1,21 +1,21 @@
 r"""Parser and writer for `.reg` files, as regedit and reg.exe export and import them.
 
-Syntax:   facts 112, 113: header, `[KEY]`, `[-KEY]`, `"Name"=`, `@=`, `-`, "text", `dword:`, `hex:`, `hex(N):`. Escapes
-          `\\` and `\"`, comments `;` and continuation `,\` are UNSOURCED there and taken as common knowledge. Strings
-          may span lines, as regedit writes those that contain line breaks.
-Encoding: version 5 is UTF-16LE with a byte order mark, or UTF-8 with or without one. UTF-16BE, and UTF-16LE without the
-          mark, are rejected. Lines may end in LF alone (114: a tester's findings).
-REGEDIT4: the ANSI format of NT 4.0. The bytes of hex(2) and hex(7) are ANSI (114, UNSOURCED; JSI Tip 8615 says
-          "single-byte characters"). Assumed: code page 1252, and other types have the registry's raw bytes.
-Modes:    `parse_reg` is strict and reports invalid input with its position. `import_reg` skips invalid lines as reg.exe
-          does, and warns about those that look intended. It skips what Wine's `reg import` tests expect, which also run
-          on Windows (programs/reg/tests/import.c). Assumed from Wine alone: a single backslash is dropped, and `\n`,
-          `\r` and `\0` are escapes.
-Roots:    HKEY_CLASSES_ROOT maps to HKLM\SOFTWARE\Classes unless the user has a key of the same name (Microsoft's page
-          on HKEY_CLASSES_ROOT; assumed: there is none). No other root is read.
-Never:    class names and volatility (the format has neither).
-Holds:    `apply_reg(EMPTY, parse_reg(write_reg(tree, key)))` is `EMPTY.with_key(key, tree)`, including name case.
-Units:    lines and columns count from 1, columns in characters.
+Syntax:    facts 112, 113: header, `[KEY]`, `[-KEY]`, `"Name"=`, `@=`, `-`, "text", `dword:`, `hex:`, `hex(N):`. Escapes
+           `\\` and `\"`, comments `;` and continuation `,\` are UNSOURCED there and taken as common knowledge. Strings
+           may span lines, as regedit writes those that contain line breaks.
+Encoding:  version 5 is UTF-16LE with a byte order mark, or UTF-8 with or without one. UTF-16BE, and UTF-16LE without
+           the mark, are rejected. Lines may end in LF alone (114: a tester's findings).
+REGEDIT4:  the ANSI format of NT 4.0. The bytes of hex(2) and hex(7) are ANSI (114, UNSOURCED; JSI Tip 8615 says
+           "single-byte characters"). Assumed: code page 1252, and other types have the registry's raw bytes.
+Modes:     `parse_reg` is strict and reports invalid input with its position. `import_reg` skips invalid lines as
+           reg.exe does, and warns about those that look intended. It skips what Wine's `reg import` tests expect, which
+           also run on Windows (programs/reg/tests/import.c). Assumed from Wine alone: a single backslash is dropped,
+           and `\n`, `\r` and `\0` are escapes.
+Roots:     HKEY_CLASSES_ROOT maps to HKLM\SOFTWARE\Classes unless the user has a key of the same name (Microsoft's page
+           on HKEY_CLASSES_ROOT; assumed: there is none). No other root is read.
+Never:     class names and volatility (the format has neither).
+Invariant: `apply_reg(EMPTY, parse_reg(write_reg(tree, key)))` is `EMPTY.with_key(key, tree)`, including name case.
+Units:     lines and columns count from 1, columns in characters.
 """
 
 import codecs

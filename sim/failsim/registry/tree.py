@@ -3,10 +3,10 @@
 Keeping an old version is free, and comparing two costs time proportional to their difference. Names are compared as
 Windows does and keep their first spelling (fact 96); case does not affect equality, digests or diffs.
 
-Holds:  equal contents have equal shape, digest and order, regardless of build order and machine; `a == b` if and only
-if `a.digest == b.digest`, if and only if `diff(a, b)` is empty.
-Cost:   a change is O(depth + log siblings); each new node's digest is computed once.
-Depth:  nothing recurses over keys, because 512 levels (fact 95) could overflow Python's stack.
+Invariant: equal contents have equal shape, digest and order, regardless of build order and machine; `a == b` if and
+           only if `a.digest == b.digest`, if and only if `diff(a, b)` is empty.
+Cost:      a change is O(depth + log siblings); each new node's digest is computed once.
+Depth:     nothing recurses over keys, because 512 levels (fact 95) could overflow Python's stack.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The effect of `expected_failure:` on the result of a test, in every command and in pytest.
 
-Holds:    only a definite failure is excused. An inconclusive result stays inconclusive, and `passed` never changes.
+Invariant: only a definite failure is excused. An inconclusive result stays inconclusive, and `passed` never changes.
 """
 
 from collections import Counter

@@ -1,8 +1,8 @@
 """Writes a folder of reports, with each run in each requested format.
 
-Names:    those of the scenario files, made valid on NTFS (and so everywhere) and unique regardless of case.
-Holds:    all reports are rendered before any is written, and each file is written atomically.
-Never:    any other file is deleted or changed.
+Names:     those of the scenario files, made valid on NTFS (and so everywhere) and unique regardless of case.
+Invariant: all reports are rendered before any is written, and each file is written atomically.
+Never:     any other file is deleted or changed.
 """
 
 import errno

@@ -1,8 +1,8 @@
 """Verdicts as JUnit XML, with a test suite for each scenario and a test case for each expectation.
 
-Format:   the Jenkins schema (junit-10.xsd), which other CI services also read.
-Holds:    a failing case gives the expected and actual result, and explains the affected writes.
-Never:    a duration. Simulated time is not the test's duration, and wall-clock time is not the run's.
+Format:    the Jenkins schema (junit-10.xsd), which other CI services also read.
+Invariant: a failing case gives the expected and actual result, and explains the affected writes.
+Never:     a duration. Simulated time is not the test's duration, and wall-clock time is not the run's.
 """
 
 import re

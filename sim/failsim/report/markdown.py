@@ -1,8 +1,8 @@
 """A verdict as Markdown for a ticket: each write's fate, explanation and fix, the outages, and the replay command.
 
-Format:   CommonMark with GitHub-style tables.
-Holds:    scenario text (titles, labels, names, values) is escaped, never interpreted as Markdown or HTML. Commands
-          appear unabridged in code blocks, for copying.
+Format:    CommonMark with GitHub-style tables.
+Invariant: scenario text (titles, labels, names, values) is escaped, never interpreted as Markdown or HTML. Commands
+           appear unabridged in code blocks, for copying.
 """
 
 import re

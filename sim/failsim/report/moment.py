@@ -1,6 +1,6 @@
 """A snapshot of a run: each node's registry and each checkpoint at one time, with the writes behind the values.
 
-Holds:    it is computed from the history up to and including that time.
+Invariant: it is computed from the history up to and including that time.
 """
 
 from collections.abc import Iterator

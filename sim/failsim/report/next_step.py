@@ -3,8 +3,8 @@
 A numeric setting is a cause only if it is the timer of a long wait, or if a rerun with another value meets a failed
 expectation.
 
-Holds:    a next step is a change with which a rerun passed, or a command that gives more detail. It never weakens an
-          expectation. A lost registry change has its own tested fix.
+Invariant: a next step is a change with which a rerun passed, or a command that gives more detail. It never weakens an
+           expectation. A lost registry change has its own tested fix.
 """
 
 from failsim.judge.failures.failure import Subject

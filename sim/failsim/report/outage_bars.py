@@ -1,7 +1,7 @@
 """The outages of a run as bars, for pages, figures and the playground. `page/assets/outage-bar.js` draws them.
 
-Holds:    the segments of a bar add up to the judge's downtime of each of its roles.
-Units:    microseconds.
+Invariant: the segments of a bar add up to the judge's downtime of each of its roles.
+Units:     microseconds.
 """
 
 from collections import Counter

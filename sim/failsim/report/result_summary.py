@@ -1,6 +1,6 @@
 """The summary of a result, which the terminal, pytest, JUnit, Markdown, pages and notebooks all render.
 
-Holds:    every note is either shown or counted. A warning is always shown, as is an assumption with a `brief`.
+Invariant: every note is either shown or counted. A warning is always shown, as is an assumption with a `brief`.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence

@@ -2,9 +2,9 @@
 
 The page's diagram (`failsim.report.page.lanes`) shows the same rows, but by position in the history instead of time.
 
-Places:   each node's registry, and each checkpoint on the quorum disk.
-Holds:    it uses only the events, as completed by the provenance ledger. A span ends where the next begins.
-Units:    times are integer microseconds of simulated time.
+Places:    each node's registry, and each checkpoint on the quorum disk.
+Invariant: it uses only the events, as completed by the provenance ledger. A span ends where the next begins.
+Units:     times are integer microseconds of simulated time.
 """
 
 from __future__ import annotations

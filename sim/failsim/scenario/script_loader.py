@@ -1,6 +1,6 @@
 """The simulator's entry to the interpreters: validate a step's script, turn lines into plain commands, start a script.
 
-Holds:    importing this module imports no interpreter, so a scenario without scripts does not pay for them.
+Invariant: importing this module imports no interpreter, so a scenario without scripts does not pay for them.
 """
 
 # ruff: noqa: PLC0415 - each function imports what it needs

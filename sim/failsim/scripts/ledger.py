@@ -3,8 +3,8 @@
 A *site* is one command as it is written. Each shell numbers the sites of a text, and a set of sites is a bitmask.
 Each shell also has its own rules for which sites need evidence, and for a site about which nothing is recorded.
 
-Holds:    a site that needs evidence and has none is unresolved, so a command that an interpreter drops makes the
-          result inconclusive.
+Invariant: a site that needs evidence and has none is unresolved, so a command that an interpreter drops makes the
+           result inconclusive.
 """
 
 from __future__ import annotations

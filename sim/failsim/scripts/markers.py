@@ -4,8 +4,8 @@ The text is not parsed, so this also works for tickets and for scripts with synt
 comments from code and strings with the patterns of `SYNTAX`. A comment applies to its own line if that has code, and
 otherwise to the line below (`_find_line_below`). `_find_statement_starts` extends a suppression to its statement.
 
-Holds:    a suppression applies to one statement: the one that it is in, or that it stands directly above. It never
-          covers the statements in a block or in a called file.
+Invariant: a suppression applies to one statement: the one that it is in, or that it stands directly above. It never
+           covers the statements in a block or in a called file.
 """
 
 from __future__ import annotations

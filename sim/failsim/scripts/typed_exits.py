@@ -3,7 +3,7 @@
 In a script file, the lines after an `exit` never run. A person who has more commands in front of them opens another
 window and continues. Those commands are therefore a new block, and a loss in them must be found.
 
-Holds:   an `exit` that depends on a condition stays in its block, and so do the handlers and subroutines below it.
+Invariant: an `exit` that depends on a condition stays in its block, and so do the handlers and subroutines below it.
 """
 
 from __future__ import annotations

@@ -6,11 +6,11 @@ Two caches save work for a search, which copies the disk often: `_FORMED` for a 
 operations. Their keys contain the `id()` of immutable arguments, because equal registry trees can differ in the case of
 their names. Each entry keeps its arguments alive, so that Python cannot give the same id to another object.
 
-Faults:   offline; refused writes; slow transfers; an image damaged at rest.
-Never:    a crash within a save (saves are atomic here; crashes between a save's effects are enumerated elsewhere, with
-          the same store); loss of the quorum disk itself; undetected damage.
-Holds:    an acknowledged save survives every fault above except damage at rest, after which the previous one is used.
-Units:    microseconds. One transfer at a time, first come first served.
+Faults:    offline; refused writes; slow transfers; an image damaged at rest.
+Never:     a crash within a save (saves are atomic here; crashes between a save's effects are enumerated elsewhere, with
+           the same store); loss of the quorum disk itself; undetected damage.
+Invariant: an acknowledged save survives every fault above except damage at rest, after which the previous one is used.
+Units:     microseconds. One transfer at a time, first come first served.
 """
 
 from __future__ import annotations

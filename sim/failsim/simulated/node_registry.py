@@ -1,8 +1,8 @@
 """A simulated node's registry, in memory and on its local disk.
 
-Faults:   power loss (unflushed changes are lost); disk loss (the registry reverts to its initial state).
-Holds:    the hive on disk is the registry as of the last flush, without volatile keys. It is written `registry_flush`
-          after the first unflushed change (lazy flush; assumed 5 s).
+Faults:    power loss (unflushed changes are lost); disk loss (the registry reverts to its initial state).
+Invariant: the hive on disk is the registry as of the last flush, without volatile keys. It is written `registry_flush`
+           after the first unflushed change (lazy flush; assumed 5 s).
 """
 
 from __future__ import annotations

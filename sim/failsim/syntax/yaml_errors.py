@@ -4,7 +4,7 @@ libyaml reports what its grammar expected ("did not find expected key"), not whi
 cause nearly all such errors, and this module identifies them from the character and line where parsing failed. It
 handles both of PyYAML's parsers (C and Python), whose messages differ.
 
-Holds: each result has a 1-based line and column, and a message of the form `problem; fix`.
+Invariant: each result has a 1-based line and column, and a message of the form `problem; fix`.
 """
 
 import yaml

@@ -1,6 +1,6 @@
 """Rewrites pasted text as the YAML that it stands for: curly quotes, and the output of PowerShell's Format-List.
 
-Holds:    every line keeps its number. Scripts in a `|` or `>` block do not change.
+Invariant: every line keeps its number. Scripts in a `|` or `>` block do not change.
 """
 
 from collections.abc import Callable, Iterator

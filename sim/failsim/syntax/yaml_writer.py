@@ -1,6 +1,6 @@
 """YAML writer in the style of the scenario library: short values on one line, steps in block style.
 
-Holds:   `failsim.syntax.yaml_document` reads the output back as equal data (in YAML 1.2, `on` is a string).
+Invariant: `failsim.syntax.yaml_document` reads the output back as equal data (in YAML 1.2, `on` is a string).
 """
 
 import json

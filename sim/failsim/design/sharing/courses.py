@@ -1,7 +1,7 @@
 """The courses that a role can take after a failure: where it moves, and which resources it starts.
 
-Holds:    the course so far is part of the fingerprint, so a complete search finds every course and its worst downtime.
-          The search stops at the first run to which the argument in `proxies` does not apply.
+Invariant: the course so far is part of the fingerprint, so a complete search finds every course and its worst downtime.
+           The search stops at the first run to which the argument in `proxies` does not apply.
 """
 
 from failsim.explore.checker.search import StopSearch

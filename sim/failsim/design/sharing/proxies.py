@@ -2,14 +2,14 @@
 
 Roles that differ only in these share the searches of a proxy. Each role then selects the courses that it can take.
 
-Holds:    a role has the answer of its own search, or none. `courses` verifies in every run that no node joins, that
-          no resource fails except the tried one on its first owner, and that nothing interrupts a start. Then:
-          1. Membership does not depend on the role, and peers stop together (`members.peers`). So the role runs alike
-             on all peers, and preferences, rivals and node IDs decide only to which peers it moves. The cluster's own
-             rule tells that from the members. A rival stays on its first owner while that runs; see `_find_targets`.
-          2. While a serial resource starts, its role is down and does nothing else. A faster start shortens the outage
-             by the difference, unless a failure count expires meanwhile.
-Checked:  `tests/design/test_proxies.py` compares with each role's own search.
+Invariant: a role has the answer of its own search, or none. `courses` verifies in every run that no node joins, that
+           no resource fails except the tried one on its first owner, and that nothing interrupts a start. Then:
+           1. Membership does not depend on the role, and peers stop together (`members.peers`). So the role runs alike
+              on all peers, and preferences, rivals and node IDs decide only to which peers it moves. The cluster's own
+              rule tells that from the members. A rival stays on its first owner while that runs; see `_find_targets`.
+           2. While a serial resource starts, its role is down and does nothing else. A faster start shortens the outage
+              by the difference, unless a failure count expires meanwhile.
+Checked:   `tests/design/test_proxies.py` compares with each role's own search.
 """
 
 from collections.abc import Hashable, Iterator

@@ -3,10 +3,10 @@
 A *part* is a cluster with only some of the roles (`design.parts`). Its search leaves out the other roles, but their
 checkpoints share the queue with its own. A *transfer* is one read or write of a checkpoint image in that queue.
 
-Holds:    the queue is served in order, and a resource has one transfer in it at a time. So each transfer of the part
-          waits at most once for each other resource, however often that restarts (point 9 of `explore.parts`).
-          States with different numbers of transfers are not merged, so a complete search finds the largest number.
-Assumed:  the wait is too short for a resource's failure count to expire, which would allow more restarts.
+Invariant: the queue is served in order, and a resource has one transfer in it at a time. So each transfer of the part
+           waits at most once for each other resource, however often that restarts (point 9 of `explore.parts`).
+           States with different numbers of transfers are not merged, so a complete search finds the largest number.
+Assumed:   the wait is too short for a resource's failure count to expire, which would allow more restarts.
 """
 
 from failsim.cluster.components.volumes import find_named_volumes

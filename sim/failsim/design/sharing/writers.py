@@ -3,9 +3,9 @@
 When a site is cut off and removed, the first write elsewhere leaves its copy behind. Roles that still run there lose
 their storage then, before their nodes stop. A search without the other roles would miss that time.
 
-Holds:    no member commits without a site before the new view, so an outage that counts from there is never too short.
-          A role that runs in the winning site leaves the same copy behind by its own writes. So the other roles must
-          be searched with it only if a cut link can keep it down, or if there are more sites (`has_many_sites`).
+Invariant: no member commits without a site before the new view, so an outage that counts from there is never too short.
+           A role that runs in the winning site leaves the same copy behind by its own writes. So the other roles must
+           be searched with it only if a cut link can keep it down, or if there are more sites (`has_many_sites`).
 """
 
 from failsim.cluster.plan import ClusterPlan

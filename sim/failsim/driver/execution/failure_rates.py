@@ -3,8 +3,8 @@
 A choice is a quantile of the distribution of a time. The default quantile of `mtbf` means that the component does not
 fail again, so a run without a seed has no random faults.
 
-Holds:    the times depend only on the seed and the component, so designs are compared on the same faults. They are
-          equal on every platform: decimal arithmetic is correctly rounded, unlike the C library's logarithm.
+Invariant: the times depend only on the seed and the component, so designs are compared on the same faults. They are
+           equal on every platform: decimal arithmetic is correctly rounded, unlike the C library's logarithm.
 """
 
 from decimal import Context

@@ -7,7 +7,7 @@ command needs no handler. After a line that was not analyzed, a rejection is inc
 `track_result` excuses a rejection at once, or adds it to `Ledger.rejections`. While the script continues, that entry
 may become `handled` and `reached`. `track_script_end` then decides, and every rejection that it does not excuse fails.
 
-Holds:    the history is the same without this module.
+Invariant: the history is the same without this module.
 """
 
 from msgspec.structs import replace

@@ -4,8 +4,9 @@ Only runs that accept rejected commands are tracked (`--disturbed`). The list do
 `track_command` adds a change to `Ledger.temporary` when a command makes it, and removes it when a command undoes it.
 `track_step_end` then removes the changes that have ended in another way, such as a failover.
 
-Holds:    when a step of the procedure ends, the ledger lists each such change that the cluster will not undo by itself.
-Assumed:  a person who types the commands repeats one that is rejected. A script repeats nothing by itself.
+Invariant: when a step of the procedure ends, the ledger lists each such change that the cluster will not undo by
+           itself.
+Assumed:   a person who types the commands repeats one that is rejected. A script repeats nothing by itself.
 """
 
 from collections.abc import Iterator

@@ -2,9 +2,9 @@
 
 Updates are logged only while a node is known to be down. A checkpoint is taken only if it would change something.
 
-Holds:    a node that forms a cluster gets the last checkpoint plus the log.
-Assumed:  a checkpoint takes no time; the interval counts from when the cluster formed.
-Facts:    facts 85, 86.
+Invariant: a node that forms a cluster gets the last checkpoint plus the log.
+Assumed:   a checkpoint takes no time; the interval counts from when the cluster formed.
+Facts:     facts 85, 86.
 """
 
 from failsim.checkpoint.effects import Op

@@ -3,10 +3,10 @@ r"""Effect handlers for global updates of the cluster database, including recove
 A change through the cluster API (cluster.exe, cmdlets, a resource's process, the checkpoint list) is a global update.
 A change by reg.exe affects only one node's hive (`Databases.hive`).
 
-Holds:    apart from local edits, all members have equal copies when no update is in progress.
-Assumed:  reg.exe below `HKLM\Cluster` notifies no other node ("Never use the registry functions to access or change the
-          cluster database": MSDN cluster-database); an update is durable in CLUSDB as soon as it completes.
-Facts:    facts 86, 87 and 91; KB 217147.
+Invariant: apart from local edits, all members have equal copies when no update is in progress.
+Assumed:   reg.exe below `HKLM\Cluster` notifies no other node ("Never use the registry functions to access or change
+           the cluster database": MSDN cluster-database); an update is durable in CLUSDB as soon as it completes.
+Facts:     facts 86, 87 and 91; KB 217147.
 """
 
 from msgspec.structs import asdict, replace

@@ -1,9 +1,9 @@
 """Effect handlers that transfer checkpoint images between a node and the quorum disk: save, load and quarantine.
 
-Holds:    a save's version is known when it starts. A save that dies with its node leaves the store unchanged or, on a
-          live disk, may have been stored completely.
-Assumed:  up to Server 2003, a node reaches the quorum disk through the disk's owner. Later, every node has the images
-          (fact 30): a restore needs no other node, and a save needs a majority.
+Invariant: a save's version is known when it starts. A save that dies with its node leaves the store unchanged or, on a
+           live disk, may have been stored completely.
+Assumed:   up to Server 2003, a node reaches the quorum disk through the disk's owner. Later, every node has the images
+           (fact 30): a restore needs no other node, and a save needs a majority.
 """
 
 from failsim.checkpoint import effects as engine

@@ -2,9 +2,9 @@
 
 One node holds the disk reservation. Others are refused until a bus reset breaks it (KB 309186; fact 77).
 
-Faults:   networks that are cut (one way or both), or lose or delay heartbeats; a disk that ignores reservations.
-Holds:    at most one view is active and one node holds the disk, unless the disk ignores reservations or its owner
-          renews more slowly than a challenger waits. This is asserted for every view.
+Faults:    networks that are cut (one way or both), or lose or delay heartbeats; a disk that ignores reservations.
+Invariant: at most one view is active and one node holds the disk, unless the disk ignores reservations or its owner
+           renews more slowly than a challenger waits. This is asserted for every view.
 """
 
 from msgspec.structs import replace

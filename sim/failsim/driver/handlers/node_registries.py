@@ -1,7 +1,7 @@
 """Access to the nodes' registries, and the reactions to a change: lazy flush, watches and readers.
 
-Holds:    a change schedules a flush, fires the watches that cover it, and is seen at once by processes that read
-          continuously.
+Invariant: a change schedules a flush, fires the watches that cover it, and is seen at once by processes that read
+           continuously.
 """
 
 from pathlib import PureWindowsPath

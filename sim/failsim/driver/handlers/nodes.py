@@ -16,10 +16,10 @@ A shutdown finishes when the service is down and the node is not frozen. Either 
 `stop_service` and `thaw` all end with `_finish_shutdown`, which does nothing until then. The calls form a cycle through
 `_power_off`, but do not loop: a shutdown gets there with the service already down, and a crash cancels the shutdown.
 
-Holds:    only `_power_off` turns a computer off.
-          A node that goes down loses its operations and saves nothing. A thawed node notices at once if the cluster
-          continued without it.
-Facts:    fact 44 (an owner loses the disk to a challenger), 79 (a slow owner), 81 (what dies with the service).
+Invariant: only `_power_off` turns a computer off.
+           A node that goes down loses its operations and saves nothing. A thawed node notices at once if the cluster
+           continued without it.
+Facts:     fact 44 (an owner loses the disk to a challenger), 79 (a slow owner), 81 (what dies with the service).
 """
 
 from collections.abc import Callable, Container, Iterable, Iterator

@@ -1,7 +1,7 @@
 """The faults that are in effect, so that the end of one fault does not repair another.
 
-Holds:    a component returns when its last fault ends, or when a recovery step names it. A fault without a duration
-          prolongs only its own kind: a restart after a crash also starts a service that was stopped for good.
+Invariant: a component returns when its last fault ends, or when a recovery step names it. A fault without a duration
+           prolongs only its own kind: a restart after a crash also starts a service that was stopped for good.
 """
 
 from msgspec.structs import replace

@@ -4,9 +4,9 @@ The search for writes cannot answer this, because it forgets past times and leav
 roles, and its states keep their outages (`downtime`). State merging shows which problems are possible at most; the
 search by paths then finds a run for each, or rules it out. `recovery` makes both faster for a patch night.
 
-Holds:    a problem is reported only with a concrete run that has it, and is ruled out only by a complete search.
-Checked:  `tests/explore/test_availability.py` compares with the search without reductions, and with sweeps.
-Units:    microseconds.
+Invariant: a problem is reported only with a concrete run that has it, and is ruled out only by a complete search.
+Checked:   `tests/explore/test_availability.py` compares with the search without reductions, and with sweeps.
+Units:     microseconds.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
 """Availability of symbolic runs: a monitor that keeps the times of outages, and the longest downtime in a region.
 
-Holds:    a fingerprint includes all that `AvailabilityMonitor.availability` reads, so runs are pruned or merged only
-          together with their past outages (but see `recovery`). `longest_downtime` is never below the downtime of a
-          run in the zone.
-Units:    microseconds.
+Invariant: a fingerprint includes all that `AvailabilityMonitor.availability` reads, so runs are pruned or merged only
+           together with their past outages (but see `recovery`). `longest_downtime` is never below the downtime of a
+           run in the zone.
+Units:     microseconds.
 """
 
 from __future__ import annotations

@@ -6,10 +6,10 @@
 3. Where merging allows only one ending, that is the answer, because every time has some run. Where it allows several,
    the search follows only the paths that can still confirm one of them.
 
-Holds:    every run lies in a piece with its ending, and some run has each ending. Each point of a piece has such a run,
-          with one exception: a border between two endings that `BORDER_BRANCHES` do not decide is given to both.
-Slices:   a slice has every timing of the full cluster, but can have more once a group is adrift (`slicing`). Its map
-          is then accepted only if no two endings overlap.
+Invariant: every run lies in a piece with its ending, and some run has each ending. Each point of a piece has such a
+           run, with one exception: a border between two endings that `BORDER_BRANCHES` do not decide is given to both.
+Slices:    a slice has every timing of the full cluster, but can have more once a group is adrift (`slicing`). Its map
+           is then accepted only if no two endings overlap.
 """
 
 from collections.abc import Iterator, Sequence

@@ -2,7 +2,7 @@
 
 The optimism has two parts: the job has `assumptions`, and groups are left out (`slicing`).
 
-Holds:    each restart gives up some of the optimism, so the loop ends.
+Invariant: each restart gives up some of the optimism, so the loop ends.
 """
 
 from collections.abc import Callable

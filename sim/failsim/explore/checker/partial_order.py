@@ -3,11 +3,11 @@
 The few operations that cause nearly all ties have a footprint here: what they read and write until their next wait.
 Other operations of a role touch that whole role, and the rest are assumed to touch everything.
 
-Holds:    a skipped order leads to the same state and verdict as an explored one. Let `alone` be the operations tried
-          first. Until one of them runs, nothing that the others do or wake at this instant conflicts with `alone`, so
-          it can equally run afterward.
-Checked:  `tests/explore/test_partial_order.py` runs both orders, and compares the states and the judge's data.
-Never:    a guess. Unlisted operations, frozen nodes and zero durations are explored in every order.
+Invariant: a skipped order leads to the same state and verdict as an explored one. Let `alone` be the operations tried
+           first. Until one of them runs, nothing that the others do or wake at this instant conflicts with `alone`, so
+           it can equally run afterward.
+Checked:   `tests/explore/test_partial_order.py` runs both orders, and compares the states and the judge's data.
+Never:     a guess. Unlisted operations, frozen nodes and zero durations are explored in every order.
 """
 
 from __future__ import annotations

@@ -3,8 +3,8 @@
 A `SymbolicPath` decides each fork. It follows its script, and after that takes the first feasible branch and records
 the others in `open`. Its `PathRegion` describes its runs.
 
-Holds:    the branches of a fork are disjoint and exhaustive, so the regions of different paths share no run.
-Units:    microseconds.
+Invariant: the branches of a fork are disjoint and exhaustive, so the regions of different paths share no run.
+Units:     microseconds.
 """
 
 from collections.abc import Callable, Sequence

@@ -1,7 +1,7 @@
 """Regions: the set of runs on one path, as a zone of symbolic times plus the discrete choices.
 
-Holds:    a region contains at least one run; `choices` of a solution reproduces that run in the simulator.
-Units:    microseconds.
+Invariant: a region contains at least one run; `choices` of a solution reproduces that run in the simulator.
+Units:     microseconds.
 """
 
 from __future__ import annotations

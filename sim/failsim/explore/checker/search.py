@@ -6,8 +6,8 @@ A path advances one simulator step at a time. At a fork between operations, the 
 can resume there. A fork inside an operation resumes from the previous copy. Branches with the fewest deviations go
 first.
 
-Holds:    the regions of the leaves are disjoint. With the open branches they cover all runs, or with reductions, all
-          outcomes.
+Invariant: the regions of the leaves are disjoint. With the open branches they cover all runs, or with reductions, all
+           outcomes.
 """
 
 from __future__ import annotations

@@ -8,14 +8,14 @@ keys are unknown from then on. Until a group is adrift, a run of the slice is ex
 (`driver.core.bystanders` describes each). If a run needs a bystander, the hook raises `GroupsNeeded`, and the search
 restarts with that group. So raising too often only costs time, but a missing check can give a wrong pass.
 
-Holds:    if a search ends without `GroupsNeeded`, every run of the full cluster has the outcome of a run of the slice.
-Proof:    see `explore.parts`. Only a bystander's polls, which find nothing, and its takeover from a stopped node are
-          skipped. Any other operation raises, and so does a command that changes it or writes one of its keys. If its
-          takeover can have side effects (point 11), it is `Slice.fixed`, and raises instead of going adrift.
-          While it is adrift, 6, 12 and 13 raise. It keeps its owner until the takeover, so 7 is exact.
-          8 to 10 last while the bystanders come online after a change of membership. `Settle` outlasts that, and
-          meanwhile the slice's transfers and flushes take any duration within those bounds.
-Never:    a proof that an outcome occurs. It is reported only with a run of the full cluster (`slicing_replay`).
+Invariant: if a search ends without `GroupsNeeded`, every run of the full cluster has the outcome of a run of the slice.
+Proof:     see `explore.parts`. Only a bystander's polls, which find nothing, and its takeover from a stopped node are
+           skipped. Any other operation raises, and so does a command that changes it or writes one of its keys. If its
+           takeover can have side effects (point 11), it is `Slice.fixed`, and raises instead of going adrift.
+           While it is adrift, 6, 12 and 13 raise. It keeps its owner until the takeover, so 7 is exact.
+           8 to 10 last while the bystanders come online after a change of membership. `Settle` outlasts that, and
+           meanwhile the slice's transfers and flushes take any duration within those bounds.
+Never:     a proof that an outcome occurs. It is reported only with a run of the full cluster (`slicing_replay`).
 """
 
 from collections import Counter

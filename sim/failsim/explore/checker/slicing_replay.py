@@ -3,7 +3,7 @@
 The slice bounds the bystanders' delays instead of simulating them, and numbers its ties differently. So its schedule is
 only a hint: the full cluster runs it with the same order of the kept operations.
 
-Holds:    every fate, cause, anomaly and failure that is returned occurs in the run of a witness on the full cluster.
+Invariant: every fate, cause, anomaly and failure that is returned occurs in the run of a witness on the full cluster.
 """
 
 from collections.abc import Mapping, Sequence

@@ -8,10 +8,10 @@ Coincidental ties are treated as boundaries (`symbolic_clock`), and only one of 
 sets: P. Godefroid, Partial-order methods for the verification of concurrent systems, 1996). A queued state drops its
 sleep set, so a path that merges into it loses nothing.
 
-Holds:    no outcome is missed. Runs with equal fingerprints and times behave identically, and the bounds include the
-          times of all merged runs. Times outside the fingerprint are unconstrained.
-Never:    a proof that an outcome occurs, because widened bounds may include times that no run has. An outcome is
-          reported only after `search` finds a schedule for it.
+Invariant: no outcome is missed. Runs with equal fingerprints and times behave identically, and the bounds include the
+           times of all merged runs. Times outside the fingerprint are unconstrained.
+Never:     a proof that an outcome occurs, because widened bounds may include times that no run has. An outcome is
+           reported only after `search` finds a schedule for it.
 """
 
 import heapq

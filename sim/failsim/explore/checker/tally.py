@@ -1,6 +1,6 @@
 """Counts of schedules by outcome, with the shortest schedule for each.
 
-Holds:    the reported schedule is the shortest one counted, and ties are broken deterministically.
+Invariant: the reported schedule is the shortest one counted, and ties are broken deterministically.
 """
 
 from __future__ import annotations

@@ -7,10 +7,10 @@ Merged bounds include the times of all merged runs, so the bounds at the end of 
 A window is measured from a time that the disturbance cannot have changed. After a write, that is the time of the write.
 Before it, that is the start of the procedure, because the script may have waited for the disturbance.
 
-Holds:    whatever the other timings are, the disturbance times that lose a write add up to at most its line's length.
-          A failure is removed from a check only if the search is complete.
-Never:    a length for a window that reaches the start of the procedure or the failover after it.
-Units:    microseconds.
+Invariant: whatever the other timings are, the disturbance times that lose a write add up to at most its line's length.
+           A failure is removed from a check only if the search is complete.
+Never:     a length for a window that reaches the start of the procedure or the failover after it.
+Units:     microseconds.
 """
 
 from collections.abc import Iterator

@@ -4,17 +4,17 @@ While a script writes to a checkpointed key, one save follows another. If a save
 order decides whether the next image contains that write. The search takes the first order and holds the other one back.
 It drops that branch once the image has left the disk unread, and queues it if anything else happens first.
 
-Holds:    a dropped branch leads only to states that a branch with fewer deviations reaches. Until it is dropped:
-          1. Only the script and the saves of one checkpoint run, and no other fork occurs. So nothing reads an image,
-             and the script, which cannot see images, makes the same requests at the same times in every order.
-          2. Each save succeeds, and the key changes strictly between its start and its end. So in every order the
-             next save starts at once, and all saves have the same times and versions.
-          3. No write replaces another. So the following image contains the tied write in both orders, and the judge
-             counts it as saved.
-          The two orders therefore differ in one image, and the third save after the tie deletes that image. The same
-          argument applies to each order of the ties in between.
-Checked:  `tests/explore/test_write_runs.py` compares the final states and the outcomes with and without the reduction.
-Never:    a prediction. The conditions are observed on the path, so they need no knowledge of the script's text.
+Invariant: a dropped branch leads only to states that a branch with fewer deviations reaches. Until it is dropped:
+           1. Only the script and the saves of one checkpoint run, and no other fork occurs. So nothing reads an image,
+              and the script, which cannot see images, makes the same requests at the same times in every order.
+           2. Each save succeeds, and the key changes strictly between its start and its end. So in every order the
+              next save starts at once, and all saves have the same times and versions.
+           3. No write replaces another. So the following image contains the tied write in both orders, and the judge
+              counts it as saved.
+           The two orders therefore differ in one image, and the third save after the tie deletes that image. The same
+           argument applies to each order of the ties in between.
+Checked:   `tests/explore/test_write_runs.py` compares the final states and the outcomes with and without the reduction.
+Never:     a prediction. The conditions are observed on the path, so they need no knowledge of the script's text.
 """
 
 from collections import deque

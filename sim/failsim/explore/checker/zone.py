@@ -2,11 +2,11 @@
 
 Variables are numbered from 1; variable 0 is time zero. All times are integers, so `a < b` is exactly `a <= b - 1`.
 
-Holds:    the matrix is closed: `bound(i, j)` is the largest `x[i] - x[j]` of any solution, so a new constraint is
-          satisfiable exactly if the opposite bound allows it. The lowest values of all variables form a solution.
-Source:   D. Dill, Timing assumptions and verification of finite-state concurrent systems (1989); B. Berthomieu and M.
-          Diaz, Modeling and verification of time dependent systems using time Petri nets (1991).
-Units:    microseconds.
+Invariant: the matrix is closed: `bound(i, j)` is the largest `x[i] - x[j]` of any solution, so a new constraint is
+           satisfiable exactly if the opposite bound allows it. The lowest values of all variables form a solution.
+Source:    D. Dill, Timing assumptions and verification of finite-state concurrent systems (1989); B. Berthomieu and M.
+           Diaz, Modeling and verification of time dependent systems using time Petri nets (1991).
+Units:     microseconds.
 """
 
 from __future__ import annotations

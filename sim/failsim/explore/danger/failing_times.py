@@ -1,12 +1,12 @@
 """Adds to a failed check the times at which each failure occurs, such as `between 10 s and 10.2 s`.
 
-Method:   a check drops equivalent schedules, so its regions do not add up to a range. With one or two windows, a loss
-          map has them. Otherwise, this search keeps all schedules, and projects those that fail onto each axis. If
-          there are too many, it varies only the times of the steps and faults, and takes all other choices from the
-          failure's example.
-Holds:    every time in a range has a failing run. A condition says "only if" just when no other time has one. The
-          verdict never changes, even if a limit stops this search.
-Units:    microseconds.
+Method:    a check drops equivalent schedules, so its regions do not add up to a range. With one or two windows, a loss
+           map has them. Otherwise, this search keeps all schedules, and projects those that fail onto each axis. If
+           there are too many, it varies only the times of the steps and faults, and takes all other choices from the
+           failure's example.
+Invariant: every time in a range has a failing run. A condition says "only if" just when no other time has one. The
+           verdict never changes, even if a limit stops this search.
+Units:     microseconds.
 """
 
 from collections.abc import Iterable, Mapping

@@ -1,10 +1,10 @@
 """Adds to a finished check when its optional faults are dangerous.
 
-Method:   probes find most periods in which a fault breaks an expectation. The scenario is then checked without faults
-          in those periods, which finds another one or proves the rest safe. For the worst downtime, the best probe is
-          varied until it meets the bound of the search.
-Holds:    every period and downtime has a concrete run. The list is complete only if such a check passes. The verdict
-          never changes, even if a limit stops this search.
+Method:    probes find most periods in which a fault breaks an expectation. The scenario is then checked without faults
+           in those periods, which finds another one or proves the rest safe. For the worst downtime, the best probe is
+           varied until it meets the bound of the search.
+Invariant: every period and downtime has a concrete run. The list is complete only if such a check passes. The verdict
+           never changes, even if a limit stops this search.
 """
 
 from collections.abc import Iterator, Mapping

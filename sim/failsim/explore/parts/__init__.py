@@ -23,9 +23,9 @@ A role outside the part can still be noticed, but only in these ways:
 12. Observation. A step, script, operator or expectation reads or changes its state, owner, keys or events.
 13. Varied timings (`varied_times`). While it starts or stops, a script's commands can be late.
 
-Holds:    if a search has a whole part, and excludes or bounds each of 6 to 13, it has every run of the whole cluster,
-          without the other roles. That follows by induction over the run.
-Never:    a proof that something occurs, if a delay was bounded. No real role may cause that delay.
+Invariant: if a search has a whole part, and excludes or bounds each of 6 to 13, it has every run of the whole cluster,
+           without the other roles. That follows by induction over the run.
+Never:     a proof that something occurs, if a delay was bounded. No real role may cause that delay.
 
 The searches differ only in how they deal with 6 to 13:
 

@@ -1,9 +1,9 @@
 """When roles are alike, so that one search answers for all of them.
 
-Holds:    a description omits only the names and labels that are listed here. Any other setting or field stays in it,
-          so a new one tells roles apart.
-Never:    the same seeded runs, messages or notes, which depend on the names.
-Checked:  `tests/explore/test_alike.py`.
+Invariant: a description omits only the names and labels that are listed here. Any other setting or field stays in it,
+           so a new one tells roles apart.
+Never:     the same seeded runs, messages or notes, which depend on the names.
+Checked:   `tests/explore/test_alike.py`.
 """
 
 import re

@@ -1,8 +1,8 @@
 """A test's own part: the roles that it names, and those that can affect them.
 
-Holds:    the part has each run of the whole cluster, without the other roles. It has more only if its restores are
-          slower, for point 9 of `parts`. A test that can see another of points 6 to 13 keeps the whole cluster.
-Checked:  `tests/explore/test_own_part.py`.
+Invariant: the part has each run of the whole cluster, without the other roles. It has more only if its restores are
+           slower, for point 9 of `parts`. A test that can see another of points 6 to 13 keeps the whole cluster.
+Checked:   `tests/explore/test_own_part.py`.
 """
 
 from collections.abc import Iterator

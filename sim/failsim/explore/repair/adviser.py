@@ -7,9 +7,9 @@ described instead. In a scenario, moving the edit before the stop (`reordering`)
 `Adviser` decides which kind of advice a write gets, caches it, and limits the number of reruns. The functions below it
 search for the advice for one step (a `LossCase`).
 
-Holds:    every advised command was run in place of its step, with everything else fixed, and the writes were kept or
-          superseded. Side effects are reported, and advice that leaves a service down is rejected.
-Tried:    in this run, and in some other schedules if the scenario has any. The advice states the extent.
+Invariant: every advised command was run in place of its step, with everything else fixed, and the writes were kept or
+           superseded. Side effects are reported, and advice that leaves a service down is rejected.
+Tried:     in this run, and in some other schedules if the scenario has any. The advice states the extent.
 """
 
 from collections.abc import Iterator

@@ -3,9 +3,9 @@
 `LossCase` is the entry point. Given a `ScenarioChange`, its `made` builds the changed scenario, `came` runs that with
 the original timing, and `verified` runs it with other timings.
 
-Holds:    every other step keeps its time, and every choice its value. A step that waits for the changed step waits for
-          the last of its replacements.
-Units:    microseconds of simulated time.
+Invariant: every other step keeps its time, and every choice its value. A step that waits for the changed step waits for
+           the last of its replacements.
+Units:     microseconds of simulated time.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The least disruptive fix for a scenario's offline edit: make it before the step that stops the resource.
 
-Holds:    the new order has been run, with every choice pinned. An edit moves only across steps that start, stop or move
-          something; the lost edits between those steps move with it and keep their order.
+Invariant: the new order has been run, with every choice pinned. An edit moves only across steps that start, stop or
+           move something; the lost edits between those steps move with it and keep their order.
 """
 
 from msgspec.structs import replace

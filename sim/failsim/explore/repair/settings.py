@@ -1,7 +1,8 @@
 """The numeric settings in force during a run, and the search for one whose default makes a failing run pass.
 
-Holds:    a fix is reported only if a rerun with it meets every expectation, leaves no other role down and adds no risk.
-Never:    a change to an expectation, a step, a vote, a possible owner or a measured time.
+Invariant: a fix is reported only if a rerun with it meets every expectation, leaves no other role down and adds no
+           risk.
+Never:     a change to an expectation, a step, a vote, a possible owner or a measured time.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -2,7 +2,7 @@
 
 Advice, `blame` and `--fix` all test their candidates here.
 
-Holds:    a difference between the two runs comes from the change, because every timing and fault is pinned.
+Invariant: a difference between the two runs comes from the change, because every timing and fault is pinned.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 A choice has a name such as `step/2/1` (its kind, its subject and its occurrence) and a number. The number is a time in
 microseconds, or the index of an option.
 
-Holds:   every non-default choice is described, in the order it was made. One of an unknown kind is shown by name.
+Invariant: every non-default choice is described, in the order it was made. One of an unknown kind is shown by name.
 """
 
 from collections import Counter

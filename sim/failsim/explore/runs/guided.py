@@ -4,10 +4,10 @@ Uniform sampling over windows of minutes puts a crash into the 200 ms of a save 
 three open times are moved to after another time of the run (one in four: before it). The distance is log-uniform, so
 milliseconds are as likely as minutes.
 
-Holds:   one run per seed, determined by scenario and seed with integer arithmetic only. Which faults occur, latencies,
-ties and unmoved times match the uniform run with that seed. Every time stays in its window.
-Never:   a probability estimate, because the shares reflect the bias.
-Shown:   `python -m tests.quality.finding_power` compares it with uniform sampling and other methods.
+Invariant: one run per seed, determined by scenario and seed with integer arithmetic only. Which faults occur,
+           latencies, ties and unmoved times match the uniform run with that seed. Every time stays in its window.
+Never:     a probability estimate, because the shares reflect the bias.
+Shown:     `python -m tests.quality.finding_power` compares it with uniform sampling and other methods.
 """
 
 from hashlib import blake2b

@@ -1,6 +1,6 @@
 """Identifies the code that decides the result of a run, which can differ between builds with one version number.
 
-Holds:   a checkout, a wheel and a zip of the same source have the same identity, with any line endings.
+Invariant: a checkout, a wheel and a zip of the same source have the same identity, with any line endings.
 """
 
 from __future__ import annotations

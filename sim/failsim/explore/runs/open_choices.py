@@ -1,7 +1,7 @@
 """The names of a scenario's open choices: its time windows, and the faults of `may:`.
 
-Holds:   no schedule draws a name that is not listed here. Timers are listed by kind (`checkpoint_save`); only a
-schedule has the full name, with subject and occurrence (`checkpoint_save/Spooler/00000001/1`).
+Invariant: no schedule draws a name that is not listed here. Timers are listed by kind (`checkpoint_save`); only a
+           schedule has the full name, with subject and occurrence (`checkpoint_save/Spooler/00000001/1`).
 """
 
 from collections.abc import Iterator

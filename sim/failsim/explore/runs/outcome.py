@@ -3,7 +3,7 @@
 `check` and `sweep` count runs by their outcome. This module also has what a sweep exchanges with its workers: a
 `SweepJob` goes out, and a `SeedBatch` comes back.
 
-Holds:   outcomes compare equal regardless of the times in their runs.
+Invariant: outcomes compare equal regardless of the times in their runs.
 """
 
 from collections.abc import Callable, Iterable, Iterator

@@ -1,6 +1,7 @@
 """Running a scenario, and replaying a token exactly or as closely as the current model and scenario allow.
 
-Holds:   `departure` is None only if the same events happen at the same times. Otherwise it names the first difference.
+Invariant: `departure` is None only if the same events happen at the same times. Otherwise it names the first
+           difference.
 """
 
 import os

@@ -5,8 +5,8 @@ scenario's path with forward slashes, prefixes of the scenario and history diges
 the seed, and the non-default choices in order. A scenario without a file is embedded, as text or, if built in Python,
 as data.
 
-Holds:   a token has enough to repeat a run and to verify the repetition. Its content is data, never code.
-Errors:  `TokenError` for a token that is mistyped, truncated, or of another version.
+Invariant: a token has enough to repeat a run and to verify the repetition. Its content is data, never code.
+Errors:    `TokenError` for a token that is mistyped, truncated, or of another version.
 """
 
 import base64

@@ -1,6 +1,6 @@
 """The exact 95% binomial confidence interval (Clopper and Pearson, Biometrika 26, 1934).
 
-Holds:   for any true share, the interval contains it in at least 95% of sweeps, including counts of 0 and of n.
+Invariant: for any true share, the interval contains it in at least 95% of sweeps, including counts of 0 and of n.
 """
 
 from math import exp, lgamma, log, log1p, sqrt

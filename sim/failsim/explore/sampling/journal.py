@@ -3,10 +3,10 @@
 Each line has a checksum and JSON: an object for a header, or an array for a batch. A *series* is the runs that one
 model made from one input. It has its own header, and each of its batches names it.
 
-Faults:  a kill at any instant; power loss; two concurrent sweeps in one folder; truncation or damage anywhere.
-Holds:   a line counts entirely or not at all, and each seed counts once. Damaged or missing batches are rerun.
-         Series are never mixed, and stored bytes are never changed.
-Errors:  `JournalError` for the journal of another sweep, or an unusable folder.
+Faults:    a kill at any instant; power loss; two concurrent sweeps in one folder; truncation or damage anywhere.
+Invariant: a line counts entirely or not at all, and each seed counts once. Damaged or missing batches are rerun.
+           Series are never mixed, and stored bytes are never changed.
+Errors:    `JournalError` for the journal of another sweep, or an unusable folder.
 """
 
 import zlib

@@ -1,7 +1,7 @@
 """The file functions of programs. They find shared folders, apply Windows' rules, and report each change.
 
 A change:  a new file, folder or link, a truncation, a write that leaves Python's buffers, a rename or a removal.
-Holds:     a process that has ended changes no shared file, and writes to none, even while its threads unwind.
+Invariant: a process that has ended changes no shared file, and writes to none, even while its threads unwind.
 Limits:    writes through `mmap` are not seen.
 """
 

@@ -1,8 +1,8 @@
 """Warnings about steps that pass for the wrong reason: an `expect` that comes too early, or an unintended error.
 
-Holds:    both are found after a run, so they add no states to a search. A check reports those of its default timing,
-          and of the examples that it shows.
-Checked:  `tests/judge/test_step_warnings.py`.
+Invariant: both are found after a run, so they add no states to a search. A check reports those of its default timing,
+           and of the examples that it shows.
+Checked:   `tests/judge/test_step_warnings.py`.
 """
 
 from collections.abc import Iterator, Sequence

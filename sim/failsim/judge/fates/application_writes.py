@@ -4,8 +4,8 @@ An overwrite is the second kind of lost update: an application overwrites a chan
 The checkpoint works as designed, so the change's fate is `superseded`. Typically, a service reads its settings when it
 starts and saves them all when it stops.
 
-Holds:    if the application has read the value since the change (`Command.reread`), its write is no overwrite. It is
-          a revert if it brings back what an operator replaced.
+Invariant: if the application has read the value since the change (`Command.reread`), its write is no overwrite. It is
+           a revert if it brings back what an operator replaced.
 """
 
 import re

@@ -3,10 +3,10 @@
 Such a command is called a *wipe* here. If the cluster does not save a wipe, the next restore brings the contents back.
 The usual fixes make the cluster save the key, so they would turn the wipe into a permanent loss of data.
 
-Holds:    a fix does not make a wipe permanent; it removes the cause. Advice asks `fix` before it suggests commands, and
-          a trial of a repair compares `surviving` with that of the original run.
-Source:   `driver.execution.edits` records a wipe as deletes of the key's contents, followed by the key's creation.
-Units:    events and commands are compared by their ids, which increase in the order of the history.
+Invariant: a fix does not make a wipe permanent; it removes the cause. Advice asks `fix` before it suggests commands,
+           and a trial of a repair compares `surviving` with that of the original run.
+Source:    `driver.execution.edits` records a wipe as deletes of the key's contents, followed by the key's creation.
+Units:     events and commands are compared by their ids, which increase in the order of the history.
 """
 
 import re

@@ -14,9 +14,9 @@ it. It reaches the service in these ways:
 A setting is lost if it ends with such data. As with a reverted write, it is also lost if the service only starts with
 that data once, and a later move brings the right data back.
 
-Holds:    a value that every node has at the start can change only by a write, and `fate` judges writes. So only the
-          values in which some node differs are followed, and a cluster without any costs nothing.
-          No times are read, so a search can use this for every run.
+Invariant: a value that every node has at the start can change only by a write, and `fate` judges writes. So only the
+           values in which some node differs are followed, and a cluster without any costs nothing.
+           No times are read, so a search can use this for every run.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,7 @@
 """Renders cluster actions as cluster.exe commands or FailoverClusters cmdlets, depending on the profile.
 
-Holds:    each command waits for its result, so the next line can rely on it.
-Source:   facts 118-120 (cluster.exe, its /wait), 123-124 (the cmdlets, from 2008 R2 on, which wait by themselves).
+Invariant: each command waits for its result, so the next line can rely on it.
+Source:    facts 118-120 (cluster.exe, its /wait), 123-124 (the cmdlets, from 2008 R2 on, which wait by themselves).
 """
 
 from __future__ import annotations

@@ -6,9 +6,9 @@ Events that would go differently altogether, such as a failover or a rejection, 
 `would_survive` feeds the recorded events to a `_WhatIfReplay`, which skips the original writes. At the right times it
 inserts the alternative edit (`make`) and its saves (`save`). At the end, `stands` judges each write.
 
-Holds:    a restore uses the newest image, whatever its version was in the history.
-Assumed:  a careful change delays later commands and faults by a minute; operations in progress continue meanwhile.
-Units:    times are in microseconds, as in the history.
+Invariant: a restore uses the newest image, whatever its version was in the history.
+Assumed:   a careful change delays later commands and faults by a minute; operations in progress continue meanwhile.
+Units:     times are in microseconds, as in the history.
 """
 
 from msgspec.structs import replace

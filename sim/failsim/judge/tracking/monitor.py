@@ -12,8 +12,8 @@ copied with the run. For an existing history, use `monitor_history`.
 `take` lets the ledger move the data first, and then calls the method that `_READERS` lists for the event. These methods
 decide nothing: they note on each affected `WriteRecord` what has happened, and `judge.fates.fate` reads those notes.
 
-Holds:    event times are never read, so they may be symbolic.
-          Only events that an explanation mentions are kept (`failsim.judge.tracking.write_record`).
+Invariant: event times are never read, so they may be symbolic.
+           Only events that an explanation mentions are kept (`failsim.judge.tracking.write_record`).
 """
 
 from collections import defaultdict, deque

@@ -1,7 +1,7 @@
 """Warnings about one write that is likely a mistake: a wrong type, name or value, or the wrong cluster.
 
-Holds:    only the registry contents at the time of the write count. A cluster description may be incomplete, so a
-          missing name is reported only if it looks like a typo of an existing one.
+Invariant: only the registry contents at the time of the write count. A cluster description may be incomplete, so a
+           missing name is reported only if it looks like a typo of an existing one.
 """
 
 import re

@@ -1,6 +1,6 @@
 """Prints named values compactly: as labeled rows, without what most objects share, or as a table of similar objects.
 
-Holds:    a line breaks only between values or the entries of a list, so a name can be copied and searched for.
+Invariant: a line breaks only between values or the entries of a list, so a name can be copied and searched for.
 """
 
 from collections import Counter

@@ -1,6 +1,6 @@
 """Shortens the timeline of a large cluster to the rows that fit on a slide.
 
-Holds:    every node and every write stays, with the checkpoints that cover it. Whatever is left out is counted.
+Invariant: every node and every write stays, with the checkpoints that cover it. Whatever is left out is counted.
 """
 
 from msgspec.structs import replace

@@ -1,6 +1,6 @@
 """Helpers for all figures: style, SVG and PNG export, axes, and the fill of each fate.
 
-Holds:    `as_svg` and `as_png` depend only on the figure, not on the date, installed fonts or the user's style.
+Invariant: `as_svg` and `as_png` depend only on the figure, not on the date, installed fonts or the user's style.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Places labels in the rows of a figure, clear of each other and of arrows and symbols.
 
-Holds:    texts are measured, so the axes must have their final size before the first label is placed.
-Units:    arguments are in data coordinates, and everything else is in pixels.
+Invariant: texts are measured, so the axes must have their final size before the first label is placed.
+Units:     arguments are in data coordinates, and everything else is in pixels.
 """
 
 from collections.abc import Iterable, Sequence

@@ -6,11 +6,11 @@
     index(verdicts, reports)          links to the pages in a folder
     write(text, path)                 save any of them
 
-Holds:    the file makes no network request and opens from `file://`. Equal verdicts give equal bytes.
-Never:    scenario text becomes markup, script or style. It is embedded as JSON and set as text, and a
-          Content-Security-Policy allows only the page's own script, by its hash.
-Layout:   `registries`, `lanes`, `story_data`, `write_data` and `exploration` produce plain data, `document` embeds
-          it in a page, and `assets/` displays it.
+Invariant: the file makes no network request and opens from `file://`. Equal verdicts give equal bytes.
+Never:     scenario text becomes markup, script or style. It is embedded as JSON and set as text, and a
+           Content-Security-Policy allows only the page's own script, by its hash.
+Layout:    `registries`, `lanes`, `story_data`, `write_data` and `exploration` produce plain data, `document` embeds
+           it in a page, and `assets/` displays it.
 """
 
 from failsim.report.page.document import comparison, exploration, page, write

@@ -1,6 +1,6 @@
 """The web page of an audit: the findings with their explanations and fixes, and the checkpoint coverage.
 
-Holds:    plain HTML that is readable without scripts. The risks come first, then the registry findings.
+Invariant: plain HTML that is readable without scripts. The risks come first, then the registry findings.
 """
 
 from collections.abc import Iterable, Iterator

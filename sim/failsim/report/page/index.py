@@ -1,7 +1,7 @@
 """The index page of a report folder: the conclusion, the failures, and the downtime in each test.
 
-Holds:    everything but the picture is plain HTML, readable where scripts are blocked, as in Jenkins.
-          Failures come first. Only a pass that loses no change and leaves no role down has a check mark.
+Invariant: everything but the picture is plain HTML, readable where scripts are blocked, as in Jenkins.
+           Failures come first. Only a pass that loses no change and leaves no role down has a check mark.
 """
 
 from collections.abc import Iterator, Mapping, Sequence

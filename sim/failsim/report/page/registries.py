@@ -1,12 +1,12 @@
 """Page data for the registries over time: the initial contents of each node and checkpoint, and each event's deltas.
 
-Place:    a node's registry (including its cluster database), a checkpoint's image, or the quorum disk's database.
-Cell:     a value or key below a relevant key: one that a checkpoint covers or a write touches, as under `registry` in
-          `failsim run --json`.
-Section:  a topmost relevant key and the places that cover it. Stored copies come first, as the basis for comparison.
-Holds:    a delta gives one cell's data and writes in one place after an event. The page steps back with the previous
-          delta, so moving in time costs only as much as changes.
-Units:    events are positions in the history, from 0 for `begin`.
+Place:     a node's registry (including its cluster database), a checkpoint's image, or the quorum disk's database.
+Cell:      a value or key below a relevant key: one that a checkpoint covers or a write touches, as under `registry` in
+           `failsim run --json`.
+Section:   a topmost relevant key and the places that cover it. Stored copies come first, as the basis for comparison.
+Invariant: a delta gives one cell's data and writes in one place after an event. The page steps back with the previous
+           delta, so moving in time costs only as much as changes.
+Units:     events are positions in the history, from 0 for `begin`.
 """
 
 from collections.abc import Iterator, Sequence

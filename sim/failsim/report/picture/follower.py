@@ -1,7 +1,7 @@
 """Follows a history, and gives the picture after any event.
 
-Holds:    a role is drawn as online only outside its outages, and as down only during them,
-          and the votes are those that timelines show.
+Invariant: a role is drawn as online only outside its outages, and as down only during them,
+           and the votes are those that timelines show.
 """
 
 from collections.abc import Collection, Iterator

@@ -1,6 +1,6 @@
 """Replaces references such as `<first-owner>` with node names, so that no other loader sees one. Raises ScenarioError.
 
-Holds:   only a scenario with `role:` has references. In any other, the same text is data.
+Invariant: only a scenario with `role:` has references. In any other, the same text is data.
 """
 
 from copy import copy

@@ -1,7 +1,7 @@
 """Finds the files that a procedure names in subfolders, and in parent folders of the same Git repository.
 
-Holds:    no hidden file and no link is returned, and nothing outside the repository. Without a repository, nothing
-          above the script's folder is returned.
+Invariant: no hidden file and no link is returned, and nothing outside the repository. Without a repository, nothing
+           above the script's folder is returned.
 """
 
 from collections.abc import Iterator

@@ -1,6 +1,6 @@
 """Lets the files and tests of a suite share what they load.
 
-Holds:   nothing outlives the outermost `sharing` block, so the next load sees every edit of any file.
+Invariant: nothing outlives the outermost `sharing` block, so the next load sees every edit of any file.
 """
 
 from collections.abc import Callable, Hashable, Iterator

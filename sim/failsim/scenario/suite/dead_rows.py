@@ -1,7 +1,7 @@
 """Finds the rows of a suite's table that no test applies.
 
-Holds:   a dead limit fails a test, so that the table still loads. A dead objective is an error.
-         An idle row, which loses no protection, only gets a note.
+Invariant: a dead limit fails a test, so that the table still loads. A dead objective is an error.
+           An idle row, which loses no protection, only gets a note.
 """
 
 from collections.abc import Collection, Iterator

@@ -1,7 +1,7 @@
 """Turns a scenario with `for_each:` into one ordinary scenario for each role, or other subject, that it fits.
 
-Holds:   a test that the table lists never just disappears. If it no longer fits, it becomes a scenario that fails.
-         A warning about the cluster fails only its own test under `for_each: record`; the other tests accept it.
+Invariant: a test that the table lists never just disappears. If it no longer fits, it becomes a scenario that fails.
+           A warning about the cluster fails only its own test under `for_each: record`; the other tests accept it.
 """
 
 from collections import defaultdict

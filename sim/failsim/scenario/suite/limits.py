@@ -1,6 +1,6 @@
 """Applies the rows of a suite's table to one test.
 
-Holds:   a limit that names the test applies even if the test's file has no placeholder for it.
+Invariant: a limit that names the test applies even if the test's file has no placeholder for it.
 """
 
 from collections.abc import Iterable, Sequence

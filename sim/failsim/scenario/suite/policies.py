@@ -1,7 +1,7 @@
 """The effective settings of a role or the cluster, and the changes that weaken them.
 
-Holds:   a value is the same wherever the file states it. A setting that is added to the declarations is guarded too,
-         against any change unless this module names a harmless direction.
+Invariant: a value is the same wherever the file states it. A setting that is added to the declarations is guarded too,
+           against any change unless this module names a harmless direction.
 """
 
 from collections.abc import Container, Iterable, Iterator

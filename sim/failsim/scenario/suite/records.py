@@ -3,9 +3,9 @@
 A policy needs a row only if it differs from its default. Each role records the release whose defaults those are, so
 that an upgrade can be accepted for one role at a time. Pass the plan from `subjects.read_certain_plan`.
 
-Holds:   a gain is never a loss, and neither is stating a default, replacing a node or reordering nodes.
-         A vote that a node gets back is no gain, because quorum can then depend on that node.
-         After all differences of a role are applied to the table, it has none.
+Invariant: a gain is never a loss, and neither is stating a default, replacing a node or reordering nodes.
+           A vote that a node gets back is no gain, because quorum can then depend on that node.
+           After all differences of a role are applied to the table, it has none.
 """
 
 from collections.abc import Iterator

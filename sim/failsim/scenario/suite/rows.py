@@ -1,6 +1,6 @@
 """The rows of a suite's table.
 
-Holds:   only this module parses or formats the text within a cell.
+Invariant: only this module parses or formats the text within a cell.
 """
 
 import unicodedata

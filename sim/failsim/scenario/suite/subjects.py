@@ -1,6 +1,7 @@
 """The lists that `for_each:` can name, the conditions of `only_if:`, and the values of placeholders such as `<role>`.
 
-Holds:   everything here follows from the configuration, never from a run. Nodes are references, such as `<other-node>`.
+Invariant: everything here follows from the configuration, never from a run. Nodes are references, such as
+           `<other-node>`.
 """
 
 import math

@@ -1,7 +1,7 @@
 """A suite's table: a CSV file with each role's tests, their downtime limits, and what the role had.
 
-Holds:   changing a row keeps every other line and column, the line ends and the encoding as the user left them.
-Errors:  ScenarioError.
+Invariant: changing a row keeps every other line and column, the line ends and the encoding as the user left them.
+Errors:    ScenarioError.
 """
 
 import csv

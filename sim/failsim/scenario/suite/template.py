@@ -1,6 +1,6 @@
 """Expands the loops, conditions and placeholders of one test. Raises ScenarioError.
 
-Holds:   a loop gives the same scenario as its steps written out.
+Invariant: a loop gives the same scenario as its steps written out.
 """
 
 from collections.abc import Iterator

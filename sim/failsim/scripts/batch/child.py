@@ -6,7 +6,7 @@ an empty script that starts one program. `harness.programs.children` gives the r
 
 No cmd.exe reads the line, so `%` and `&` are plain characters. Nobody answers prompts.
 
-Holds:    a child's last request is a ChildEnd, which has all of its output. The parent sees none of it earlier.
+Invariant: a child's last request is a ChildEnd, which has all of its output. The parent sees none of it earlier.
 """
 
 from failsim.commands.requests import CompareKeys, ExportKey, QueryKey, SaveKey

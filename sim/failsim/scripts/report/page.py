@@ -1,6 +1,6 @@
 """The review page of a procedure: the recommendation, each line's result, the corrected script, assumptions and run.
 
-Holds:    plain HTML that is readable without scripts and in print.
+Invariant: plain HTML that is readable without scripts and in print.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Recognizes a plain list of commands: a script that can neither react to a failure nor hide one.
 
-Holds:   a script that does not parse, or that runs other code, is no plain list.
+Invariant: a script that does not parse, or that runs other code, is no plain list.
 """
 
 from failsim.syntax.code_text import blank_prose, split_commands

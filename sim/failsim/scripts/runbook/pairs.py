@@ -9,8 +9,8 @@ earlier result has already reported them, or accepted them. What is left decides
 An *act* is the fault or command of a disturbance, and `what` is its name. The `LossWindow` of a pair has no length; it
 only carries the line and rule of a loss.
 
-Holds:    if any pair is unchecked, `reported` has an incomplete check. So no result passes with a pair left.
-Never:    a window or a tolerated loss for a pair.
+Invariant: if any pair is unchecked, `reported` has an incomplete check. So no result passes with a pair left.
+Never:     a window or a tolerated loss for a pair.
 """
 
 from __future__ import annotations

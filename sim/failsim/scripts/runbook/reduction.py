@@ -8,17 +8,17 @@ run depends on: the interpreter's state, the acts so far, and the earlier writes
 An *edge* is one answer at a fork. Every combination of answers is a path. The *story* of a place, which is one value
 or key on all nodes, is the sequence of a path's acts and of its writes to that place.
 
-Holds:    once `release` returns nothing,
-          1. every edge has been run, so no other combination makes the script do anything new, and
-          2. for each place, every story that a path can have is that of a case that has run and counts.
-          The fate of a write depends only on the story of its place. So if every write is kept in these cases, it is
-          kept in every combination. Otherwise the search starts again with every combination, because the result
-          then says exactly when a change is lost. (A certain loss with other owners needs no such description.)
-Trials:   a command's failure is not tried if the script cannot notice it: its error is only displayed or ends the
-          script, and no run reads anything afterward that the command affects. Such a trial would not count.
-Timings:  the graph describes the default timing. The search also starts again if another timing asks another question
-          or reads another cell.
-Checked:  `tests/runbook/test_isolated_questions.py` compares the result with that of every combination.
+Invariant: once `release` returns nothing,
+           1. every edge has been run, so no other combination makes the script do anything new, and
+           2. for each place, every story that a path can have is that of a case that has run and counts.
+           The fate of a write depends only on the story of its place. So if every write is kept in these cases, it is
+           kept in every combination. Otherwise the search starts again with every combination, because the result
+           then says exactly when a change is lost. (A certain loss with other owners needs no such description.)
+Trials:    a command's failure is not tried if the script cannot notice it: its error is only displayed or ends the
+           script, and no run reads anything afterward that the command affects. Such a trial would not count.
+Timings:   the graph describes the default timing. The search also starts again if another timing asks another question
+           or reads another cell.
+Checked:   `tests/runbook/test_isolated_questions.py` compares the result with that of every combination.
 """
 
 from collections import Counter, defaultdict

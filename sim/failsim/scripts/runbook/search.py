@@ -3,8 +3,8 @@
 A run reports the questions that it asks. Each other answer to each of them gives a new case, which is run from the
 start and may ask new questions. Cases with fewer non-default answers come first. The timings stay inside a case.
 
-Holds:    if the search is complete, every combination of answers that the procedure can tell apart was run once,
-          apart from combinations of trials, and from the cases that `reduction` shows to add nothing.
+Invariant: if the search is complete, every combination of answers that the procedure can tell apart was run once,
+           apart from combinations of trials, and from the cases that `reduction` shows to add nothing.
 
 Trials (see `failures`) come after the normal cases. A second command fails only if it runs because of the first one,
 as a retry or a handler does. Once every change has been reached, a failure that the script ignores is not tried again.

@@ -1,7 +1,7 @@
 """With `--jobs`, worker processes run the searches of disturbances before their results are needed.
 
-Holds:    a search has the same result in a worker as in this process, and the caller still asks for them in its own
-          order. So the output does not depend on the number of workers, unless a limit is reached.
+Invariant: a search has the same result in a worker as in this process, and the caller still asks for them in its own
+           order. So the output does not depend on the number of workers, unless a limit is reached.
 """
 
 from collections.abc import Callable, Iterable, Iterator

@@ -2,16 +2,16 @@
 
 Nodes are not renamed, because placement follows their IDs. Only the thing that is chosen moves to a peer.
 
-Holds:    if no run violates the assumptions below, a skipped choice has the same outages as one that is tried.
-Proof:    peers hear each other and the same other nodes, so every side of a regroup has all of them or none, and they
-          stop in the same step. Only joining can separate them, which the assumption `no-joins` rules out.
-          1. The witness and the votes count only for whole sides, so it does not matter which peer has them. Without a
-             network fault, there is only one side, so their site does not matter either.
-          2. A role stops with its owner, and runs alike on each peer. Only a failed resource makes it leave one peer
-             alone, which `no-failures` rules out. If it `_is_placed_freely`, its next owner depends only on how many of
-             each set of peers have a rival. Where a node list decides, peers must be adjacent in it, so that the first
-             suitable node is in the same set.
-          Both runs are alike up to a violation, so if a skipped run has one, the search finds one too.
+Invariant: if no run violates the assumptions below, a skipped choice has the same outages as one that is tried.
+Proof:     peers hear each other and the same other nodes, so every side of a regroup has all of them or none, and they
+           stop in the same step. Only joining can separate them, which the assumption `no-joins` rules out.
+           1. The witness and the votes count only for whole sides, so it does not matter which peer has them. Without a
+              network fault, there is only one side, so their site does not matter either.
+           2. A role stops with its owner, and runs alike on each peer. Only a failed resource makes it leave one peer
+              alone, which `no-failures` rules out. If it `_is_placed_freely`, its next owner depends only on how many
+              of each set of peers have a rival. Where a node list decides, peers must be adjacent in it, so that the
+              first suitable node is in the same set.
+           Both runs are alike up to a violation, so if a skipped run has one, the search finds one too.
 """
 
 from collections.abc import Sequence

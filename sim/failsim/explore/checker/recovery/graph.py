@@ -3,8 +3,8 @@
 Every timer of a state gets a zone variable of its own, so all runs of the state can merge. The phases of idle periodic
 timers are forgotten: their next beat may come at any time within one interval.
 
-Holds:    both only add runs. Past downtime is never read, only added to, so the largest stands for all others.
-Units:    microseconds.
+Invariant: both only add runs. Past downtime is never read, only added to, so the largest stands for all others.
+Units:     microseconds.
 """
 
 from collections.abc import Callable, Iterator

@@ -11,12 +11,12 @@ Most ticks (*beats*) of the detector only increment the counts, so a run waits f
 2. The beats that were already counted move back into the batch. With a threshold of 20, "5 missed, and 15 to come"
    becomes "0 missed, and 20 to come, starting 5 beats earlier".
 
-Holds:    each regroup starts at the same time as without this module. When a silence ends, its counts are dropped at
-          once instead of at the next beat, so they would be missing if the node fell silent again before that beat.
-          After a crash it cannot, because this applies only when no node failure is still to come. After a freeze or
-          a partition it can, so every new silence may then be detected early, which only adds runs.
-Never:    used for a run that is reported. The skipped beats can take part in ties, whose choices are numbered, so a
-          replay would apply those choices to other ties.
+Invariant: each regroup starts at the same time as without this module. When a silence ends, its counts are dropped at
+           once instead of at the next beat, so they would be missing if the node fell silent again before that beat.
+           After a crash it cannot, because this applies only when no node failure is still to come. After a freeze or
+           a partition it can, so every new silence may then be detected early, which only adds runs.
+Never:     used for a run that is reported. The skipped beats can take part in ties, whose choices are numbered, so a
+           replay would apply those choices to other ties.
 """
 
 from typing import ClassVar

@@ -1,9 +1,9 @@
 """Skip the choices of the witness's holder that cannot matter in a maintenance scenario.
 
-Holds:    a holder that leaves hands the witness over, since no regroup lasts. With a dynamic witness, the others keep a
-          majority even if one voter is down. So every count of votes finds the holder among the running members, and
-          it matters only whether the holder is the node that fails. Of the other nodes, the next to restart stands for
-          all, because it can then hand the witness to any of them.
+Invariant: a holder that leaves hands the witness over, since no regroup lasts. With a dynamic witness, the others keep
+           a majority even if one voter is down. So every count of votes finds the holder among the running members, and
+           it matters only whether the holder is the node that fails. Of the other nodes, the next to restart stands for
+           all, because it can then hand the witness to any of them.
 """
 
 from collections.abc import Sequence

@@ -3,7 +3,7 @@
 That outage can still grow if it is in progress, or if it has ended in this very instant. The edges of the graph have
 the figures of all others.
 
-Holds:    a summary consists of upper bounds, so the largest of each stands for all merged runs.
+Invariant: a summary consists of upper bounds, so the largest of each stands for all merged runs.
 """
 
 from collections.abc import Sequence

@@ -1,7 +1,7 @@
 """Fingerprints of a maintenance scenario, without the traces that earlier failovers and restarts have left.
 
-Holds:    runs with equal fingerprints and times have the same availability and outcome. Each method says why its part
-          is never read. All rely on `is_maintenance`: no quorum is forced, and the cluster database is not edited.
+Invariant: runs with equal fingerprints and times have the same availability and outcome. Each method says why its part
+           is never read. All rely on `is_maintenance`: no quorum is forced, and the cluster database is not edited.
 """
 
 from msgspec.structs import replace

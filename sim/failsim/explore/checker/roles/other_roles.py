@@ -1,13 +1,14 @@
 """The substitute for the other roles in the search of a part: each wait for them can last longer.
 
-Holds:    if no part raises `NotSeparable`, the part has each run of the whole cluster, without the other roles.
-Proof:    see `explore.parts`. Every part also has the roles that steps name.
-          6, 8. A role's own part verifies that it is busy only for a limited time after the last change of membership
-             (`Watch`). So a wait can take any time up to that, and then as long as a reply can wait for a silent owner.
-          7 is a choice, 9 makes the part's restores slower, `split` excludes 10, and 13 is always possible.
-          5, 11. A run with a save, a split brain, a failed drain, or a fault of storage or the quorum disk raises.
-          12. The first time that a script asks about any role, that role's own part raises.
-Units:    microseconds.
+Invariant: if no part raises `NotSeparable`, the part has each run of the whole cluster, without the other roles.
+Proof:     see `explore.parts`. Every part also has the roles that steps name.
+           6, 8. A role's own part verifies that it is busy only for a limited time after the last change of membership
+              (`Watch`). So a wait can take any time up to that, and then as long as a reply can wait for a silent
+              owner.
+           7 is a choice, 9 makes the part's restores slower, `split` excludes 10, and 13 is always possible.
+           5, 11. A run with a save, a split brain, a failed drain, or a fault of storage or the quorum disk raises.
+           12. The first time that a script asks about any role, that role's own part raises.
+Units:     microseconds.
 """
 
 from __future__ import annotations

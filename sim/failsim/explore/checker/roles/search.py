@@ -1,9 +1,9 @@
 """The search for availability with several roles. If searching them together takes long, it searches each part alone.
 
-Holds:    the parts have every problem of the whole cluster, and at least its downtimes (`other_roles`). Their result is
-          used only if each of their problems has a run of the whole cluster. Otherwise the joint search continues.
-Never:    a proof of a warning. A command may be rejected only after a delay that no real role causes.
-Checked:  `tests/explore/test_roles.py` compares with the joint search, and with seeded runs.
+Invariant: the parts have every problem of the whole cluster, and at least its downtimes (`other_roles`). Their result
+           is used only if each of their problems has a run of the whole cluster. Otherwise the joint search continues.
+Never:     a proof of a warning. A command may be rejected only after a delay that no real role causes.
+Checked:   `tests/explore/test_roles.py` compares with the joint search, and with seeded runs.
 """
 
 from collections.abc import Callable, Hashable, Sequence

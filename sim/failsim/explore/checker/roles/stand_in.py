@@ -3,17 +3,17 @@
 The *stand-in* is a role with one resource. It can start on any of their nodes, move to any member, and take any time up
 to that of the slowest role to start or stop. Its graph of states is then read once for each role.
 
-Holds:    the stand-in has the runs of each ordinary role, and `StandIn.weigh` adds up to at least the role's downtime.
-          So it also has their outages, and `max_outage` and `max_outages` apply to it unchanged.
-Proof:    1. No resource of an ordinary role fails or saves, and all start and stop together. So the cluster sees only
-             whether the role is starting, up, stopping or stopped. A move that interrupts a start lets each resource
-             settle, and then stops it, as a shorter start and a stop would.
-          2. Preferred owners and anti-affinity that is not enforced decide only to which member the role moves. Where
-             they could also decide when, `other_roles` ends the search.
-          3. While its node runs, a start or a stop takes at most as long as the longest chain of dependencies. The
-             rest of an outage is spent waiting, which is all that `WaitMonitor` measures.
-Checked:  `tests/explore/test_roles.py`, and the search `split-roles` of `tests/bulk/searches.py`.
-Units:    microseconds.
+Invariant: the stand-in has the runs of each ordinary role, and `StandIn.weigh` adds up to at least the role's downtime.
+           So it also has their outages, and `max_outage` and `max_outages` apply to it unchanged.
+Proof:     1. No resource of an ordinary role fails or saves, and all start and stop together. So the cluster sees only
+              whether the role is starting, up, stopping or stopped. A move that interrupts a start lets each resource
+              settle, and then stops it, as a shorter start and a stop would.
+           2. Preferred owners and anti-affinity that is not enforced decide only to which member the role moves. Where
+              they could also decide when, `other_roles` ends the search.
+           3. While its node runs, a start or a stop takes at most as long as the longest chain of dependencies. The
+              rest of an outage is spent waiting, which is all that `WaitMonitor` measures.
+Checked:   `tests/explore/test_roles.py`, and the search `split-roles` of `tests/bulk/searches.py`.
+Units:     microseconds.
 """
 
 from collections import defaultdict

@@ -10,11 +10,11 @@ A running script is a stack of frames, and the interpreter always advances the t
 The search over timings uses `deep_copy` to continue a script from an earlier state, and `state_key` to recognize a
 state that it has already seen. Both run very often, so they avoid calls for plain values.
 
-Holds:    while a script waits for the simulator, none of its state is on Python's call stack. Mutable state is in
-          lists, dictionaries and classes with `__slots__`. `deep_copy` and `state_key` visit every slot, so a new
-          field needs no change to them. A nested batch or T-SQL interpreter has its own `copy` and `key`. Any other
-          object counts as a constant, and copies share it.
-Sources:  about_Scopes, about_Pipelines, about_CommonParameters.
+Invariant: while a script waits for the simulator, none of its state is on Python's call stack. Mutable state is in
+           lists, dictionaries and classes with `__slots__`. `deep_copy` and `state_key` visit every slot, so a new
+           field needs no change to them. A nested batch or T-SQL interpreter has its own `copy` and `key`. Any other
+           object counts as a constant, and copies share it.
+Sources:   about_Scopes, about_Pipelines, about_CommonParameters.
 """
 
 from __future__ import annotations

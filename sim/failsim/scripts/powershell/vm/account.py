@@ -3,8 +3,8 @@
 A *point* (or site) is a numbered place in a source file: a statement, a command, a method call, or the body of a
 function or script block. Sets of points are bit masks, so `mask >> number & 1` tests whether a point is in a set.
 
-Holds:    a command is omitted only if the interpreter recorded that it ran, or has already reported it. It is "not
-          reached" only with a recorded reason. Every other command is unresolved.
+Invariant: a command is omitted only if the interpreter recorded that it ran, or has already reported it. It is "not
+           reached" only with a recorded reason. Every other command is unresolved.
 """
 
 from collections.abc import Iterator

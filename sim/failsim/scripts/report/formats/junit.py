@@ -1,6 +1,6 @@
 """Reports as JUnit XML, with a test case for each script and set of arguments.
 
-Holds:    only a pass is green. An inconclusive result is an error, because CI services treat a skipped test as passed.
+Invariant: only a pass is green. An inconclusive result is an error, because CI services treat a skipped test as passed.
 """
 
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,8 @@ In a restless slice (`slicing`), every removed group is in an unknown state from
 each transfer and start a flush at any time. That covers whatever a single failure or move of such a group does.
 Each outcome of that search must then occur in an undisturbed run of the full cluster.
 
-Holds:    disturbing a returned group gives no fate, cause, anomaly, failure or unresolved command that the undisturbed
-          scenario lacks. In case of doubt, no group is returned.
+Invariant: disturbing a returned group gives no fate, cause, anomaly, failure or unresolved command that the undisturbed
+           scenario lacks. In case of doubt, no group is returned.
 """
 
 from collections.abc import Iterable

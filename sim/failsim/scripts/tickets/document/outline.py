@@ -9,7 +9,7 @@ at a line, which calls them again for its nested blocks. The scan goes by markup
 
 Lines count from 0, and a range excludes its end (`after`, `end`, `limit`). `limit` is the end of the enclosing block.
 
-Holds:    the items of a block are consecutive and share no line; only blank lines separate them.
+Invariant: the items of a block are consecutive and share no line; only blank lines separate them.
 """
 
 from collections.abc import Collection, Sequence

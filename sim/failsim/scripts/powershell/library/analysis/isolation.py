@@ -1,7 +1,7 @@
 """Describes the interpreter's state at a question, so that the search can tell where two cases are alike again.
 
-Holds:    scripts with equal states behave the same, as long as they get the same answers and read the same cells
-          (see `failsim.history.trail`). Every field of the interpreter counts, unless `_NOT_COUNTED` lists it.
+Invariant: scripts with equal states behave the same, as long as they get the same answers and read the same cells
+           (see `failsim.history.trail`). Every field of the interpreter counts, unless `_NOT_COUNTED` lists it.
 """
 
 from bisect import bisect
