@@ -10,7 +10,7 @@ from failsim.commands.requests import Shell
 from failsim.scenario.script_protocol import Answer, Skipped
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
-from failsim.scripts.powershell.runtime.state import PSState
+from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.values import PSValue, Unknown, first_unknown, known_prefix, to_ps_string
 from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
@@ -115,7 +115,7 @@ def stops_on_error_output(shell: PSState, stage: PipelineStage) -> bool:
     # A redirection of `Invoke-Command` is not applied by the remote process.
     target = get_target(stage.redirections, "2") if shell.find_remote() else get_error_target(shell, stage)
     command_line = to_ps_string(stage.get_list("Words"))
-    return bool(target and _WRITES_ERRORS.search(command_line)) and shell.preference() in ("stop", "1")
+    return bool(target and _WRITES_ERRORS.search(command_line)) and shell.preference() in STOP_ACTIONS
 
 
 def write_output(shell: PSState, stage: PipelineStage, tool: Shell, answer: Answer) -> None:

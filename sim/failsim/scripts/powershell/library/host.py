@@ -16,7 +16,7 @@ from failsim.scripts.powershell.runtime import dates, opaque_types, operators, v
 from failsim.scripts.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.members import get
-from failsim.scripts.powershell.runtime.state import PSState
+from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.statics import STOPWATCH
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
@@ -119,7 +119,7 @@ def _keeps_record(shell: PSState, stage: PipelineStage) -> bool:
     """
     if "ErrorRecord" in stage.arguments:
         return True
-    stops = shell.preference(stage.error_action) in ("stop", "1") and shell.is_in_try()
+    stops = shell.preference(stage.error_action) in STOP_ACTIONS and shell.is_in_try()
     if find_argument(shell, stage, "message") or not (stops or re.search(r"(?i)[$:]error\b", shell.code.source.bare)):
         return False
     text = "Write-Error passes on the original error"

@@ -24,7 +24,7 @@ from failsim.scripts.powershell.runtime import builtin_methods, values
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import SiteInventory
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
-from failsim.scripts.powershell.runtime.state import UNKNOWN_ERROR, PSState, Unwind
+from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, UNKNOWN_ERROR, PSState, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock, RemoteBlock
 from failsim.scripts.powershell.runtime.values import ScriptError, Unknown, comparable_text, has_member
 from failsim.syntax import lazy_re as re
@@ -66,7 +66,7 @@ _INFALLIBLE_TYPES = re.compile(
     r"|choicedescription|eventlog"
 )
 """Types whose constructors and static methods work in memory, only log, or are simulated."""
-_STOPS, _SILENT = ("stop", "1"), ("silentlycontinue", "ignore", "0")
+_SILENT = ("silentlycontinue", "ignore", "0")
 
 
 def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None = None) -> bool:
@@ -80,10 +80,10 @@ def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None =
         if type(frame) is not CallFrame:
             continue
         for block in reversed(frame.open):
-            if isinstance(block, RemoteBlock) and block.action not in _STOPS:
+            if isinstance(block, RemoteBlock) and block.action not in STOP_ACTIONS:
                 # The caller continues, so it matters whether the rest of the block runs, unless that only logs.
                 is_quiet = frame.outs[0] is None and traits.of(frame.code.whole.nodes).has_only(QUIET)
-                return not is_quiet and (ends_block or shell.preference() in _STOPS)
+                return not is_quiet and (ends_block or shell.preference() in STOP_ACTIONS)
             if not isinstance(block, GuardBlock) or block.kind == "statement":
                 continue
             if block.source is None:  # a `trap`
@@ -123,7 +123,7 @@ def _stops_caller(shell: PSState) -> bool:
     if (remote := shell.find_remote()) is None:
         return False
     depth, block = remote
-    return block.action in _STOPS and has_handler(shell, ends_block=True, depth=depth)
+    return block.action in STOP_ACTIONS and has_handler(shell, ends_block=True, depth=depth)
 
 
 def _is_recorded(shell: PSState) -> bool:
@@ -190,9 +190,9 @@ def _find_route(shell: PSState, stage: PipelineStage) -> tuple[str, bool, bool]:
         throws = _find_argument(shell, stage, "enableexception") not in ("", "false")
     else:
         throws = not is_supported and action not in _SILENT
-    throws = throws or action in _STOPS or _ALWAYS_THROWS.fullmatch(name) is not None
+    throws = throws or action in STOP_ACTIONS or _ALWAYS_THROWS.fullmatch(name) is not None
 
-    is_caught = throws and has_handler(shell, ends_block=action in _STOPS)
+    is_caught = throws and has_handler(shell, ends_block=action in STOP_ACTIONS)
     is_forwarded = action not in _SILENT and _stops_caller(shell)
     return action, is_caught, is_caught or is_forwarded or (action != "ignore" and _is_recorded(shell))
 
@@ -256,7 +256,7 @@ def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) ->
 def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
     """Skipping a node silently is like an empty `catch`, whichever way the error is hidden."""
     action = shell.preference(action)
-    target = "" if action in _STOPS else shell.get_error_target()
+    target = "" if action in STOP_ACTIONS else shell.get_error_target()
     if action in _SILENT or target == "$null":
         questions.report_handler(text)
     elif target == "&1":  # it is hidden only if the script ends without showing or testing that output
@@ -343,7 +343,7 @@ def decide_query(shell: PSState, stage: PipelineStage) -> bool:
         fails = has_fallback and ask(shell, stage.text, is_caught=True, is_trial=True)
     else:
         is_tested = shell.location() in map(shell.source.location, _find_tested_commands(shell.source.inventory))
-        is_expected = action not in _STOPS and (action in _SILENT or is_seen or is_tested or _tests_status(shell))
+        is_expected = action not in STOP_ACTIONS and (action in _SILENT or is_seen or is_tested or _tests_status(shell))
         fails = is_expected and questions.ask_query_failure(shell.location(), stage.text, shell.call_path())
     if fails:
         _fail(shell, stage, action)

@@ -42,7 +42,7 @@ from failsim.scripts.powershell.runtime.frames import (
 from failsim.scripts.powershell.runtime.instructions import GetOp
 from failsim.scripts.powershell.runtime.parameters import bind_parameters, binding_error
 from failsim.scripts.powershell.runtime.serialization import copy_argument
-from failsim.scripts.powershell.runtime.state import PSState
+from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.unwinding import RemoteBlock
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
@@ -450,7 +450,7 @@ def forward_error(shell: PSState, record: PSObject, below: int | None = None) ->
     next(pipe for pipe in reversed(shell.frames[:depth]) if type(pipe) is PipelineFrame).succeeded = False
     if block.action == "continue":
         forward_error(shell, record, depth)  # the caller may be a job or a remote block itself
-    elif block.action in ("stop", "1"):
+    elif block.action in STOP_ACTIONS:
         why = "an earlier error stops Invoke-Command, so this command may or may not run"
         for inner in shell.frames[depth:]:
             shell.abandon(inner, SkipCause(Reason(why, code=STOPPED), known=False))

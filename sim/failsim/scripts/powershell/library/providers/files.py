@@ -14,7 +14,7 @@ from failsim.scripts.powershell.library.providers.paths import path_not_found_er
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
-from failsim.scripts.powershell.runtime.state import PSState
+from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
     Hashtable,
@@ -102,7 +102,7 @@ def doubt_changes(shell: PSState, stage: PipelineStage, before: FileSystem) -> N
     after = shell.disks.files
     changed = {(place, held is not None) for place, held in after.items() if before.files.get(place, False) is not held}
     uncertain = set(shell.uncertain_files)
-    stops = shell.preference(stage.error_action) in ("stop", "1")
+    stops = shell.preference(stage.error_action) in STOP_ACTIONS
     shell.uncertain_files = tuple(sorted(uncertain - changed if stops else uncertain | changed))
 
 

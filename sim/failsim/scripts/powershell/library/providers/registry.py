@@ -71,7 +71,7 @@ from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.identities import ENTRY
 from failsim.scripts.powershell.runtime.members import MORE
-from failsim.scripts.powershell.runtime.state import PSState
+from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
@@ -279,7 +279,7 @@ def _decide_existence(shell: PSState, stage: PipelineStage, key: KeyPath, name: 
         if name is not None and stage.command_name == "Get-ItemPropertyValue"
         else shell.preference(stage.error_action)
     )
-    if action in ("stop", "1"):
+    if action in STOP_ACTIONS:
         return not shell.is_in_try() or unknown_registry.ask_existence(shell, key, name)
 
     # The script continues either way. The question can wait if an Unknown can stand for the output, unless the next
