@@ -410,3 +410,9 @@ def test_changes_fail_one_at_a_time_until_a_handler_runs():
 )
 def test_a_rollback_may_find_nothing_to_undo(text):
     assert run(f"$ErrorActionPreference = 'Stop'; EDIT\n{text}").passed is True
+
+
+@pytest.mark.parametrize("flag", ["-c", "-Case", "-CaseSensitive"])
+def test_a_switch_on_an_unknown_is_case_sensitive_with_any_prefix_of_the_flag(flag):
+    text = f"EDIT; $y = Read-Host; switch {flag} ($y) {{ 'a' {{ }} default {{ if ($y -eq 'a') {{ LOSE }} }} }}"
+    assert run(text).passed is False

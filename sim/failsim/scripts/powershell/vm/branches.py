@@ -74,7 +74,7 @@ def decide_clause(shell: PSState, frame: CallFrame, op: CaseOp, item: PSValue, t
     text, matches = op.body.quote_test(), test
     if op.flags is not None:  # the test is a value, so evaluate the comparison that the clause stands for
         operator = next((_OPERATORS[flag[0]] for flag in sorted(op.flags) if flag[0] in _OPERATORS), "eq")
-        if "casesensitive" in op.flags:
+        if any(flag.startswith("c") for flag in op.flags):  # -CaseSensitive
             operator = f"c{operator}"
         text = f"{frame.loop.body.quote_test()} -{operator} {text}"
         matches = unknown_results.evaluate(BinaryOp(operator), [item, test], unknown, shell.refreshes)
