@@ -39,9 +39,44 @@ def test_result(lines, passed, every):
 
 
 def test_a_failure_says_when_its_line_runs():
-    result = check(f"if ({BUSY}) {{", STOP, EDIT, START, "}")
+    result = check(f"if ({BUSY}) {{", STOP, EDIT, START, f"}} else {{ {EDIT} }}")
     assert f"Line 3 runs if `{BUSY}` on line 1 is true." in shown(result)
     assert result.to_json()["cases"]["conditions"] == [{"line": 3, "runs_if": f"`{BUSY}` on line 1 is true"}]
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        (f"if ({BUSY}) {{ throw 'busy' }}", STOP, EDIT, START),
+        (f"if ({BUSY}) {{ return }}", STOP, EDIT, START),
+        (f"if ({BUSY}) {{", STOP, EDIT, START, "}"),
+        (STOP, f"if ({BUSY}) {{ {START}; exit 1 }}", EDIT, START),
+        (EDIT.replace("Port", "Size"), f"if ({BUSY}) {{ exit 1 }}", STOP, EDIT, START),
+    ],
+)
+def test_a_guard_is_not_named_as_the_cause_of_a_loss(lines):
+    result = check(*lines)
+    assert result.passed is False
+    assert not result.to_json()["cases"]["conditions"]
+    assert "runs if" not in shown(result) + "".join(each.message for each in result.findings())
+
+
+@pytest.mark.parametrize("has_alternative", [False, True])
+def test_a_batch_file_names_only_the_deciding_condition(has_alternative):
+    edit = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 8080 /f"
+    lines = [r"if exist C:\hold.txt exit /b 1", "cluster res App /offline", edit, "cluster res App /online"]
+    if has_alternative:
+        lines.insert(1, rf"if exist C:\live.txt ({edit} & exit /b 0)")
+    result = failsim.check_procedure("a.cmd", cluster(), text="\n".join(lines))
+    assert result.passed is False
+    assert re.findall(r"hold|live", str(result.to_json()["cases"]["conditions"])) == ["live"] * has_alternative
+
+
+def test_a_guard_is_not_part_of_the_condition_of_a_rollback():
+    result = check(f"if ({BUSY}) {{ throw 'busy' }}", EDIT, STOP, f"try {{ {START} -EA Stop }} catch {{ {UNDO} }}")
+    (finding,) = result.findings()
+    assert finding.message.endswith("; the line runs if App fails to start with its changed settings")
+    assert BUSY not in shown(result)
 
 
 @pytest.mark.parametrize("every", [False, True])
@@ -259,7 +294,8 @@ def test_a_checkpoint_fix_is_not_refused_because_another_case_stops_before_it():
 
 
 def test_a_loss_in_a_loop_needs_a_list_that_is_not_empty():
-    assert "on line 1 is not empty." in shown(check(f"foreach ($p in {BUSY}) {{ {STOP}; {EDIT}; {START} }}"))
+    loop = f"foreach ($p in {BUSY}) {{ {STOP}; {EDIT}; {START} }}"
+    assert "on line 1 is not empty." in shown(check(loop, EDIT.replace("Port", "Size")))
 
 
 @pytest.mark.parametrize("every", [False, True])

@@ -129,7 +129,7 @@ def describe_when_interrupted(affected: Sequence[CheckedCase], cases: Sequence[C
 
 
 def explain_when_run(actions: Iterable[Action], cases: Sequence[CheckedCase]) -> tuple[tuple[Location, str], ...]:
-    """Return the condition under which each of these actions runs and fails, by location, unless it always runs."""
+    """Return the condition under which each of these actions runs and fails, by location, if it decides the loss."""
     conditions = []
     for location in dict.fromkeys(action.location for action in actions if action.location is not None):
         actions_here = [action for action in actions if action.location == location]
@@ -137,15 +137,20 @@ def explain_when_run(actions: Iterable[Action], cases: Sequence[CheckedCase]) ->
         losing = [case for case in running if any(map(case.fails, actions_here))]
         # An excused rejection is not an action of its case, but the line has run there too.
         others = [case for case in cases if case not in running and not _is_refused(case, location)]
-
-        ways = _find_ways(losing, others)
-        if sum(map(len, ways)) > 2 and not all(case.stopped for case in losing):
-            # A long condition lists every check that the script passes, which says nothing. So leave out the cases
-            # in which such a check stops the script.
-            ways = _find_ways(losing, [case for case in others if not case.stopped])
-        if ways:
+        if ways := _find_ways(losing, [case for case in others if _is_alternative(case, losing)]):
             conditions.append((location, _describe(ways)))
     return tuple(conditions)
+
+
+def _is_alternative(case: CheckedCase, losing: Sequence[CheckedCase]) -> bool:
+    """Whether a case does the script's work in another way than the losing ones, unlike one that a guard ends.
+
+    It does if it has an edit of its own. Otherwise, it must end normally, with an edit or without their failed command.
+    """
+    if any(action.change and not any(other.runs(action) for other in losing) for action in case.actions):
+        return True
+    avoids_error = all(other.forced_errors > case.forced_errors for other in losing)
+    return not case.stopped and (case.writes or (case.changes and avoids_error))
 
 
 def _is_refused(case: CheckedCase, location: Location) -> bool:
