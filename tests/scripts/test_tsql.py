@@ -105,6 +105,52 @@ def test_no_statement_hides_the_one_after_it():
     )
 
 
+HOUSEKEEPING = [
+    "ALTER AUTHORIZATION ON DATABASE::Pay TO sa",
+    "ALTER EVENT SESSION waits ON SERVER STATE = START",
+    "ALTER SCHEMA old TRANSFER dbo.Orders",
+    "CREATE PRIMARY XML INDEX i ON t (c)",
+    "CREATE SERVICE s ON QUEUE q",
+    "DROP SECURITY POLICY p",
+    "DISABLE TRIGGER a ON t; ENABLE TRIGGER a ON t",
+    "ADD SIGNATURE TO p BY CERTIFICATE c",
+    "GRANT CONNECT ON ENDPOINT::Mirroring TO svc",
+    "GRANT ALTER ANY AVAILABILITY GROUP, CREATE ENDPOINT TO dba",
+    "SELECT endpoint FROM t",
+    "EXEC Pay.sys.sp_addextendedproperty 'Owner', 'Finance'",
+    "EXEC master.dbo.sp_addlinkedserver 'REPORTS'",
+]
+
+
+@pytest.mark.parametrize("statement", HOUSEKEEPING)
+def test_a_change_to_a_catalog_is_harmless(statement):
+    assert is_harmless_sql(statement)
+
+
+@pytest.mark.parametrize(
+    "risky",
+    [
+        "ALTER AUTHORIZATION ON ENDPOINT::Mirroring TO sa",
+        "ALTER AUTHORIZATION ON AVAILABILITY GROUP::Pay TO sa",
+        "REVOKE CONNECT ON ENDPOINT::Mirroring FROM svc",
+        "ALTER ENDPOINT Mirroring STATE = STOPPED",
+        "ALTER SERVER CONFIGURATION SET DIAGNOSTICS LOG OFF",
+        "ALTER DATABASE Pay SET HADR OFF",
+        "ALTER SERVICE MASTER KEY REGENERATE",
+        "ALTER ASSEMBLY a FROM 'a.dll'",
+        "ALTER QUEUE q WITH STATUS = ON",
+        "CREATE QUEUE q WITH ACTIVATION (PROCEDURE_NAME = p, MAX_QUEUE_READERS = 1, EXECUTE AS SELF)",
+        "CREATE GADGET g",
+        "EXEC msdb.dbo.sp_start_job 'j'",
+        "EXEC Pay.tools.sp_recompile 't'",
+        "EXEC other.Pay.sys.sp_recompile 't'",
+        "SHUTDOWN",
+    ],
+)
+def test_a_risky_statement_counts_without_a_semicolon_before_it(risky):
+    assert [each for each in ("", *HOUSEKEEPING) if is_harmless_sql(f"{each}\n{risky}")] == []
+
+
 @pytest.mark.parametrize("step", ["Use SSMS to take it offline", "Open regedit", "Set the role offline", "net stop X"])
 def test_a_ticket_that_contains_tsql_is_not_tsql(step):
     assert is_tsql_text(f"SET NOCOUNT ON\n{WRITE}")

@@ -110,6 +110,14 @@ WRONG_PASSES = {
         cluster=INSTANCE,
         strict=True,
     ),
+    "ALTER SERVER CONFIGURATION after an ALTER without a semicolon": Script(
+        f"{WRITE}\nALTER EVENT SESSION s ON SERVER STATE = START\nALTER SERVER CONFIGURATION SET DIAGNOSTICS LOG OFF",
+        INCONCLUSIVE,
+        "unsupported-command",
+        "ALTER SERVER CONFIGURATION",
+        file="change.sql",
+        cluster=INSTANCE,
+    ),
     "GO with a semicolon": Script(
         f"{WRITE}\nGO;", INCONCLUSIVE, "needs-edit", "semicolon", file="change.sql", cluster=INSTANCE
     ),

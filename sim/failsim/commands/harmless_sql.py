@@ -2,12 +2,14 @@
 
 `explain_risk` judges one compiled step. A procedure is harmless if `_PROCEDURES` lists it, or if it runs a string
 (`_DYNAMIC`, `_JOB_STEP`) that is known and harmless too. A statement that the compiler does not interpret is judged by
-its words: it has none of `_REFUSED`, and CREATE, ALTER and DROP name a listed kind of object.
+its kind. One that changes only data, permissions or a catalog is harmless. One that can run other code, or affect the
+instance or an availability group, is not (`_REFUSED`, `_UNSAFE_DEFINITION`).
 
-Sources:  the Transact-SQL reference (SHUTDOWN, ALTER SERVER CONFIGURATION, ALTER AVAILABILITY GROUP, the system
-          stored procedures); "Manage logins for jobs using databases in an Always On availability group".
+Sources:  the Transact-SQL reference (the CREATE, ALTER and DROP statements, SHUTDOWN, the system stored procedures);
+          "Manage logins for jobs using databases in an Always On availability group".
 Assumed:  existing triggers and user-defined functions change only data. `sp_configure` options are not in the registry.
           Agent jobs are stored in msdb, and the steps that a job already has are harmless.
+          A new service master key may change the registry.
 """
 
 from collections.abc import Iterator, Sequence
@@ -17,27 +19,50 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 from failsim.syntax.tsql import nodes
 from failsim.syntax.tsql.compiler import compile_script
-from failsim.syntax.tsql.statements import split_words
 
-_OBJECTS = split_words(
-    "application asymmetric certificate clustered column columnstore credential database event fulltext function index "
-    "login master nonclustered or partition proc procedure resource role schema sequence statistics symmetric synonym "
-    "table trigger type unique user view workload"
+_UNKNOWN_DEFINITION = re.compile(
+    r"(?:create|alter|drop)\b(?! (?:"
+    # Databases, tables and indexes.
+    r"database|schema|table|column|view|sequence|synonym|type|default|rule|partition|statistics|fulltext"
+    r"|index|unique|clustered|nonclustered|columnstore|spatial|(?:primary |selective )?xml|search property"
+    r"|external (?:data|file|table)"
+    # Modules. `or`: CREATE OR ALTER.
+    r"|proc|procedure|function|trigger|or"
+    # Security.
+    r"|authorization|login|user|role|application|server (?:role|audit)|credential|certificate|a?symmetric|master"
+    r"|security policy|signature|sensitivity"
+    # Extended Events, Resource Governor and Service Broker.
+    r"|event|(?:external )?resource|workload|queue|contract|message type|route|broker priority|service .*on queue"
+    r")\b)(?: server)?(?: \S+)?"
 )
-"""The words that may follow CREATE, ALTER or DROP. `or`: CREATE OR ALTER. `resource`: RESOURCE GOVERNOR or POOL."""
-_SERVER_OBJECTS = ("role", "audit")
-"""The words that may follow SERVER there. ALTER SERVER CONFIGURATION can change the cluster resource's properties."""
+"""Matches the first words of CREATE, ALTER or DROP, unless its kind of object is only an entry in a catalog."""
+
+_UNSAFE_DEFINITION = re.compile(
+    r"\b(?:create|alter|drop) (?:server configuration|endpoint|service master key"
+    # These load or activate code.
+    r"|assembly|cryptographic provider|external (?:library|language)|(?<=alter )queue)\b"
+)
+"""These count anywhere in a statement: without a semicolon, they can look like a clause of the ALTER before them."""
 
 _PROCEDURES = re.compile(
     # Reports: sp_help, sp_helpdb, sp_help_jobstep, sp_who2.
     r"sp_help(?:db|file|text|user|logins|server|index|(?:srv)?role(?:member)?|_(?:job\w*|alert|operator))?"
+    r"|sp_help(?:constraint|device|filegroup|linkedsrvlogin|rotect|sort|stats|trigger|_(?:category|proxy|schedule))"
+    r"|sp_(?:depends|lock|monitor|linkedservers|validatelogins|estimate_data_compression_savings)"
     r"|sp_(?:who2?|databases|tables|columns|spaceused|readerrorlog|enumerrorlogs|get_sqlagent_properties|server_info)"
     # Options, messages and server names: sp_configure, sp_addmessage, sp_dropserver.
     r"|sp_(?:configure|procoption|(?:add|alter|drop)message|(?:add|drop|testlinked)server)"
-    # Maintenance: sp_updatestats, sp_cycle_errorlog.
-    r"|sp_(?:updatestats|rename|cycle_(?:agent_)?errorlog|purge_jobhistory|delete_backuphistory)"
-    # Logins, users and roles: sp_addsrvrolemember, sp_grantlogin.
-    r"|sp_(?:(?:add|drop)(?:srv)?rolemember|(?:add|drop|grant|revoke)login|adduser|password|defaultdb|changedbowner)"
+    # Linked servers, backup devices and database files: sp_addlinkedserver, sp_addumpdevice, sp_detach_db.
+    r"|sp_(?:addlinkedserver|(?:add|drop)linkedsrvlogin|serveroption|addumpdevice|dropdevice|(?:at|de)tach_db)"
+    # Logs and history: sp_cycle_errorlog, sp_delete_backuphistory.
+    r"|sp_(?:cycle_(?:agent_)?errorlog|purge_jobhistory|delete_(?:database_)?backuphistory|syspolicy_purge_history)"
+    # The catalog of one database, whose name may come first: sp_updatestats, Sales.sys.sp_addextendedproperty.
+    r"|(?:[^.]+\.(?:sys|dbo)?\.)?sp_(?:(?:update|create|auto)stats|rename|recompile|refresh(?:view|sqlmodule)"
+    r"|(?:add|update|drop)extendedproperty|(?:table|index)option|settriggerorder|(?:create|control)_plan_guide"
+    r"|query_store_(?:(?:un)?force_plan|remove_(?:plan|query)|flush_db)|(?:get|release)applock"
+    r"|(?:add|drop)(?:user|role|rolemember)|(?:grant|revoke)dbaccess|change(?:dbowner|_users_login))"
+    # Logins and server roles: sp_addsrvrolemember, sp_grantlogin.
+    r"|sp_(?:(?:add|drop)srvrolemember|(?:add|drop|grant|revoke)login|password|defaultdb)"
     # Agent objects: sp_add_alert, sp_update_job, sp_attach_schedule. Not sp_update_jobstep, which sets code to run.
     r"|sp_(?:add|update|delete)_(?:alert|operator|notification|category|job|(?:job)?schedule)"
     r"|sp_(?:(?:add|delete)_jobserver|(?:at|de)tach_schedule|delete_jobstep)"
@@ -63,11 +88,13 @@ _JOB_STEP_PARAMETERS = ("job_id", "job_name", "step_id", "step_name", "subsystem
 
 _REFUSED = {
     "shutdown": "SHUTDOWN stops the instance without the cluster, which is not simulated",
-    **dict.fromkeys(("hadr", "availability"), "changes to availability groups are not simulated"),
-    **dict.fromkeys(("openquery", "openrowset", "opendatasource"), "queries on other data sources are not analyzed"),
-    **dict.fromkeys(("exec", "execute"), "procedures that are called inside this statement are not analyzed"),
+    "hadr|availability": "changes to availability groups are not simulated",
+    "openquery|openrowset|opendatasource": "queries on other data sources are not analyzed",
+    "exec|execute": "procedures that are called inside this statement are not analyzed",
+    # Replicas need CONNECT on each other's endpoints, and a change of owner drops it (see ALTER AUTHORIZATION).
+    "(?:alter authorization|deny .+|revoke .+) on endpoint": "the loss of permissions on an endpoint is not simulated",
 }
-"""The words that rule out an uninterpreted statement wherever they occur in it, each with the reason."""
+"""Patterns for the words that rule out an uninterpreted statement wherever they occur in it, each with the reason."""
 
 _INSTANCE_STATEMENT = re.compile(
     r"(?:create|alter|drop) (?:login|credential|server \w+|event session|resource \w+|workload group)\b"
@@ -75,7 +102,8 @@ _INSTANCE_STATEMENT = re.compile(
 )
 _INSTANCE_PROCEDURE = re.compile(
     r"sp_(?:configure|procoption|password|defaultdb|(?:add|alter|drop|grant|revoke)(?:login|message|srvrolemember))"
-    r"|(?:sp|sysmail)_(?:add|update|delete|attach|detach)_(?!backuphistory)\w+"
+    r"|sp_(?:addlinkedserver|(?:add|drop)linkedsrvlogin|serveroption)"
+    r"|(?:sp|sysmail)_(?:add|update|delete|attach|detach)_(?!db$|\w*backuphistory)\w+"
 )
 """The harmless statements and procedures that change master or msdb, of which each replica has its own."""
 
@@ -164,12 +192,10 @@ def explain_risk(action: nodes.Action) -> str:
 
 def _explain_statement(words: tuple[str, ...]) -> str:
     """Return why a statement with these words may change something; empty if it is harmless."""
-    verb, kind, detail = (*words, "", "")[:3]  # as in ALTER SERVER ROLE; a statement may be shorter
-    if verb in ("grant", "deny", "revoke"):  # the words before TO or FROM name permissions
-        words = words[next((at for at, word in enumerate(words) if word in ("to", "from")), 0) :]
-    refused = next((_REFUSED[word] for word in words if word in _REFUSED), "")
-    is_listed = kind in _OBJECTS or (kind == "server" and detail in _SERVER_OBJECTS)
-    if not refused and verb in ("create", "alter", "drop") and not is_listed:
-        title = words[:3] if kind == "server" else words[:2]  # ALTER SERVER CONFIGURATION, CREATE ENDPOINT
-        return unsupported(" ".join(title).upper())
-    return refused
+    # In GRANT, DENY and REVOKE, the words before TO or FROM name permissions. Of those, only an endpoint matters.
+    text = re.sub(r"^(grant|deny|revoke) .*?\b(on endpoint|to|from)\b", r"\1 permission \2", " ".join(words))
+    for pattern, why in _REFUSED.items():
+        if re.search(f" (?:{pattern}) ", f" {text} "):
+            return why
+    definition = _UNKNOWN_DEFINITION.match(text) or _UNSAFE_DEFINITION.search(text)
+    return unsupported(definition[0].upper()) if definition else ""

@@ -39,7 +39,7 @@ _KINDS = {"srvrolemember": _MEMBER, "configure": OPTION, "xesession": "eventsess
 
 _NAMING_PARAMETERS = split_words(
     "account_name alert_name configname job_name loginame msgnum name operator_name procname profile_name rolename "
-    "schedule_name step_name"
+    "rmtsrvname schedule_name server step_name"
 )
 """The parameters of procedures that name an object. The others give values."""
 _POSITIONS = {"sp_password": slice(2, 3), "sp_addsrvrolemember": slice(2), "sp_dropsrvrolemember": slice(2)}

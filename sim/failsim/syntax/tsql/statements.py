@@ -31,6 +31,9 @@ STATEMENTS = split_words(
 )
 """The reserved words that start a statement."""
 
+_TWO_WORD_STATEMENTS = ("enable trigger", "disable trigger", "add signature", "add sensitivity")
+"""The statements whose first word alone does not start one."""
+
 _ENDS = STATEMENTS | {";", "", "else", "end"}
 """The tokens that can end a statement. The empty one is the end of the batch."""
 
@@ -47,7 +50,7 @@ _CONTINUES = {
 _JOINS = split_words("union all except intersect for with rows")
 """Words after which a keyword may continue the statement, as in `UNION SELECT`."""
 
-_ALTER_ACTIONS = split_words("add rebuild reorganize modify enable disable with")
+_ALTER_ACTIONS = split_words("add rebuild reorganize modify enable disable with to")
 """The actions of ALTER. After one, `SET`, `ALTER` or `DROP` starts a new statement."""
 
 _MODULES = split_words("proc procedure function trigger view or")
@@ -119,7 +122,7 @@ class BatchCompiler(ExpressionParser):
         """Add the batch to the program. Raises ParseError, whose offset is the index of a token."""
         first = self.peek()
         is_name = first.kind in ("word", "quoted") and first.key not in (*_ENDS, "with", "throw")
-        if is_name and self.peek(1).key != ":":
+        if is_name and self.peek(1).key != ":" and f"{first.key} {self.peek(1).key}" not in _TWO_WORD_STATEMENTS:
             self._compile_execute()
         while self.peek().key:
             self._compile_statement()
@@ -190,7 +193,11 @@ class BatchCompiler(ExpressionParser):
         if following == ":" and word not in _ENDS:
             self.take()
             self.program.place(self._goto_label(word))
-        elif word in STATEMENTS - {"break", "continue"} or word == "with":
+        elif (
+            word in STATEMENTS - {"break", "continue"}
+            or word == "with"
+            or f"{word} {following}" in _TWO_WORD_STATEMENTS
+        ):
             self._compile_other(word)
         else:
             self.at -= 1
