@@ -57,6 +57,7 @@ from failsim.scripts.runbook.failover import list_written_resources
 from failsim.scripts.runbook.loading.load import get_procedure_shell
 from failsim.scripts.runbook.owners import decide, list_other_owners
 from failsim.scripts.runbook.repair import fix_candidates
+from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.repair.equivalence import (
     EffectKind,
     TracedRun,
@@ -96,6 +97,7 @@ RECIPE = (
     "stop the role on the node where it runs, remove the checkpoint, make the edit on every node, "
     "and add the checkpoint back before the role starts or moves"
 )
+ONLINE_RECIPE = "make the edit once, on the node that owns the role, while the role is online"
 
 OUTDATED = "a passive node's copy of the key, which is usually out of date, would replace other settings"
 SAFE_ORDER = "move the role only while it is online and has its checkpoint"
@@ -240,11 +242,10 @@ def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: in
 def _make_correction(search: _Search, best: _Version, result: Decision, refusal: str, *, manual: bool) -> Correction:
     # The result states a goal only if the refusal names a change that was rejected as unsafe.
     is_obstructed = best.lost and not manual and refusal.startswith(tuple(search.rejected))
-    goal = _state_goal(best) if is_obstructed else ""
     simulated = refusal.endswith(tuple(search.simulated))
-    if refusal and not manual and not fix_candidates.find_key_wiping_lines(best.run):
-        recipe = _offer_recipe([best.run.verdict])
-        refusal, goal = refusal + recipe, goal and goal + recipe
+    has_recipe = refusal and not manual and not fix_candidates.find_key_wiping_lines(best.run)
+    recipe = _offer_recipe([best.run.verdict]) if has_recipe else ""
+    refusal, goal = refusal + recipe, _state_goal(best, recipe) if is_obstructed else ""
     return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, simulated, best.untested)
 
 
@@ -348,26 +349,30 @@ def _find_replacement(verdict: Verdict, resource: str) -> str:
 
 
 def _offer_recipe(verdicts: Iterable[Verdict]) -> str:
-    """A further sentence for edits that are reverted, unless their key or data belongs to one node."""
-    edits = [
-        (verdict.reading, verdict.reading.writes[write.id][1])
-        for verdict in verdicts
-        for write in verdict.writes
-        if write.needs_fix and write.cause in (Cause.OFFLINE_EDIT, Cause.WRONG_NODE)
-    ]
-    if any(classify_write(event) >= Identity.CERTAIN for _, event in edits):
+    """A further sentence for edits that are reverted, by their cause, unless their key or data belongs to one node."""
+    keys, is_online = [], True
+    for verdict in verdicts:
+        reading = verdict.reading
+        for write in verdict.writes:
+            at, event = reading.writes[write.id]
+            if write.needs_fix and write.cause in (Cause.OFFLINE_EDIT, Cause.WRONG_NODE):
+                if classify_write(event) >= Identity.CERTAIN:
+                    return ""
+                for span in reading.covering(event.key):
+                    keys.append(span.key)
+                    is_online &= reading.state_at(span.resource, at) == ONLINE
+    if not keys or any(map(is_machine_wide, keys)):
         return ""
-    keys = [span.key for reading, event in edits for span in reading.covering(event.key)]
-    return f". For an offline edit or a rollback, {RECIPE}" if keys and not any(map(is_machine_wide, keys)) else ""
+    return f". No stop is needed: {ONLINE_RECIPE}" if is_online else f". For an offline edit or a rollback, {RECIPE}"
 
 
-def _state_goal(best: _Version) -> str:
-    """The corrections left to the user, with where or when to make the lost changes if that is the same for all."""
+def _state_goal(best: _Version, recipe: str) -> str:
+    """The corrections left to the user, with the recipe, or else with where or when to make all of the lost changes."""
     lost = [write for run in best.runs for write in run.lost]
     goals = {None if write.doubt else _GOALS.get(write.cause or write.fate) for write in lost}
     lines = format_line_ranges(best.origins[at] + 1 for at in best.lost)
-    if len(goals) != 1 or None in goals or best.outdating or fix_candidates.find_key_wiping_lines(best.run):
-        return f"correct {lines} by hand"
+    if recipe or len(goals) != 1 or None in goals or best.outdating or fix_candidates.find_key_wiping_lines(best.run):
+        return f"correct {lines} by hand{recipe}"
     return f"rework the procedure by hand, so that each change on {lines} is made {goals.pop()}"
 
 
@@ -380,7 +385,7 @@ class _Search:
     `rejected`: why the changes that would have helped the latest version are unsafe. `remedies`: manual fixes.
     `simulated`: the manual fixes that were tried. `effort`: how many events the trial runs may still have.
     `searches`: builds the cases of each text that was loaded. `seen`: the texts that need no further trial.
-    `added`: the lookups and copies of all candidates. `rollbacks`: the writes of each, by original line.
+    `rollbacks`: the writes of each rollback, by original line.
     `trials`: how many texts a quick search may still load; None for a full search.
     """
 
@@ -390,7 +395,6 @@ class _Search:
         self.searches = {text: original.searched.search}
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.required_owners: list[tuple[str, str]] = []
-        self.added: set[str] = set()
         self.rollbacks = fix_candidates.find_rollback_writes(original.searched.tried)
         self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
@@ -402,11 +406,11 @@ class _Search:
         """Use the cases of this text's result from now on, and return its runs in those that show the losses."""
         self.base = Baseline(result.shown[0].verdict, {}, self.settings.policy)
         losing = _list_losing_cases(result)
-        self.cases = [case.answers for case in losing]
+        self.cases = list(map(_pin_answers, losing))
         # A failure that leads to no further change is left to `_harm_on_failure`, which can follow a rewritten edit.
         usual = {each for case in result.cases if not case.is_trial for each in case.change_statements}
         compared = (case for case in result.cases if not case.is_trial or case.change_statements - usual)
-        self.other_cases = [case.answers for case in compared if case not in losing]
+        self.other_cases = [_pin_answers(case) for case in compared if case not in losing]
         self.other_owners: list[Answers] = []
         edited_nodes = {write.node for write in losing[0].verdict.writes}
         for role, node in _list_owner_changes(losing[0]):
@@ -604,7 +608,6 @@ class _Search:
                 self.rejected.append(barrier)
             return None
         self.seen.add(candidate.text)
-        self.added.update(candidate.added)
         if self._load(candidate.text) is None:
             return None
 
@@ -662,13 +665,15 @@ class _Search:
     def _run_traced(self, text: str, scenario: Scenario, base: Baseline) -> TracedRun:
         result = base.repeat(scenario, traced=True)
         verdict = result.verdict()
-        # Lookups and copies are not compared with the original, unless a copy writes other data than the script did.
-        added = {at for at, line in enumerate(text.split("\n")) if any(command in line for command in self.added)}
+        # The routine and the copies are not compared, unless a copy writes other data than the script did.
+        added = find_inserted_lines(text)
         added -= _find_wrong_copies(verdict, added)
         effects = (
             effect
             for effect in trace_effects(scenario, verdict, result.trace)
-            if effect.line - 1 not in added or effect.text.startswith("exit code")
+            if effect.line - 1 not in added
+            or effect.kind is EffectKind.CHECKPOINT
+            or effect.text.startswith("exit code")
         )
         return TracedRun(text, verdict, tuple(effects), self.shell != "prose", list_outdating_lines(verdict))
 
@@ -783,6 +788,12 @@ def _find_wrong_copies(verdict: Verdict, copies: set[int]) -> set[int]:
         elif latest.get(place(write), event.data) != event.data:
             wrong.add(line)
     return wrong
+
+
+def _pin_answers(case: CheckedCase) -> Answers:
+    """A case's answers, also the default ones to conditions. A default depends on the branches, which a fix changes."""
+    conditions = (question for question in case.questions if question.kind is QuestionKind.CONDITION)
+    return {**{question.name: question.answers[0] for question in conditions}, **case.answers}
 
 
 def _list_losing_cases(decision: Decision) -> list[CheckedCase]:

@@ -19,7 +19,6 @@ from failsim.scripts.batch.parser import SimpleCommand, list_commands
 from failsim.syntax import lazy_re as re
 
 SET_FLAG = 'set "CHECKPOINT_FAILED=1"'
-_CLEAR_FLAG = 'set "CHECKPOINT_FAILED="'
 _IF_FAILED = "if defined CHECKPOINT_FAILED"
 
 _RUNS_BATCH_FILE = re.compile_nocase(r'call\s+(?!:|set\s|echo\s)\S|(?:"[^"]*|\S*)\.(?:cmd|bat)\b')
@@ -58,14 +57,7 @@ def _get_builtin(site: CommandSite) -> str:
 
 def exit_if_failed(lines: Sequence[str]) -> list[str] | None:
     """The lines with a test of the flag on each way out that has none yet; None if one cannot be rewritten."""
-    if not any(SET_FLAG in line for line in lines):
-        return list(lines)
-    tested = _FlagTests(lines).insert()
-    if tested is not None and not any(_CLEAR_FLAG in line for line in lines):
-        # An earlier run in the same console may have left the flag set.
-        is_quiet = lines[0].lower().split() == ["@echo", "off"]
-        tested.insert(int(is_quiet), _CLEAR_FLAG if is_quiet else f"@{_CLEAR_FLAG}")
-    return tested
+    return _FlagTests(lines).insert()
 
 
 def may_lose_flag(lines: Sequence[str]) -> bool:

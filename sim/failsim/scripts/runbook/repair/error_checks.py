@@ -7,7 +7,6 @@ moves and waits. All else must stay: the exit code, the other edits and commands
 from collections.abc import Callable, Iterator
 from functools import partial
 
-from failsim.commands.requests import AddCheckpoints, RemoveCheckpoints
 from failsim.driver.core.tracing import RequestFilter, TraceRecord
 from failsim.scenario.script_protocol import Execute
 from failsim.scripts.runbook.repair.equivalence import (
@@ -43,8 +42,6 @@ def find_broken_check(old: TracedRun, new: TracedRun, run: FailingRun, shell: st
         # The messages that the old script prints only after the failure are those of its handler, and must remain.
         if _reaction(before) != _reaction(after) or not _messages(before) - usual_messages <= _messages(after):
             return f"the script would no longer handle a failure of {quote_line(original.text)} in the same way"
-        if _count_removed(after) > max(_count_removed(before), 0):
-            return f"the checkpoint would stay removed if {quote_line(original.text)} fails"
     return ""
 
 
@@ -88,9 +85,3 @@ def _printed_source(lines: list[str]) -> str:
     """The part of a line from its first printing command on, which no fix rewrites."""
     printing = re.search(r"\b(?:echo|write-\w+)\b.*", "".join(lines), re.IGNORECASE)
     return printing[0].strip() if printing else ""
-
-
-def _count_removed(run: TracedRun) -> int:
-    """How many more commands remove a checkpoint than add one."""
-    kinds = [type(effect.what) for effect in run.effects]
-    return kinds.count(RemoveCheckpoints) - kinds.count(AddCheckpoints)

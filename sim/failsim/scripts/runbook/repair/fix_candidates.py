@@ -14,6 +14,7 @@ from typing import NamedTuple
 from failsim.commands.requests import AddCheckpoints, CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
 from failsim.explore.repair.outdated_copies import list_forgotten_removals
 from failsim.explore.runs.alternatives import is_unsettled
+from failsim.files.text import get_indent
 from failsim.history.account import WRONG_KEY
 from failsim.history.events import Change, ResourceState, Write
 from failsim.history.fates import Cause, Fate
@@ -26,15 +27,8 @@ from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.repair import retarget, rewrites
-from failsim.scripts.runbook.repair.checkpoint_removal import (
-    CheckpointCommands,
-    Enclosed,
-    enclose_batch_lines,
-    enclose_statements,
-    look_up_by_edit,
-    look_up_holder,
-    pause_restarts,
-)
+from failsim.scripts.runbook.repair.checkpoint_removal import Enclosed, Removal, enclose_batch_lines, enclose_statements
+from failsim.scripts.runbook.repair.checkpoint_routine import has_name_clash
 from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.node_dependencies import writes_node_data
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_comment
@@ -47,6 +41,7 @@ EDITABLE = ("powershell", "cmd", "prose")
 """The shells whose text can be rewritten."""
 
 UNSETTLED = "the checkpoint can be removed during the edit only if the cluster file says which resource holds it"
+NAME_CLASH = "the script uses a name that the inserted routine needs"
 ON_PASSIVE_NODE = "the change is made on a passive node; make it on the node that owns the role"
 
 _DELETES = (DeleteKey, DeleteValue, DeleteValues)
@@ -57,7 +52,6 @@ class FixCandidate(Frozen):
     """A changed text. In `summary`, `{lines}` and `{other}` stand for those lines of the text before, from 0.
 
     `barrier`: why it is unsafe, whatever its run shows. `repair`: it changes what a `New-Item` does.
-    `added`: its commands that look up a checkpoint, or copy an edit to the other nodes.
     `reordered`: the kind of the cluster command that it moves, if it moves one.
     `is_untested`: it adds a checkpoint command to a script, which can fail without changing the exit code.
     """
@@ -68,7 +62,6 @@ class FixCandidate(Frozen):
     other: tuple[int, ...] = ()
     barrier: str = ""
     repair: bool = False
-    added: tuple[str, ...] = ()
     reordered: EffectKind | None = None
     is_untested: bool = False
 
@@ -144,9 +137,8 @@ class FixCandidates:
         # A line that may edit the wrong key is left to the user.
         wrong_keys = {find_write_line(write) for write in self.lost if write.fate is Fate.UNPROTECTED and write.doubt}
         wrong_keys |= {entry.location.main_line - 1 for entry in self.verdict.unresolved if entry.code == WRONG_KEY}
-        lost_lines = [
-            line for line in find_lost_lines(self.verdict) if line < len(self.lines) and line not in wrong_keys
-        ]
+        excluded = wrong_keys | self.barriers.inserted
+        lost_lines = [line for line in find_lost_lines(self.verdict) if line < len(self.lines) and line not in excluded]
         wiping = find_key_wiping_lines(self.run)
         rejected = [find_write_line(write) for write in self.lost if write.fate is Fate.REJECTED]
         yield from self._propose_guards(wiping or rejected)
@@ -172,9 +164,6 @@ class FixCandidates:
                     yield from self._propose_other_nodes(group)
                 yield None
             for group in groups:
-                if self.rollbacks and self._is_on_owner(group):  # then no timing can make the nodes differ
-                    writes = self.verdict.reading.writes
-                    yield from self._propose_removal(group, [writes[each.id][1] for each in self._list_lost_on(group)])
                 yield from self._propose_removal(group)
                 yield None
 
@@ -406,7 +395,8 @@ class FixCandidates:
                 group = lost_lines if any(write.fate is Fate.UNPROTECTED for write in uncovered) else ()
             if group:
                 add = self._tool.add(span.resource, span.key)
-                add = rewrites.skip_in_dry_run(add) if self.procedure.shell == "powershell" else add
+                if self.procedure.shell == "powershell":
+                    add = rewrites.skip_in_dry_run(add, get_indent(self.lines[group[-1]]))
                 text = self.procedure.insert_around(group, None, add)
                 if text is not None:
                     summary = "add the checkpoint again after {lines}"
@@ -438,61 +428,51 @@ class FixCandidates:
         yield tuple(group)
 
     def _propose_removal(self, group: Sequence[int], copied: Sequence[Write] = ()) -> Iterator[FixCandidate]:
-        """The checkpoint removed before the lines and added after them; that of a renamed key gets the new name."""
-        reading, tool = self.verdict.reading, self._tool
-        placed = [reading.writes[write.id] for write in self._list_lost_on(group)]
-        lost = [write for _, write in placed]
-        renamed = self._find_new_names(lost)
-        is_passive = all(write.cause is Cause.WRONG_NODE for write in self._list_lost_on(group))
-        unsettled = ON_PASSIVE_NODE if is_passive else UNSETTLED
-
-        if barrier := self.barriers.to_enclose(group):
+        """The checkpoint removed before the lines and added after them."""
+        if barrier := NAME_CLASH if has_name_clash(self.run.text) else self.barriers.to_enclose(group):
             yield FixCandidate("", "", tuple(group), barrier=barrier)
             return
 
-        if not copied:
-            yield from self._propose_removal_by_edit(group)
+        lost, lines = self._list_lost_on(group), tuple(range(group[0], group[-1] + 1))
+        is_passive = all(write.cause is Cause.WRONG_NODE for write in lost)
+        for removal in self._list_removals(group, copied):
+            resource, key = removal.resource, removal.key
+            subject = "the checkpoint of the edited key" if removal.per_edit else f"the checkpoint of {resource}"
+            barrier = _explain_machine_wide(self._list_checkpoints(group[0]) if removal.per_edit else [key])
+            if is_unsettled(self.scenario, key) and not removal.per_edit:
+                subject = "the checkpoint (found with Get-ClusterCheckpoint)"
+                if self._is_typed(group) or (is_passive and not copied):
+                    barrier = ON_PASSIVE_NODE if is_passive else UNSETTLED
+                removal = removal._replace(resource="", features=removal.features | {"lookup"})
+
+            for text, has_copy, untested in self._enclose(group, resource, removal):
+                if has_copy and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key)):
+                    continue
+                copy = ", copy the edit in case the role has moved," if has_copy else ""
+                summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
+                summary += "; a failed resource is stopped meanwhile" if "pause" in removal.features else ""
+                yield FixCandidate(text, summary, lines, barrier=barrier, is_untested=untested)
+
+    def _list_removals(self, group: Sequence[int], copied: Sequence[Write]) -> Iterator[Removal]:
+        """Each checkpoint that reverts an edit of these lines."""
+        has_cmdlets, is_powershell = self._tool.profile == "wsfc", self.procedure.shell == "powershell"
+        features = frozenset(["cmdlets" if has_cmdlets else "program"])
+        # A line may edit another role's key in each round of a loop. Only that round's checkpoint is removed.
+        if is_powershell and not copied and len(keys := self._list_checkpoints(group[0])) > 1:
+            yield Removal("", keys[0], features | {"lookup"}, per_edit=True)
+
+        meets_restarts = any(self.rollbacks[line].meets_restarts for line in group if line in self.rollbacks)
+        if meets_restarts and is_powershell and has_cmdlets:
+            features |= {"pause"}
+        placed = [self.verdict.reading.writes[write.id] for write in self._list_lost_on(group)]
         for resource, key in dict.fromkeys(self._list_obstacles(placed)):
-            # The alternatives for what is added back: the same key, the new names, or both.
-            keys_to_add = [[key]]
-            if renamed and any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost):
-                keys_to_add += [renamed, [key, *renamed]]
-            for keys in keys_to_add:
-                commands = CheckpointCommands(tool.remove(resource, key), [tool.add(resource, new) for new in keys])
-                subject, barrier = f"the checkpoint of {resource}", _explain_machine_wide(keys)
-                if is_unsettled(self.scenario, key):
-                    if self.procedure.prose or keys != [key] or (is_passive and not copied):
-                        barrier = unsettled
-                    else:
-                        commands = look_up_holder(key, tool, self.procedure.shell)
-                        subject = "the checkpoint (found with Get-ClusterCheckpoint)"
-                if any(self.rollbacks[line].meets_restarts for line in group if line in self.rollbacks):
-                    commands = pause_restarts(commands, resource, self.procedure.shell)
-                covered = [write for write in copied if physical(key).covers(write.key)]
-                if enclosed := self._enclose(group, commands, covered):
-                    text, added, untested = enclosed
-                    if not untested and self._follows_lost_edit(group, resource):
-                        continue
-                    has_copy = len(added) > len(commands.extras)
-                    if has_copy and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key)):
-                        continue
-                    everywhere = ", make the edit on every node," if covered else ""
-                    summary = f"remove {subject} before {{lines}}{everywhere} and add it back afterward"
-                    summary += "; a failed resource is stopped meanwhile" if commands.after else ""
-                    lines = tuple(range(group[0], group[-1] + 1))
-                    yield FixCandidate(text, summary, lines, barrier=barrier, added=tuple(added), is_untested=untested)
+            yield Removal(resource, key, features, [write for write in copied if physical(key).covers(write.key)])
 
-    def _follows_lost_edit(self, group: Sequence[int], resource: str) -> bool:
-        """Whether a script loses an earlier edit during the same stop, which must get its own removal first.
-
-        Adding the checkpoint after these lines would save that edit too, but not if their removal fails.
-        """
-        if self.procedure.prose:
-            return False
-        own = self._list_lost_on(group)[0]
-        earlier = (write for write in self.lost[: self.lost.index(own)] if resource in self._list_holders(write))
-        lines = (find_write_line(write) for write in earlier if write.cause is Cause.OFFLINE_EDIT)
-        return any(line < group[0] and not self.barriers.changes_cluster(range(line, group[0])) for line in lines)
+    def _list_checkpoints(self, line: int) -> list[KeyPath]:
+        """The checkpointed keys that a line edits."""
+        reading = self.verdict.reading
+        writes = (reading.writes[write.id][1] for write in self.verdict.writes if find_write_line(write) == line)
+        return list(dict.fromkeys(span.key for write in writes for span in reading.covering(write.key)))
 
     def _list_obstacles(self, placed: Sequence[tuple[int, Write]]) -> Iterator[tuple[str, KeyPath]]:
         """The checkpoints of these writes' keys, unless the procedure already removes them around the write."""
@@ -501,19 +481,6 @@ class FixCandidates:
             is_enclosed = not any(span.at(at) for span in covering) and any(span.first > at for span in covering)
             if not is_enclosed:
                 yield from ((span.resource, span.key) for span in covering)
-
-    def _propose_removal_by_edit(self, group: Sequence[int]) -> Iterator[FixCandidate]:
-        """For a line that edits another role's key in each round of a loop: only that round's checkpoint is removed."""
-        reading = self.verdict.reading
-        writes = (reading.writes[write.id][1] for write in self.verdict.writes if find_write_line(write) == group[0])
-        keys = list(dict.fromkeys(span.key for write in writes for span in reading.covering(write.key)))
-        commands = look_up_by_edit(self.barriers, group[0]) if len(keys) > 1 else None
-        if commands and (enclosed := self._enclose(group, commands, ())):
-            text, added, untested = enclosed
-            summary = "remove the checkpoint of the edited key before {lines} and add it back afterward"
-            lines = tuple(range(group[0], group[-1] + 1))
-            barrier = _explain_machine_wide(keys)
-            yield FixCandidate(text, summary, lines, barrier=barrier, added=tuple(added), is_untested=untested)
 
     def _find_new_names(self, lost: Sequence[Write]) -> list[KeyPath]:
         """A rename deletes the checkpointed key. Its new name is an uncovered key that the same command writes."""
@@ -546,12 +513,25 @@ class FixCandidates:
         edits = (edit for edit in self.run.edits if edit.line - 1 in group)
         return not self._is_on_owner(group) and any(writes_node_data(edit, self.barriers, key) for edit in edits)
 
-    def _enclose(self, group: Sequence[int], commands: CheckpointCommands, copied: Sequence[Write]) -> Enclosed | None:
-        if self.procedure.prose:
-            text = self.procedure.insert_around(group, commands.remove, *commands.adds)
-            return None if text is None or copied else Enclosed(text, [])
-        enclose = enclose_batch_lines if self.procedure.shell == "cmd" else enclose_statements
-        return enclose(self.barriers, group, commands, copied)
+    def _is_typed(self, group: Sequence[int]) -> bool:
+        """Whether a person types these lines, in a ticket or a remote session, where they can call no routine."""
+        tree = self.procedure.tree
+        return self.procedure.prose or any(map(tree.is_in_session, tree.on_line(group[0])))
+
+    def _enclose(self, group: Sequence[int], resource: str, removal: Removal) -> Iterator[Enclosed]:
+        """The texts that remove a checkpoint around these lines. That of a renamed key may get the new name."""
+        key, tool, procedure = removal.key, self._tool, self.procedure
+        if not self._is_typed(group):
+            enclose = enclose_batch_lines if procedure.shell == "cmd" else enclose_statements
+            yield from filter(None, [enclose(self.barriers, group, removal)])
+        elif not (removal.copied or removal.per_edit):
+            lost = [self.verdict.reading.writes[write.id][1] for write in self._list_lost_on(group)]
+            is_deleted = any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost)
+            renamed = self._find_new_names(lost) if is_deleted else []
+            for keys in ([key], renamed, [key, *renamed]) if renamed else ([key],):
+                adds = (tool.add(resource, new) for new in keys)
+                if text := procedure.insert_around(group, tool.remove(resource, key), *adds):
+                    yield Enclosed(text, is_untested=not procedure.prose)
 
 
 def _explain_machine_wide(keys: Sequence[KeyPath]) -> str:

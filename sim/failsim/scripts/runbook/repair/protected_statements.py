@@ -18,6 +18,7 @@ from failsim.commands.transcript import SESSION, SESSION_END
 from failsim.scripts.batch import parser as batch
 from failsim.scripts.batch.command_sites import classify_site, index_sites
 from failsim.scripts.runbook.repair.batch_exits import Ending, get_ending, get_exit_code
+from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.repair.equivalence import COMPUTING, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.harmless_code import is_harmless_node, is_harmless_program
 from failsim.scripts.runbook.repair.retarget import find_first_named_node
@@ -58,10 +59,6 @@ _SCRIPT_FILE = re.compile(r"\.(?:ps1|cmd|bat|vbs)\b", re.IGNORECASE)
 
 _CHANGES_ITEM = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg|\.setvalue")
 _ERROR_EXIT = re.compile(r"\bexit\s+(?:/b\s+)?-?[1-9]", re.IGNORECASE)
-_LOOPS = ast.ForEach, ast.For, ast.While, ast.Do, ast.Switch
-
-_FIX_FLAGS = {"checkpoint_error", "checkpoint_failed", "edit_failed"}
-"""The variables that an earlier fix adds to a batch file. They record failures, and hold no data of a node."""
 
 _PRECAUTION = re.compile(
     r"\b(?:if|unless|only|confirm\w*|approv\w*|ask|check\w*(?<!checkpoint)|verif\w*|make\s+sure|ensure|go-ahead|abort"
@@ -150,6 +147,7 @@ class FixBarriers:
         self.procedure, self.lines, self.run = procedure, procedure.lines, run
         self.edits = {edit.line - 1 for edit in run.edits}
         self.code, self.tree, self.nodes = procedure.code, procedure.tree, run.verdict.begin.nodes
+        self.inserted = find_inserted_lines(run.text)
 
     def to_move(self, moved: Collection[int], passed: Collection[int], *, is_edit: bool = True) -> str:
         """Why the `moved` lines cannot go above the `passed` ones. They are edits, or else cluster commands."""
@@ -162,13 +160,11 @@ class FixBarriers:
             blocking += self._precautions(passed)
         else:
             blocking += [line for line in passed if not self._runs_only(line, may_pass)]
-            blocking += [
-                line for line in moved if not self._runs_only(line, may_move, (*_JUMPS, "echo", "start", "pause"))
-            ]
+            for line in moved:  # they may skip the stop only after an error
+                exits = ["exit"] if _ERROR_EXIT.search(self.code[line]) else []
+                blocking += () if self._runs_only(line, may_move, ("throw", "echo", *exits)) else [line]
             if is_edit:
                 blocking += self._list_unrecognized(passed, moved) + self._list_file_changes(moved)
-                if passed and self._has_other_step(moved):
-                    blocking.append(min(passed))
             if passed and any(map(self._reads_state, self.with_routines(moved))):  # the stop may change that state
                 blocking.append(min(passed))
             for lines in (moved, passed):  # another command would come before each of them
@@ -212,19 +208,11 @@ class FixBarriers:
         return ""
 
     def to_enclose(self, group: Sequence[int]) -> str:
-        """Why these lines cannot run without the checkpoint: lines among or around them do more than edit."""
-        inside = range(group[0], group[-1] + 1)
-        between = [line for line in inside if line not in group]
-        blocking: list[int] = []
-        if self.procedure.shell == "powershell":
-            around = (line for line in self.procedure.span(group) or () if line not in inside)
-            blocking += (line for line in around if not self._runs_only(line, EDITS, (*_JUMPS, *_LISTS)))
-            blocking += (line for line in between if self.may_change_cluster([line]))
-        elif self.procedure.shell == "cmd":
-            blocking += (line for line in between if not self.only_edits(line))
-        if not blocking:
-            return ""
-        return f"the checkpoint would also be missing during {quote_line(self.lines[min(blocking)])}"
+        """Why these lines of a batch file cannot run without the checkpoint: a line among them does more than edit."""
+        for line in range(group[0], group[-1]) if self.procedure.shell == "cmd" else ():
+            if line not in group and not self._runs_only(line, EDITS, ("echo",)):
+                return f"the checkpoint would also be missing during {quote_line(self.lines[line])}"
+        return ""
 
     def is_repeated(self, lines: Collection[int]) -> bool:
         """Whether one of these lines makes more than one edit in the run."""
@@ -252,10 +240,6 @@ class FixBarriers:
                 return True
         return False
 
-    def only_edits(self, line: int) -> bool:
-        """Whether a line of a batch file does nothing but edit and print."""
-        return self._runs_only(line, EDITS, ("echo",))
-
     def uses_tool(self, line: int) -> bool:
         """Whether a line makes its edit through a product's tool, and not in the registry itself."""
         names = (name for at in self.with_routines([line]) for name in self._commands.get(at, ()))
@@ -281,7 +265,7 @@ class FixBarriers:
     def find_sources(self, names: Collection[str]) -> list[int]:
         """The lines that set these variables, directly or through other variables and functions."""
         sources: set[int] = set()
-        while names := set(names) - _FIX_FLAGS:
+        while names:
             setters = {at for name in names for line in self._setters.get(name, ()) for at in self._statement(line)}
             more = self.with_routines(setters) - sources
             sources |= more
@@ -291,7 +275,7 @@ class FixBarriers:
     def find_inputs(self, line: int) -> list[int]:
         """The lines that decide what a line does: its statement, callers, conditions, earlier guards and variables."""
         starts = [line, *self.procedure.callers(line)]
-        starts += [at for at in range(max(starts)) if self.jumps(at)]
+        starts += [at for at in range(max(starts)) if self.jumps(at) and at not in self.inserted]
         own = {at for start in starts for at in (*self._statement(start), *self.procedure.openings(start))}
         own = self.with_routines(own)
         sources = self.find_sources(self.list_used(own))
@@ -342,18 +326,6 @@ class FixBarriers:
             for name in self._list_assigned(line, (ast.Parameter,)):
                 setters[name] += self.procedure.callers(line)
         return setters
-
-    def is_nested(self, line: int) -> bool:
-        """Whether a line of a batch file is inside parentheses."""
-        # Parentheses do not count in strings or after `^`.
-        bare = re.sub(r'"[^"\n]*"|\^.', "", "\n".join(self.code[:line]))
-        depth = 0
-        for character in bare:
-            if character == "(":
-                depth += 1
-            elif character == ")" and depth:
-                depth -= 1
-        return depth > 0
 
     @staticmethod
     def runs_through(lines: Sequence[str]) -> bool:
@@ -460,34 +432,6 @@ class FixBarriers:
                         found.append(at)
         return found
 
-    def _has_other_step(self, moved: Collection[int]) -> bool:
-        """Whether moved lines may start a program, or pause or skip the stop although nothing has failed."""
-        reached = self.with_routines(moved)
-        for at in reached:
-            names = set(self._commands.get(at, ()))
-            if "start" in names and not re.search(r"(?i)\bstart\s[^&|)]*\breg(?:edit)?\b", self.code[at]):
-                return True
-            context = "\n".join(self.code[line] for line in (*self.procedure.openings(at), at) if line in reached)
-            if "||" in context or _STATUS.search(context) or _ERROR_EXIT.search(self.code[at]):
-                continue
-            if self.procedure.shell == "powershell":
-                if any(self._leaves(node, reached) for node in self.tree.on_line(at)):
-                    return True
-            elif names & {"pause", "goto", "exit"} or ("end" in names and at in moved):
-                return True
-        return False
-
-    def _leaves(self, node: ast.Node, lines: Collection[int]) -> bool:
-        """Whether a node jumps out of these lines of PowerShell, other than from an error handler."""
-        around = [outer for outer in self.tree.climb(node) if self.tree.line_of(outer) in lines]
-        if any(map(self.tree.is_handler, around)):
-            return False
-        if isinstance(node, ast.Return):
-            return not any(isinstance(outer, ast.Function | ast.ScriptBlock) for outer in around)
-        if isinstance(node, ast.Break | ast.Continue):
-            return not any(isinstance(outer, _LOOPS) for outer in around)
-        return isinstance(node, ast.Exit)
-
     def _is_used(self, names: Collection[str], lines: Collection[int]) -> bool:
         """Whether these lines use one of the variables. Every command uses one such as `$ErrorActionPreference`."""
         if any(name.endswith(("preference", "parametervalues")) for name in names):
@@ -551,7 +495,8 @@ class FixBarriers:
                 stops = index_sites(tuple(self.lines)).stops  # the routine continues below `if ... goto :eof`
                 ends = (stop - 1 for stop in sorted(stops) if stop > line and "end" in self._commands.get(stop - 1, ()))
                 routines[label[1].lower()] = set(range(line, next(ends, len(self.lines) - 1) + 1))
-        return routines
+        # The routine of an earlier fix has no effect that the script depends on.
+        return {name: lines.difference(self.inserted) for name, lines in routines.items()}
 
     @cached_property
     def _commands(self) -> dict[int, list[str]]:

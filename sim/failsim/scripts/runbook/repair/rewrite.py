@@ -125,12 +125,6 @@ class ProcedureEditor:
         text = self._move_parts(block, taken, destination)
         return LineMove(text, _list_lines(block, taken), _list_lines(block, passed))
 
-    def span(self, lines: Sequence[int]) -> range | None:
-        """The lines of the statements that hold these, in their smallest common block; None if there are none."""
-        block = enclosing_block(self.root, lines)
-        places = sorted(_find_place(block, line) for line in lines)
-        return None if _NO_PLACE in places else range(block[places[0]].first, block[places[-1]].after)
-
     def insert_around(self, lines: Sequence[int], first: str | None, *last: str) -> str | None:
         """Insert `first` before these lines and `last` after them; return None if that is not possible."""
         block = enclosing_block(self.root, lines)

@@ -1,19 +1,17 @@
-"""Rewrites of single statements for `--fix`: run on another node, wrapped in checkpoint commands, or made conditional.
+"""Rewrites of single statements for `--fix`: run on another node, or made conditional.
 
-Sources:  about_Remote_Variables (`$using:`), about_Preference_Variables (`$WhatIfPreference` is local to a session),
-          KB 912397 (remove the checkpoint, edit, add it again).
+Sources:  about_Remote_Variables (`$using:`), about_Preference_Variables (`$WhatIfPreference` is local to a session).
 """
 
 from collections.abc import Sequence
 
 from failsim.commands.hints import PROMPT
-from failsim.scripts.runbook.repair.batch_exits import SET_FLAG
+from failsim.files.text import get_indent
 from failsim.scripts.runbook.repair.protected_statements import is_comment, reads_earlier_status
 from failsim.scripts.runbook.repair.retarget import REMOTING_COMMAND, retarget_reg
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.scripts.runbook.repair.script_tree import get_name, split_words
 from failsim.syntax import lazy_re as re
-from failsim.syntax.code_text import blank_prose
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
@@ -55,14 +53,9 @@ _LONE_REG = re.compile_nocase(r"\s*@?reg\b(?:[^&|^]|(?<=>)&)*")
 
 _NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")  # `$edit = {`
 _SESSION = re.compile_nocase(r"-Session\s+")
-WHAT_IF = re.compile_nocase(r"-WhatIf:\s*(\$[\w:.]+|\$?\([^()\n]+\))")  # `$DryRun` or `(-not $Apply)`
-CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<operator>\|\||&&)\s*(?P<rest>.*)")
-"""A batch line split at its first unquoted `||` or `&&`, as in `reg add ... || exit /b 1`."""
 
-FAILED_FLAG = "$script:checkpointFailed"
-EDIT_SKIPPED = "The edit is skipped because the checkpoint was not removed"
-NOT_ADDED = "The checkpoint was not added."
-IF_REMOVED = "if not defined CHECKPOINT_ERROR "
+MAX_WIDTH = 120
+"""The most characters in an added line, unless the script's own names make it longer."""
 
 
 def _find_command(text: str, line: int, names: re.Pattern[str]) -> ast.Command | None:
@@ -104,8 +97,8 @@ def run_on_nodes(
         if keep:
             rewritten = f"{text}\n{_without_step_number(rewritten)}"
         is_alone = procedure.shell == "cmd" and _LONE_REG.fullmatch(text)
-        if is_alone and find_status_check(procedure, line) is not None:  # the check must see a failure on any node
-            rewritten = re.sub(r"\s*\n\s*@?", " && ", rewritten)
+        if is_alone and _is_status_tested(procedure, line):  # the check must see a failure on any node
+            rewritten = re.sub(r"(\n\s*@?)", r"\1if not errorlevel 1 ", rewritten)
         return {line: rewritten}
 
     if REMOTING_COMMAND.search(code) or remote:
@@ -129,12 +122,10 @@ def run_on_nodes(
     return {line: f"{text}\n{_without_step_number(rewritten)}" if keep else rewritten}
 
 
-def find_status_check(procedure: ProcedureEditor, line: int) -> int | None:
-    """The next line of code, if it tests whether this line has failed."""
-    for at, text in enumerate(procedure.code[line + 1 :], line + 1):
-        if text.strip() and not is_comment(text):
-            return at if reads_earlier_status([text]) else None
-    return None
+def _is_status_tested(procedure: ProcedureEditor, line: int) -> bool:
+    """Whether the next line of code tests whether this line has failed."""
+    below = [text for text in procedure.code[line + 1 :] if text.strip() and not is_comment(text)]
+    return reads_earlier_status(below[:1])
 
 
 def _retarget_call(procedure: ProcedureEditor, line: int, nodes: Sequence[str], *, keep: bool) -> dict[int, str] | None:
@@ -205,11 +196,12 @@ def _wrap_in_invoke_command(text: str, line: int, nodes: Sequence[str], *, keep:
     edit, assignments = _prepare_for_remoting(text, command, line)
     if script and "-whatif" not in edit.lower():
         edit += " -WhatIf:$using:WhatIfPreference"
-    call = f"Invoke-Command -ComputerName {_format_nodes(nodes)} {{ {edit} }}"
+    start, end = _find_bounds(text, command)
+    opening = f"Invoke-Command -ComputerName {_format_nodes(nodes)}"
+    call = _write_block(opening, edit, text[:start].rpartition("\n")[2]) if script else f"{opening} {{ {edit} }}"
     if re.search(r"-(?:ErrorAction|ea)[\s:]+['\"]?Stop\b", edit, re.IGNORECASE):  # inside, it only ends the block
         call += " -ErrorAction Stop"
 
-    start, end = _find_bounds(text, command)
     if not get_name(command).endswith("property") and not _STATEMENT_START.search(text, 0, start):
         return None  # a key that comes back from another node has no methods
     if not (assignments or keep):
@@ -260,7 +252,7 @@ def guard_new_item(procedure: ProcedureEditor, line: int) -> str | None:
     text = procedure.lines[line]
     command = re.search(r"(?<![\w-])(?:New-Item|ni)\s[^`]*", text, re.IGNORECASE)
     if command and (guarded := _guard_in_script(command[0], 0)):
-        return procedure.replace_lines({line: text.replace(command[0], guarded)})
+        return procedure.replace_lines({line: text.replace(command[0], re.sub(r"\n *", " ", guarded))})
     return None
 
 
@@ -275,7 +267,7 @@ def _guard_in_script(text: str, line: int) -> str | None:
     rest = re.compile_nocase(r"(?:\s*\|\s*Out-Null|\s*>\s*\$null)?(?=[ \t]*(?:[\n;}#]|\Z))").match(text, end)
     if statement and rest is not None:
         start, end = statement.start(1), rest.end()
-        guarded = f"if (-not (Test-Path {path})) {{ {text[start:end]} }}"
+        guarded = _write_block(f"if (-not (Test-Path {path}))", text[start:end], text[:start].rpartition("\n")[2])
     else:  # the script uses the key that the command returns
         guarded = f"$(if (Test-Path {path}) {{ Get-Item {path} }} else {{ {text[start:end]} }})"
     return text[:start] + guarded + text[end:]
@@ -301,158 +293,21 @@ def _find_created_key(words: Sequence[str]) -> str | None:
     return f"(Join-Path {given['path']} {given['name']})" if "name" in given else given["path"]
 
 
-def skip_in_dry_run(command: str, *, only_if: str = "") -> str:
+def skip_in_dry_run(command: str, indent: str) -> str:
     """A checkpoint command that returns nothing and is skipped in a dry run (the cmdlet to add has no `-WhatIf`)."""
-    condition = f"{only_if} -and -not $WhatIfPreference" if only_if else "-not $WhatIfPreference"
-    return f"if ({condition}) {{ {_without_result(command)} }}"
+    # The output of cluster.exe is shown, because it can be an error message.
+    output = "Out-Host" if command.startswith("cluster") else "Out-Null"
+    return _write_block("if (-not $WhatIfPreference)", f"{command} | {output}", indent)
 
 
-def _without_result(command: str) -> str:
-    """Keep a command's output out of the pipeline. That of cluster.exe is shown, because it can be an error message."""
-    return f"{command} | {'Out-Host' if command.startswith('cluster') else 'Out-Null'}"
-
-
-def write_add(command: str, *, is_tested: bool) -> str:
-    """A PowerShell statement without output that adds a checkpoint. `is_tested`: a failure sets `FAILED_FLAG`."""
-    if not is_tested:
-        return _without_result(command)
-    if command.startswith("cluster"):
-        return f"{_without_result(command)}; if ($LASTEXITCODE) {{ {_report(NOT_ADDED)} }}"
-    return f"try {{ {command} -ErrorAction Stop | Out-Null }} catch {{ {_report(f'{NOT_ADDED} $_')} }}"
-
-
-def wrap_in_try(
-    lines: Sequence[str],
-    indent: str,
-    remove: str,
-    adds: Sequence[str],
-    copies: Sequence[str] = (),
-    *,
-    before: Sequence[str] = (),
-    after: Sequence[str] = (),
-    error: str = "",
-    skips_all: bool = False,
-) -> list[str]:
-    """PowerShell statements without their checkpoint, which is added back on every exit path.
-
-    `adds`: statements without output, as `write_add` returns them.
-    `before`, `after`: the lines above the removal and below the add.
-    `error`: the variable that records a failed removal. The script then continues, so that it still starts the role.
-    `skips_all`: that failure skips the statements. Otherwise, their edits must test the variable themselves.
-    """
-    code = blank_prose("\n".join(lines), "powershell")
-    switches = (each for each in WHAT_IF.finditer(code) if not each[1].lower().endswith(("$false", "whatifpreference")))
-    own_switch = next(switches, None)
-    dry = "$WhatIfPreference"
-    if own_switch:
-        dry = f"({dry} -or {re.sub('(?i)using:', '', own_switch[1])})"
-
-    is_program = remove.startswith("cluster")
-    add = "; ".join(adds)
-    if is_program:  # cluster.exe would overwrite the edit's exit code
-        add = f"$editExitCode = $LASTEXITCODE; {add}; $global:LASTEXITCODE = $editExitCode"
-
-    # Indenting would change a string that spans several lines.
-    has_long_string = any(line.count('"') % 2 or line.count("'") % 2 for line in lines)
-    margin = " " * (8 if skips_all else 4)
-    body = [line if has_long_string or not line.strip() else margin + line for line in lines]
-    if copies:  # their errors are reported, but do not prevent the restart
-        guarded = ["try {", *_indent(copies), "} catch { Write-Error $_ -ErrorAction Continue }"]
-        opening = f"if (-not {dry}) {{  # The role can move, so copy the edit to every node."
-        body += [f"{indent}    {line}" for line in (opening, *_indent(guarded), "}")]
-
-    removal = _without_result(remove)
-    if error and is_program:
-        removal += f"; if ($LASTEXITCODE) {{ {error} = 'cluster.exe failed' }}"
-    elif error:
-        removal = f"try {{ {removal} }} catch {{ {error} = $_ }}"
-
-    # The other added lines follow the script's own dry-run switch too.
-    before, after = ([line.replace("$WhatIfPreference", dry) for line in part] for part in (before, after))
-    head = [*before, *([f"{error} = $null"] if error else []), f"if (-not {dry}) {{ {removal} }}"]
-    skips_add = f"({dry} -or {error})" if error and not skips_all else dry
-    opening, tail = "try {", ["} finally {", f"    if (-not {skips_add}) {{ {add} }}", *_indent(after), "}"]
-    report = _report(f"{EDIT_SKIPPED}: {error}")
-    if re.search(r"(?i)\breg(?:\.exe)?\s+(?:add|delete|import)\s", code) and not REMOTING_COMMAND.search(code):
-        report = f"$global:LASTEXITCODE = 1; {report}"  # otherwise it is not set, or is that of an earlier program
-    if skips_all:
-        head += f"if ({error}) {{", f"    {report}", "} else {"
-        opening, tail = f"    {opening}", [*_indent(tail), "}"]
-    elif error:
-        head.append(f"if ({error}) {{ {report} }}")
-
-    above, below = ([indent + line for line in part] for part in (head, tail))  # `body` has its indentation already
-    return [*above, indent + opening, *body, *below]
-
-
-def _indent(lines: Sequence[str]) -> list[str]:
-    return [f"    {line}" for line in lines]
-
-
-def _report(message: str) -> str:
-    """PowerShell that reports a failed checkpoint command. It continues, whatever the script's error preference."""
-    return f'{FAILED_FLAG} = $true; Write-Error "{message}" -ErrorAction Continue'
-
-
-def wrap_batch_lines(
-    lines: Sequence[str],
-    indent: str,
-    remove: str,
-    adds: Sequence[str],
-    copies: Sequence[str] = (),
-    *,
-    nested: bool,
-    is_tested: bool = False,
-    fails_anyway: bool = False,
-    is_discarded: bool = False,
-    is_skippable: bool = False,
-) -> list[str] | None:
-    """Batch lines without their checkpoint, keeping their ERRORLEVEL. What follows `||` or `&&` runs after the add.
-
-    `nested`: they are in parentheses, where `%ERRORLEVEL%` is expanded too early. `reg` only returns 0 or 1.
-    `is_tested`: the script tests their result. `fails_anyway`: it ends with an error, whatever that result is.
-    `is_discarded`: the next command replaces that result. `is_skippable`: a failed removal skips them.
-    None: the last line cannot be split without changing what it does.
-    """
-    chained = CHAINED.fullmatch(lines[-1])
-    edits = list(lines)
-    if chained:
-        is_loop = re.match(r"\s*@?for\b", lines[-1], re.IGNORECASE)
-        is_longer_chain = re.match(r"[^(].*[&|]|\(.*\)\s*[&|]", chained["rest"])
-        if is_loop or ((nested or copies) and is_longer_chain):
-            return None
-        # An `if` covers its whole line. On a line of its own, the rest would also run when the condition is false.
-        if re.match(r"(?i)\s*@?if\b", lines[-1]) and (chained["operator"] == "&&" or is_longer_chain):
-            return None
-        edits[-1] = chained["edit"]
-
-    # `cmd /c exit N` restores the ERRORLEVEL of the edit, or reports that an added command has failed.
-    add, report = " && ".join(adds), f"echo {NOT_ADDED} 1>&2 & {SET_FLAG}"
-    if is_skippable and not is_tested:
-        add = f"{IF_REMOVED}{add} || ({report})"
-    if nested or copies:
-        record = "" if fails_anyway else ' || set "EDIT_FAILED=1"'  # this also skips the remaining nodes
-        after = [
-            'if errorlevel 1 (set "EDIT_FAILED=1") else (set "EDIT_FAILED=")',
-            *(f"if not defined EDIT_FAILED {copy}{record}" for copy in copies),
-            add if not is_tested else f'{add} || ({report} & set "EDIT_FAILED=1")',
-            "if defined EDIT_FAILED cmd /c exit 1",
-        ]
-        if chained:
-            test = "if not errorlevel 1" if chained["operator"] == "&&" else "if errorlevel 1"
-            after.append(f"{test} {chained['rest']}")
-    elif is_discarded and not is_tested:
-        after = [add]
-    elif not is_tested:
-        after = ['set "EDIT_ERRORLEVEL=%ERRORLEVEL%"', add, "if not %EDIT_ERRORLEVEL%==0 cmd /c exit %EDIT_ERRORLEVEL%"]
-    else:
-        tail = f" {chained['operator']} {chained['rest']}" if chained else ""
-        after = [
-            'set "EDIT_ERRORLEVEL=%ERRORLEVEL%"',
-            f'{add} || ({report} & set "EDIT_ERRORLEVEL=1")',
-            f"cmd /c exit %EDIT_ERRORLEVEL%{tail}",
-        ]
-    return [indent + remove, *edits, *(indent + line for line in after)]
+def _write_block(opening: str, code: str, head: str) -> str:
+    """A statement with a block, on several lines if it does not fit after `head`, the start of its line."""
+    if len(f"{head}{opening} {{ {code} }} -ErrorAction Stop") <= MAX_WIDTH:
+        return f"{opening} {{ {code} }}"
+    indent = get_indent(head)
+    if len(indent + code) > MAX_WIDTH - 4:
+        code = code.replace(" -WhatIf:$using:", f" `\n{indent}        -WhatIf:$using:")
+    return f"{opening} {{\n{indent}    {code}\n{indent}}}"
 
 
 def enable_what_if(text: str) -> str | None:

@@ -61,9 +61,11 @@ class ScriptTree:
         parent = self._parents.get(id(node))
         return isinstance(parent, ast.Trap) or (isinstance(parent, ast.Try) and node not in parent.body)
 
-    def is_top_level(self, node: ast.Node) -> bool:
-        """Whether a node is a statement of the script itself, other than a definition."""
-        return self._parents.get(id(node)) is self.nodes[0] and not self.list_uses(node)
+    def is_in_session(self, node: ast.Node) -> bool:
+        """Whether a pasted command follows `Enter-PSSession`. Its functions and its `exit` belong to that session."""
+        switches = (each for each in self.nodes if get_name(each) in ("enter-pssession", "exit-pssession", "exit"))
+        latest = max((each for each in switches if each.at < node.at), key=lambda each: each.at, default=None)
+        return latest is not None and get_name(latest) == "enter-pssession"
 
     def find_statements(self, nodes: Sequence[ast.Node]) -> tuple[ast.Nodes, ast.Nodes]:
         """The consecutive statements that hold these nodes in their smallest common block, and the rest of it."""
@@ -115,6 +117,10 @@ def get_name(node: ast.Node) -> str:
         case ast.Throw() | ast.Exit() | ast.Return() | ast.Break() | ast.Continue() | ast.Trap() | ast.Function():
             return type(node).__name__.lower()
     return ""
+
+
+def is_remote_call(node: ast.Node) -> bool:
+    return get_name(node) == "invoke-command"
 
 
 def list_assigned(node: ast.Node) -> list[str]:

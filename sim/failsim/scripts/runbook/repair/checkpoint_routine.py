@@ -1,0 +1,131 @@
+"""The one function, or batch subroutine, that `--fix` inserts to make a change without its checkpoint.
+
+It removes the checkpoint before the change and adds it back afterward, which saves the owner node's key. If one of its
+commands fails, it reports that, sets a flag and continues. So the change, the rollback and the start of the role run as
+in the original script, which then exits with code 1. It tries to add the checkpoint even after a failed removal,
+because an earlier error may have left the checkpoint removed.
+
+A template has optional parts, written `<feature:text>`. A script gets only the features that its calls need:
+
+cmdlets, program  the FailoverClusters module, or cluster.exe
+lookup            the resource that holds the checkpoint is not known
+switch            the change has a dry-run switch of its own
+pause             the cluster may still be restarting a resource. Without a checkpoint, nothing is restored after a
+                  failover, so the new owner node's outdated copy would become the checkpoint.
+copy, deletion    a role that has failed to start may have moved away from the node that a rollback edits
+
+Sources:  KB 912397 (remove the checkpoint, edit, add it again), about_Scopes,
+          KB 316772 (an open key prevents a restore).
+"""
+
+from collections.abc import Collection
+
+from failsim.syntax import lazy_re as re
+
+FUNCTION_NAME = "Invoke-WithoutCheckpoint"
+FAILED_FLAG = "$script:checkpointFailed"
+
+FUNCTION = r"""$script:checkpointFailed = $false
+# Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this function removes the checkpoint
+# during a change (KB 912397). If one of its own commands fails, the script continues, and then exits with code 1.
+function Invoke-WithoutCheckpoint {
+    param($Holder, $HeldKey, $ChangeBlock<switch:, $AsDryRun><pause:, [switch]$StopFailed><copy:, $CopyValues, $CopyFrom = $env:COMPUTERNAME>)
+    $isLiveRun = -not $WhatIfPreference<switch: -and -not $AsDryRun><pause:
+    $failedResources = @()>
+    try {<lookup:
+        if (-not $Holder) {  # Find the checkpoint that covers the key.
+            $covering = Get-ClusterCheckpoint -ErrorAction Stop | Where-Object { "$HeldKey\" -like "*:\$($_.Name)\*" }
+            if ($covering) { $Holder, $HeldKey = "$($covering.Resource)", $covering.Name } else { $isLiveRun = $false }
+        }><pause:
+        if ($isLiveRun -and $StopFailed) {  # A failing role must not move while it has no checkpoint.
+            try {
+                $roleResources = (Get-ClusterResource $Holder).OwnerGroup | Get-ClusterResource
+                $failedResources = @($roleResources | Where-Object { $_.State -notin 'Online', 'Offline' })
+                if ($failedResources) { $null = $failedResources | Stop-ClusterResource -ErrorAction Continue }
+            } catch { Write-Error $_ -ErrorAction Continue }
+        }><cmdlets:
+        if ($isLiveRun) { $null = Remove-ClusterCheckpoint $Holder -CheckpointName $HeldKey -Force -ErrorAction Stop }><program:
+        if ($isLiveRun) { cluster resource $Holder "/removecheckpoints:$HeldKey" | Out-Host }
+        if ($isLiveRun -and $LASTEXITCODE) { throw 'cluster.exe failed' }>
+    } catch { $script:checkpointFailed = $true; Write-Error "Checkpoint not removed: $_" -ErrorAction Continue }
+    try { . $ChangeBlock }
+    finally {<copy:
+        try {
+            if ($isLiveRun -and $CopyValues) {  # The role may have moved, so its owner node needs these values too.
+                $fromHive, $toHive = $CopyFrom, (Get-ClusterResource $Holder).OwnerNode.Name |
+                    ForEach-Object { [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $_) }
+                foreach ($valuePath in $CopyValues) {
+                    $subkeyPath, $leafName = "$HeldKey\$valuePath" -split '\\(?!.*\\)'
+                    $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
+                    $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames')><deletion:
+                    if ($null -eq $leafData) { $toKey.DeleteValue($leafName, $false) }><copy:
+                    if ($null -ne $leafData) { $toKey.SetValue($leafName, $leafData, $fromKey.GetValueKind($leafName)) }
+                    $fromKey.Close(); $toKey.Close()
+                }
+            }
+        } catch { $script:checkpointFailed = $true; Write-Error "Edit not copied: $_" -ErrorAction Continue }>
+        try {<cmdlets:
+            if ($isLiveRun) { $null = Add-ClusterCheckpoint $Holder -RegistryCheckpoint $HeldKey -ErrorAction Stop }><program:
+            if ($isLiveRun) {
+                $editExitCode = $LASTEXITCODE
+                cluster resource $Holder "/addcheckpoints:$HeldKey" | Out-Host
+                $addExitCode, $global:LASTEXITCODE = $LASTEXITCODE, $editExitCode
+                if ($addExitCode) { throw 'cluster.exe failed' }
+            }>
+        } catch { $script:checkpointFailed = $true; Write-Error "Checkpoint not added: $_" -ErrorAction Continue }<pause:
+        try { if ($failedResources) { $null = $failedResources | Start-ClusterResource -ErrorAction Continue } }
+        catch { Write-Error $_ -ErrorAction Continue }>
+    }
+}
+"""  # noqa: E501 - the tags are not printed
+"""The change can see the function's variables, so their names are ones that a script is unlikely to have."""
+
+SUBROUTINE = r"""set "CHECKPOINT_FAILED="
+rem Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this subroutine removes the
+rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.
+goto checkpoint_end
+:checkpoint
+if %1==add (set "EDIT_ERRORLEVEL=%ERRORLEVEL%") else (set "EDIT_ERRORLEVEL=0")
+set "HELD_BY=%~2"<lookup:
+set "HELD_QUERY=[string](Get-ClusterCheckpoint -CheckpointName '%~3').Resource"
+if %1%2==remove"" for /f "delims=" %%H in ('powershell -NoProfile -Command "%HELD_QUERY%"') do set "HELD_FOUND=%%H"
+if %2=="" set "HELD_BY=%HELD_FOUND%"><cmdlets:
+if %1==remove powershell -NoProfile -Command "Remove-ClusterCheckpoint '%HELD_BY%' -CheckpointName '%~3' -Force"
+if %1==add powershell -NoProfile -Command "Add-ClusterCheckpoint '%HELD_BY%' -RegistryCheckpoint '%~3'"><program:
+if %1==remove cluster resource "%HELD_BY%" /removecheckpoints:%3
+if %1==add cluster resource "%HELD_BY%" /addcheckpoints:%3>
+if not %ERRORLEVEL%==0 (echo ERROR: Cannot %1 the checkpoint. 1>&2 & set "CHECKPOINT_FAILED=1")
+exit /b %EDIT_ERRORLEVEL%
+:checkpoint_end
+"""
+"""Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
+
+_OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
+_INSERTED = re.compile(r"^.*\n(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)\n", re.MULTILINE)
+_OWN_NAME = re.compile_nocase(
+    r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From)|isLiveRun"
+    r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end)?\b"
+    r"|EDIT_ERRORLEVEL|CHECKPOINT_FAILED|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
+)
+"""The variables, functions and labels of the templates."""
+
+
+def find_inserted_lines(text: str) -> set[int]:
+    """The lines of the routine, and those of a batch file that copy an edit, from 0."""
+    if not (found := _INSERTED.search(text)):
+        return set()
+    copies = {at for at, line in enumerate(text.split("\n")) if "%%Z" in line}
+    return copies.union(range(*(text.count("\n", 0, at) for at in found.span())))
+
+
+def has_name_clash(text: str) -> bool:
+    """Whether a script that lacks the routine uses one of its names for something else."""
+    return bool(_OWN_NAME.search(text) and not _INSERTED.search(text))
+
+
+def insert_routine(text: str, at: int, template: str, features: Collection[str]) -> str:
+    """The text with the routine at an offset, or with further features in the one that it has."""
+    old = "".join(_INSERTED.findall(text)[:1])
+    routine = _OPTIONAL.sub(lambda part: part[2] if part[1] in features or part[2] in old else "", template)
+    return text.replace(old, routine) if old else f"{text[:at]}{routine}\n{text[at:]}"
