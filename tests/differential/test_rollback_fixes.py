@@ -9,10 +9,8 @@ from collections import Counter
 import pytest
 
 import failsim
-from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
-from failsim.registry import KeyPath
 from failsim.scripts.runbook.fix import find_correction
-from failsim.scripts.runbook.repair.checkpoint_removal import look_up_holder
+from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, insert_routine
 from failsim.scripts.runbook.result import Correction
 from tests.differential.equivalence import CHECKPOINTS, lost
 from tests.differential.generator import NAMES, Script
@@ -101,7 +99,7 @@ def test_the_change_and_its_rollback_are_corrected(words: str) -> None:
         before, after = run(text, failing), run(fix.text, failing)
         is_changed = any(effect.action == "set" and str(effect.data) != "80" for effect in after)
         assert not (is_changed and lost(after)), word  # otherwise the rollback only repeats the checkpoint's data
-        ignored = ("set", "offline", "read") if "$editedValue" in fix.text else ("set", "offline")  # a copy reads first
+        ignored = ("set", "offline", "read") if "-CopyValues" in fix.text else ("set", "offline")  # a copy reads first
         assert without(after, *ignored) == without(before, *ignored), word
         assert Counter(without(before, "set", "offline")) <= Counter(after), word  # no read is dropped
         assert values_at_starts(after) == values_at_starts(before), word
@@ -109,16 +107,14 @@ def test_the_change_and_its_rollback_are_corrected(words: str) -> None:
 
     # The added commands can fail too, once or every time. The resource must still be started.
     for verb, times in (("Remove", 1), ("Remove", 9), ("Add", 1), ("Add", 9)):
-        assert ends_online(run(fix.text, rf'{verb}-ClusterCheckpoint [^|]*"', times=times)), verb
+        assert ends_online(run(fix.text, rf"{verb}-ClusterCheckpoint .*HeldKey(?: -Force)?", times=times)), verb
 
 
 def test_a_guarded_start_never_runs_without_the_checkpoint() -> None:
     text = build("stop edit") + "\ntry {{ {start} }} catch {{ {undo}; {start} }}".format_map(STATEMENTS)
     fix = find_correction(text, lambda new: failsim.runbook("change.ps1", cluster(), text=new))
     assert fix.verdict.passed
-    verbs = re.findall(r"(Stop|Start|Remove|Add)-Cluster(?:Resource|Checkpoint)", fix.text)
-    assert verbs == ["Stop", "Start", "Stop", "Remove", "Add", "Start", "Start"]  # the fix pauses the cluster's retries
-    assert "make the edit on every node" in fix.summary[-1]
+    assert fix.text.count("} -StopFailed -CopyValues 'Port'") == 1  # the fix pauses the cluster's retries
 
 
 def correct(*lines: str) -> Correction:
@@ -139,7 +135,7 @@ def test_a_loop_over_values_is_enclosed_once() -> None:
         "throw }",
     )
     assert fix.verdict.passed, fix.refusal
-    assert fix.text.index("Remove-Cluster") < fix.text.index(loop) < fix.text.index("$editedValue")
+    assert fix.text.rindex("Invoke-WithoutCheckpoint") < fix.text.index(loop) < fix.text.index("-CopyValues")
     assert "SilentlyContinue" not in fix.text
 
 
@@ -162,7 +158,7 @@ def test_a_rollback_after_a_move_reaches_the_new_owner(backup: str, undo: str) -
         f"throw }} finally {{ {move} NODE1 }}",
     )
     assert fix.verdict.passed, fix.refusal
-    assert "every node" in fix.summary[-1]
+    assert "copy the edit" in fix.summary[-1]
 
 
 def test_stale_data_of_a_passive_node_is_not_copied() -> None:
@@ -172,7 +168,7 @@ def test_stale_data_of_a_passive_node_is_not_copied() -> None:
         save, "{edit}; {stop}\ntry {{ {start} }} catch {{".format_map(STATEMENTS), undo, STATEMENTS["start"], "throw }"
     )
     assert fix.refusal
-    assert "$editedValue" not in fix.text
+    assert "-CopyValues" not in fix.text
 
 
 @pytest.mark.slow
@@ -199,7 +195,7 @@ def test_a_former_owners_own_data_is_not_copied(data: str, is_copied: bool) -> N
         f"$data = {data}",
         f"Set-ItemProperty {PATH} Mode $data",
     )
-    assert (not fix.refusal, "every node" in fix.text) == (is_copied, is_copied), fix.text
+    assert (not fix.refusal, "-CopyValues" in fix.text) == (is_copied, is_copied), fix.text
 
 
 @pytest.mark.slow
@@ -221,14 +217,11 @@ Set-ItemProperty {PATH} Mode $mode"""
 @pytest.mark.slow
 def test_the_holder_is_found_in_real_powershell() -> None:
     require_pwsh()
-    key = KeyPath.parse(NAMES["subkey"])
-    remove, (add,), (lookup,), loop, *_ = look_up_holder(
-        key, CommandWriter.of("", "wsfc", powershell=True), "powershell"
-    )
-    rows = (("'Other'", "SOFTWARE"), (RESOURCE, NAMES["subkey"].upper()))
+    function = insert_routine("", 0, FUNCTION, {"cmdlets", "lookup"})
+    rows = (("'Other'", "SYSTEM"), (RESOURCE, NAMES["subkey"]))
     listed = "; ".join(f"[pscustomobject]@{{ Resource = {holder}; Name = '{name}' }}" for holder, name in rows)
     effects = run(
-        f"function Get-ClusterCheckpoint {{ {listed} }}\n{lookup}\nforeach ({loop}) {{ {remove}; $null = {add} }}"
+        f"function Get-ClusterCheckpoint {{ {listed} }}\n{function}Invoke-WithoutCheckpoint $null {PATH} {{ }}"
     )
     assert [(effect.action, effect.subject) for effect in effects[:-1]] == [
         (f"{verb}-checkpoint", NAMES["subkey"]) for verb in ("remove", "add")
@@ -241,10 +234,10 @@ def test_the_holder_is_found_in_real_powershell() -> None:
     ("version", "edits", "failing", "ending", "code", "steps"),
     [
         ("profile: nt4", EDIT, "none", "", 0, "edit start"),
-        ("profile: nt4", EDIT, "remove", "", 1, "start"),
+        ("profile: nt4", EDIT, "remove", "", 1, "edit start"),
         ("profile: nt4", EDIT, "add", "exit 0", 1, "edit start"),
-        ("release: 2019", EDIT, "remove", "", 1, "start"),
-        ("release: 2019", f"{EDIT}\nCopy-Item a b\n{EDIT}1", "remove", "", 1, "copy start"),
+        ("release: 2019", EDIT, "remove", "", 1, "edit start"),
+        ("release: 2019", f"{EDIT}\nCopy-Item a b\n{EDIT}1", "remove", "", 1, "edit copy edit start"),
     ],
 )
 def test_a_failed_checkpoint_command_sets_the_exit_code_after_the_restart(
@@ -260,6 +253,7 @@ def test_a_failed_checkpoint_command_sets_the_exit_code_after_the_restart(
         function cluster {{ $global:LASTEXITCODE = [int]("$args" -match '/{failing}') }}
         function Stop-ClusterResource {{ }}
         function Remove-ClusterCheckpoint {{ throw 'access denied' }}
+        function Add-ClusterCheckpoint {{ }}
         function Copy-Item {{ 'copy' }}
         function Read-Host {{ }}
         function Set-ItemProperty {{ 'edit' }}
@@ -281,4 +275,4 @@ def test_a_batch_rollback_is_corrected_although_its_copy_can_fail() -> None:
     text = f"{change}\n:undo\n{resource} /online\n{edit} 80\nexit /b 1"
     fix = find_correction(text, lambda new: failsim.runbook("change.cmd", CLUSTER.load(), text=new))
     assert fix.verdict.passed, fix.refusal
-    assert r"reg add \\B\HKLM" in fix.text.partition("\n:undo")[2]
+    assert r"reg add \\%%Z\HKLM" in fix.text.partition("\n:undo")[2]

@@ -8,7 +8,7 @@ import failsim
 from failsim.judge.fixes.advice import KEEP_IDENTITY
 from failsim.judge.fixes.node_identity import Identity, classify_value
 from failsim.registry import EMPTY, KeyPath, Type, Value, write_reg
-from failsim.scripts.runbook.fix import RECIPE, find_correction, give_up
+from failsim.scripts.runbook.fix import ONLINE_RECIPE, RECIPE, find_correction, give_up
 from failsim.scripts.runbook.owners import decide
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
 
@@ -159,6 +159,12 @@ def test_the_recipe_for_every_node_is_not_offered_for_an_identity(host, has_reci
     text = f"cluster res App /off\nreg add HKLM\\{APP} /v Url /d https://{host} /f\ncluster res App /on"
     result = decide(CaseSearch(failsim.runbook("a.cmd", cluster(), text=text), RunSettings()))
     assert (RECIPE in give_up(text, result, "").refusal) is has_recipe
+
+
+def test_the_recipe_for_a_passive_node_has_no_stop():
+    text = rf"reg add \\NODE2\HKLM\{APP} /v Url /d https://web /f"
+    result = decide(CaseSearch(failsim.runbook("a.cmd", cluster(), text=text), RunSettings()))
+    assert give_up(text, result, "").refusal.endswith(ONLINE_RECIPE)
 
 
 def test_a_new_checkpoint_covers_no_identity():

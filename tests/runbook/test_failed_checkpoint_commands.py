@@ -1,9 +1,10 @@
-"""The law for the checkpoint commands that `--fix` puts around an edit that can be skipped, unlike a rollback.
+"""The law for the checkpoint commands that `--fix` puts around an edit.
 
-Whichever of them fails, the corrected script exits with an error, still starts the role, and makes no edit that the
-checkpoint reverts. If none fails, its exit code is that of the original.
+Whichever of them fails, the corrected script exits with an error, and still makes its edits and starts the role.
+If none fails, its exit code is that of the original.
 """
 
+import re
 from itertools import count
 
 import pytest
@@ -12,7 +13,6 @@ import failsim
 from failsim.commands.requests import AddCheckpoints, RemoveCheckpoints
 from failsim.driver.core.tracing import fail_request, record_trace
 from failsim.explore.runs.rerun import run_scenario
-from failsim.history.fates import Cause
 from failsim.scenario.script_protocol import Execute, ScriptEnd
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.repair.batch_exits import SET_FLAG, exit_if_failed, may_lose_flag
@@ -38,6 +38,7 @@ BATCH = {
     "label at the end": f"{CHANGE}\ngoto done\n:log\necho Log\n:done",
     "the word exit": f'{CHANGE}\nif not "exit"=="exit /b 0" echo exit /b 0 & @EXIT /B 0\nexit /b 2',
     "restart required": f"{CHANGE}\nexit /b 3010",
+    "start on the same line": f"{OFF}\n{PORT} & {ON}",
     "routine": f"{CALLER}\n{PORT}\ngoto :eof",
     "routine with setlocal": f"{CALLER}\nsetlocal\n{PORT}\nexit /b 0",
     "routine without a return": f"{CALLER}\nsetlocal\nsetlocal\n{PORT}",
@@ -59,6 +60,9 @@ POWERSHELL = {
     "strict mode": f"Set-StrictMode -Version 2\n{STOP}\n{PORT}\nif ($LASTEXITCODE -ne 0) {{ 'Warning' }}\n{START}",
     "remote": f"{STOP}\nInvoke-Command A {{\nCopy-Item c d\n{EDIT}\n}}\n{START}",
     "restart required": f"{STOP}\n{EDIT}\n{START}\nexit 3010",
+    "assignment": f"{STOP}\n$result = {EDIT}\n{START}",
+    "named block": f"process {{\n{STOP}\n{EDIT}\n{START}\n}}",
+    "finally": f"{STOP}\ntry {{ Copy-Item c d }} finally {{\n{EDIT}\n}}\n{START}",
 }
 
 
@@ -90,7 +94,7 @@ def check_law(file, text):
     fix = correct(file, text)
     assert not fix.untested
     assert not fix.verdict.not_reached
-    code, usual, _ = run(file, fix.text)
+    code, usual, normal = run(file, fix.text)
     assert code == run(file, text)[0]
 
     commands = sum(map(is_checkpoint_command, usual))
@@ -99,7 +103,7 @@ def check_law(file, text):
         code, trace, verdict = run(file, fix.text, failing)
         assert code == 1, (failing, fix.text)
         assert count_starts(trace) == count_starts(usual) > 0
-        assert Cause.OFFLINE_EDIT not in [write.cause for write in verdict.writes]
+        assert len(verdict.writes) == len(normal.writes)
 
 
 @pytest.mark.sampled(one_in=6)
@@ -122,12 +126,8 @@ def test_a_powershell_script(shape):
 @pytest.mark.parametrize(
     ("file", "text", "line"),
     [
-        ("change.ps1", f"{STOP}\n$result = {EDIT}\n{START}", 3),
         ("change.txt", f"$port = 81\n{STOP}\nEnter-PSSession A\n{EDIT}\nexit\n{START}", 5),
-        ("change.ps1", f"process {{\n{STOP}\n{EDIT}\n{START}\n}}", 4),
-        ("change.ps1", f"{STOP}\ntry {{ Copy-Item c d }} finally {{\n{EDIT}\n}}\n{START}", 4),
         ("change.cmd", f"cluster res App /removecheckpoints:SOFTWARE\\App\n{CHANGE}", 4),
-        ("change.cmd", f"{OFF}\n{PORT} & {ON}", 3),
     ],
 )
 def test_untested_commands_are_named_and_do_not_prevent_the_start(file, text, line):
@@ -177,3 +177,21 @@ def test_a_second_fix_repeats_no_test(shape):
 @pytest.mark.parametrize("ending", ["echo Done & exit ^\n/b 0", "if %CONDITION% exit /b 0"])
 def test_an_exit_that_cannot_be_tested_prevents_the_fix(ending):
     assert exit_if_failed([SET_FLAG, *ending.split("\n")]) is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("removed", ["Write-Error .* Continue", r"\$script:checkpointFailed = \$true;"])
+def test_a_failure_in_the_function_counts_unless_it_is_reported_and_fails_the_script(removed):
+    text = correct("change.ps1", POWERSHELL["no exit"]).text
+    silent = re.sub(removed, "", text)
+    assert failsim.check_procedure("change.ps1", case(), text=text).passed
+    assert not failsim.check_procedure("change.ps1", case(), text=silent).passed
+
+
+@pytest.mark.slow
+def test_a_rollback_at_the_end_of_a_script_is_corrected():
+    """The added `exit` changes which answer to the condition is the default."""
+    restart = "Stop-ClusterGroup G\n{}\nStart-ClusterGroup G"
+    undo = restart.format(EDIT.replace("81", "80"))
+    text = f"{EDIT}\n{restart.format('')}\nif (-not (Test-NetConnection app -Port 81).TcpTestSucceeded) {{\n{undo}\n}}"
+    assert "-CopyValues 'Port'" in correct("change.ps1", text).text

@@ -1,4 +1,4 @@
-"""If a corrected script cannot remove the checkpoint, it skips the edit and nothing else, and reports a failure."""
+"""If a corrected script cannot remove the checkpoint, it still does all that the original does, and then fails."""
 
 import pytest
 
@@ -22,23 +22,6 @@ def correct(file, *lines):
 
 def offline(*lines):
     return "Stop-ClusterGroup G", *lines, r"Remove-Item O:\data -Recurse", "Start-ClusterGroup G"
-
-
-@pytest.mark.parametrize("before", [BACKUP, r"if (-not (Test-Path \\deploy\app)) { throw 'no package' }"])
-@pytest.mark.parametrize(
-    ("call", "variable"),
-    [("Invoke-Command A", "$using:checkpointError"), ("Invoke-Command -ScriptBlock", "$checkpointError")],
-)
-def test_the_backup_or_guard_of_a_remote_block_still_runs(before, call, variable):
-    lines = correct("change.ps1", *offline(f"{call} {{", before, EDIT, "}"))
-    assert "} else {" not in lines
-    assert lines[lines.index(before) + 1] == f"if (-not {variable}) {{ {EDIT} }}"
-
-
-def test_a_named_block_with_a_backup_is_not_skipped():
-    lines = correct("change.ps1", "$change = {", BACKUP, EDIT, "}", *offline("Invoke-Command A $change"))
-    assert "Invoke-Command A $change" in lines
-    assert "} else {" not in lines
 
 
 @pytest.mark.parametrize("ending", [(), ("exit /b %ERRORLEVEL%",), ("endlocal",), ("goto:eof",)])
@@ -69,7 +52,7 @@ def test_the_fix_of_a_batch_file_that_does_not_wait_is_safe_in_every_timing():
         ('if not "%USERNAME%"=="Build Agent" {}', "goto :eof"),
     ],
 )
-def test_an_exit_inside_a_batch_line_does_not_hide_a_skipped_edit(form, end):
+def test_an_exit_inside_a_batch_line_does_not_hide_the_failure(form, end):
     lines = correct("change.cmd", OFF, "copy a b", REG, ON, form.format(end), "exit /b 2")
     tested = form.format(f"((if defined CHECKPOINT_FAILED exit /b 1) & {end})")
     assert lines[lines.index(ON) :] == [ON, tested, "exit /b 2"]

@@ -19,7 +19,7 @@ REG = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"
 def test_errorlevel_covers_the_edit_on_each_node():
     found = fix("a.cmd", f"{ADD} x\nif errorlevel 1 exit /b 1\necho Done")
     edits = (f"{ADD} x".replace("HKLM", rf"\\{node}\HKLM") for node in ("ALDER", "BIRCH"))
-    assert found.text.split("\n")[0] == " && ".join(edits)
+    assert found.text.startswith("\nif not errorlevel 1 ".join(edits))
 
 
 @pytest.mark.parametrize(
@@ -63,8 +63,7 @@ def test_a_check_stays_right_after_its_edit(file, lines):
     found = fix(file, "\n".join(lines))
     assert found.summary
     edit, check = lines[-3:-1]
-    guarded = f"if (-not $checkpointError) {{ {edit} }}"  # `if` leaves `$?` as the edit has set it
-    assert f"{edit}\n{check}" in found.text.replace("    ", "").replace(guarded, edit)
+    assert f"{edit}\n{check}" in found.text.replace("    ", "")
 
 
 def test_an_edit_moves_with_its_own_handler():
@@ -74,7 +73,7 @@ def test_an_edit_moves_with_its_own_handler():
 
 def test_a_remote_edit_still_reaches_its_handler():
     found = fix("a.ps1", f"try {{\n{SET} x -ErrorAction Stop\n}} catch {{ exit 1 }}")
-    assert found.text.split("\n")[1].endswith("} -ErrorAction Stop")
+    assert "} -ErrorAction Stop\n} catch" in found.text
 
 
 @pytest.mark.parametrize("value", ["Bind 10.2.0.11", "Url http://10.2.0.11:80/", "Bind fd00::11", "NodeId 1"])

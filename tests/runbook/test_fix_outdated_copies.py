@@ -43,7 +43,7 @@ def test_a_script_that_only_has_the_warning_is_corrected_too():
 @pytest.mark.slow
 def test_a_role_moves_before_it_stops():
     fix = correct(DOWN, MOVE, ON_B, UP)
-    assert fix.text.index(MOVE) < fix.text.index(DOWN) < fix.text.index("Remove-ClusterCheckpoint")
+    assert fix.text.index(MOVE) < fix.text.index(DOWN) < fix.text.rindex("Invoke-WithoutCheckpoint")
     assert check_outdated(fix.text).passed
 
 
@@ -81,9 +81,9 @@ def test_a_rollback_keeps_a_failing_role_on_its_node():
 def test_without_the_added_stop_a_role_can_fail_over_while_its_checkpoint_is_removed():
     described = WITH_SUBKEY.load()
     fix = find_correction(ROLLBACK, lambda new: failsim.runbook("a.ps1", described, text=new))
-    assert "$restarting | Stop-ClusterResource" in fix.text
+    assert "} -StopFailed" in fix.text
 
-    racing = "\n".join(line for line in fix.text.split("\n") if "$restarting" not in line)
+    racing = fix.text.replace("} -StopFailed", "}")
     assert "outdated-copy" in {finding.id for finding in check_outdated(racing, described).findings()}
 
 
@@ -128,7 +128,6 @@ def test_a_loop_over_roles_removes_only_the_checkpoint_of_each_round():
 def test_a_loop_over_nodes_removes_the_checkpoint_once(file, lines):
     fix = correct(*lines, file=file)
     assert (fix.verdict.passed, list_removals(fix)) == (True, ["App"])
-    assert "The edit is skipped" in fix.text
 
 
 # --- ways out that leave it removed
@@ -166,5 +165,5 @@ def test_the_warning_can_be_suppressed():
 def test_a_fix_passes_if_no_case_has_a_resource_for_it_to_stop():
     restart = f"try {{ {DOWN} -ErrorAction Stop; {UP} -ErrorAction Stop; Invoke-RestMethod http://app.test }}"
     fix = correct(EDIT, "Start-Sleep 10", restart, "catch {", DOWN, UNDO, UP, "exit 2 }")
-    assert "$restarting | Stop-ClusterResource" in fix.text
+    assert "} -StopFailed" in fix.text
     assert (fix.verdict.passed, fix.verdict.unresolved) == (True, ())

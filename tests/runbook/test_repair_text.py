@@ -6,13 +6,14 @@ from functools import cache
 import pytest
 from msgspec.structs import replace
 
-from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.scripts.runbook.repair import retarget, rewrites
-from failsim.scripts.runbook.repair.checkpoint_removal import (
-    CheckpointCommands,
-    enclose_batch_lines,
-    enclose_statements,
-    look_up_holder,
+from failsim.scripts.runbook.repair.checkpoint_removal import Removal, enclose_batch_lines, enclose_statements
+from failsim.scripts.runbook.repair.checkpoint_routine import (
+    FUNCTION,
+    SUBROUTINE,
+    find_inserted_lines,
+    has_name_clash,
+    insert_routine,
 )
 from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, find_difference
 from failsim.scripts.runbook.repair.node_dependencies import find_node_argument
@@ -23,7 +24,9 @@ from tests.support.two_role_checks import EDIT, START, STOP, check
 KEY = r"HKLM\SOFTWARE\App"
 REG = f"reg add {KEY} /v Port /d 1 /f"
 REMOTE_REG = REG.replace(KEY, rf"\\B\{KEY}")
-COMMANDS = CheckpointCommands("REMOVE", ["ADD"])
+CALL = r"Invoke-WithoutCheckpoint 'App' 'SOFTWARE\App'"
+REMOVE, ADD = (rf'call :checkpoint {verb} "App" "SOFTWARE\App"' for verb in ("remove", "add"))
+TEST = "if ($script:checkpointFailed) { exit 1 }"
 NODES = "N1", "N2", "N10"
 
 
@@ -42,29 +45,12 @@ def barriers(text, shell="powershell"):
     return FixBarriers(ProcedureEditor(text, shell), TracedRun(text, verdict(), (), branches=True))
 
 
-def enclose(text, copied=(), commands=COMMANDS):
+def enclose(text, copied=(), shell="powershell"):
+    """The script with the lines that edit Port enclosed, and without the routine; None if that is not possible."""
     group = [at for at, line in enumerate(text.split("\n")) if "Port" in line]
-    result = enclose_statements(barriers(text), group, commands, copied)
-    return result and (result.text, result.added)
-
-
-def enclosed(code, option=""):
-    remove, add = (f"if (-not $WhatIfPreference) {{ {name}{option} | Out-Null }}" for name in ("REMOVE", "ADD"))
-    return f"{remove} try {{ {code} }} finally {{ {add} }}"
-
-
-def without_error_handling(text):
-    """The words of a fix, without those that deal with a failed checkpoint command."""
-    text = " ".join(text.split())
-    for pattern, kept in (
-        (r"try \{ (REMOVE|ADD) -ErrorAction Stop (\| Out-Null) \} catch \{.*?\}", r"\1 \2"),
-        (r"if \(\$checkpointError\) \{[^}]*\} else \{ (.*?ADD \| Out-Null \} \}) \}", r"\1"),
-        (r"if \(-not \$checkpointError\) \{ (.*?) \}", r"\1"),
-        (r"\((\$WhatIfPreference) -or \$checkpointError\)", r"\1"),
-        (r"\S+ = \$(null|false)|if \(\$(checkpointError|script:checkpointFailed)\) \{[^}]*\}", ""),
-    ):
-        text = re.sub(pattern, kept, text)
-    return text.split()
+    removal = Removal("App", write().key, frozenset(["cmdlets"]), copied)
+    result = (enclose_batch_lines if shell == "cmd" else enclose_statements)(barriers(text, shell), group, removal)
+    return result and re.sub(r"(?s)[^\n]*\n(#|rem) Added by failsim.*?\n(\}|:checkpoint_end)\n\n", "", result.text)
 
 
 # --- removing the checkpoint
@@ -75,52 +61,67 @@ def without_error_handling(text):
     [
         (f"{STOP}\n", f"{EDIT}\n{EDIT}1", f"\n{START}"),
         ("if ($a) { ", EDIT, " }"),
+        ("if (Test-Path a) { ", EDIT, f"\n{START} }}"),
         ("switch ($a) { 1 { ", EDIT, " } }"),
         ("while ($a) { ", EDIT, " }"),
-        ("", f"{EDIT}\nif (-not $?) {{ exit 1 }}", f"\n{START}"),
+        ("", f"{EDIT}\nif (-not $?) {{ exit 2 }}", f"\n{START}"),
         ("", f"Invoke-Command B {{\n{EDIT}\n}}", ""),
         (f"$edit = {{ {EDIT} }}\n", "Invoke-Command B $edit", ""),
+        ("function Edit { ", EDIT, " }\ntry { Edit } catch { Edit }"),
     ],
 )
 def test_the_enclosed_statements(before, inside, after):
-    text, added = enclose(before + inside + after)
-    assert (without_error_handling(text), added) == ((before + enclosed(inside) + after).split(), [])
+    assert enclose(before + inside + after).split() == f"{before}{CALL} {{ {inside} }}{after} {TEST}".split()
 
 
-def test_only_the_call_in_a_handler_continues_after_an_error():
-    script = f"function Edit {{ {EDIT} }}\ntry {{ %s }} catch {{ %s }}"
-    text, _ = enclose(script % ("Edit", "Edit"))
-    assert (
-        without_error_handling(text)
-        == (script % (enclosed("Edit"), enclosed("Edit", " -ErrorAction Continue"))).split()
-    )
+@pytest.mark.parametrize("code", [f"$result = {EDIT}", f"{EDIT} -ErrorVariable bad", f"{EDIT}; $count++; {EDIT}"])
+def test_a_change_that_sets_a_variable_keeps_its_scope(code):
+    assert enclose(code).startswith(f". {CALL} {{")
+
+
+@pytest.mark.parametrize("code", ["if ($x) { return }", "$args[0]", "$PSBoundParameters.Count", "$MyInvocation.Line"])
+def test_code_that_refers_to_its_own_block_is_not_enclosed(code):
+    assert enclose(f"{EDIT}\n{code}\n{EDIT}") is None
+    assert enclose(f"{EDIT}\n& {{ {code} }}\n{EDIT}")
+
+
+@pytest.mark.parametrize("template", [FUNCTION, SUBROUTINE], ids=["function", "subroutine"])
+@pytest.mark.parametrize("tool", ["cmdlets", "program"])
+def test_the_routine_is_inserted_once_in_short_lines(template, tool):
+    features = {"lookup", "switch", "pause", "copy", "deletion"}
+    plain, full = (insert_routine("last", 0, template, {tool, *more}) for more in ((), features))
+    assert insert_routine(plain, 0, template, {tool, *features}) == insert_routine(full, 0, template, {tool}) == full
+    assert find_inserted_lines(full) == set(range(full.count("\n") - 1))
+    assert max(map(len, full.split("\n"))) <= rewrites.MAX_WIDTH
+
+
+def test_a_script_that_uses_a_variable_of_the_function_has_a_name_clash():
+    automatic = {"$_", "$true", "$false", "$null", "$env:COMPUTERNAME", "$WhatIfPreference"}
+    names = {name for name in re.findall(r"\$[\w:]+", FUNCTION) if "LASTEXITCODE" not in name} - automatic
+    assert [name for name in names if not has_name_clash(f"{name} = 1")] == []
+    assert not has_name_clash("$key, $resource, $checkpoint, $value = 1..4")
 
 
 @pytest.mark.parametrize(
-    ("text", "source", "computer"),
+    ("text", "source"),
     [
-        (EDIT, "(Get-ItemProperty", "$env:COMPUTERNAME"),
-        (f"Invoke-Command B {{ {EDIT} }}", "Invoke-Command -ComputerName B", "'B'"),
-        (f"Invoke-Command -Session $s {{ {EDIT} }}", "Invoke-Command -Session $s", "$s.ComputerName"),
+        (EDIT, ""),
+        (f"Invoke-Command B {{ {EDIT} }}", "-CopyFrom B "),
+        (f"Invoke-Command -Session $s {{ {EDIT} }}", "-CopyFrom $s.ComputerName "),
         (
             "$key = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $n)\n$key.SetValue('Port', 1)",
-            "Invoke-Command -ComputerName $n",
-            "$n",
+            "-CopyFrom $n ",
         ),
     ],
 )
-def test_a_value_is_copied_from_the_edited_computer_to_the_others(text, source, computer):
-    _, (read, copy) = enclose(text, [write()])
-    assert read.startswith(f"$editedValue = {source} ")
-    assert copy.startswith(f"Invoke-Command -ComputerName (@((Get-ClusterNode).Name) -ne {computer}) ")
-    assert copy.endswith("-Name 'Port' -Type DWord -Value $using:editedValue }")
+def test_a_value_is_copied_from_the_edited_computer(text, source):
+    assert f"\n}} {source}-CopyValues 'Port'\n" in enclose(text, [write()])
 
 
-def test_a_deletion_is_copied_after_its_loop():
-    loop = "foreach ($key in $keys) { Remove-ItemProperty $key Port }"
-    text, (_, copy) = enclose(loop, [write(data=None)])
-    assert text.index("REMOVE") < text.index(loop) < text.index(copy) < text.index("ADD")
-    assert r"Remove-ItemProperty -LiteralPath 'HKLM:\SOFTWARE\App' 'Port'" in copy
+def test_a_long_list_of_values_continues_on_the_next_line():
+    lines = enclose(EDIT, [write(value=f"Value{number}") for number in range(20)]).split("\n")
+    assert (lines[2][-1], lines[3][-9:]) == (",", "'Value19'")
+    assert max(map(len, lines)) <= rewrites.MAX_WIDTH
 
 
 @pytest.mark.parametrize(
@@ -129,18 +130,11 @@ def test_a_deletion_is_copied_after_its_loop():
         (f"Invoke-Command (Get-Random $nodes) {{ {EDIT} }}", "Port"),
         (f"Invoke-Command B -Credential $admin {{ {EDIT} }}", "Port"),
         (EDIT, ""),
+        (EDIT, r"a\b"),
     ],
 )
 def test_a_value_that_cannot_be_read_again_is_not_copied(text, value):
     assert enclose(text, [write(value=value)]) is None
-
-
-def test_the_holder_is_looked_up_once_before_the_first_use():
-    commands = look_up_holder(write().key, CommandWriter("wsfc"), "powershell")
-    text, (lookup,) = enclose(f"{STOP}\ntry {{ {START} }} catch {{ {EDIT} }}", commands=commands)
-    assert text.startswith(f"{STOP}\n{lookup}\ntry")
-    assert text.count("foreach ($holderResource in $holderOfApp)") == 2
-    assert enclose(text, commands=commands)[0].count(lookup) == 1
 
 
 @pytest.mark.parametrize("early", ["if %X%==0 goto :eof", "if %X%==0 (\nexit /b 0\n)"])
@@ -194,12 +188,12 @@ def test_an_edit_stays_below_a_warning_that_prompts(action):
         ("powershell", f"if ($x) {{ CODE('a', 'b', 'c') }}\n{EDIT}", "[IO.File]::Replace", "[string]::Join"),
         ("powershell", f"Say -N 1\n{EDIT}\nfunction Say([CODE]$n) {{ }}", "ValidateRange(1, 9)", "Parameter()"),
         ("powershell", f"{STOP}\nif ($x) {{ CODE }} else {{ {EDIT} }}", "return", "throw 'No'"),
-        ("powershell", f"{STOP}\nEdit\nfunction Edit {{ if ($x) {{ CODE }}; {EDIT} }}", "exit", "return"),
+        ("powershell", f"{STOP}\nEdit\nfunction Edit {{ if ($x) {{ CODE }}; {EDIT} }}", "exit", "throw 'No'"),
         ("powershell", f"{STOP}\nEdit\nfunction Edit {{ {EDIT}; if ($x) {{ CODE $a }} }}", "Remove-Item", "New-Item"),
         ("powershell", f"Stop-Service A; Get-Service CODE\n{EDIT}\n$ErrorActionPreference = 'Stop'", "B", "A"),
         ("cmd", f"net stop A\nif %X%==1 (CODE) else {REG}", "exit /b 0", "exit /b 1"),
-        ("cmd", f"net stop A\n{REG} CODE pause", "& if %X%==1", "||"),
-        ("cmd", f"net stop A\nif %X%==1 (start /wait CODE) else {REG}", "backup.exe", "regedit /s a.reg"),
+        ("cmd", f"net stop A\n{REG} || CODE", "pause", "echo Failed"),
+        ("cmd", f"net stop A\nif %X%==1 (CODE) else {REG}", "start /wait backup.exe", "regedit /s a.reg"),
         ("cmd", f"CODE X=1\n{REG}", "set/p", "set"),
         ("powershell", f"Invoke-Command A $save\n{EDIT}\n$save = {{ CODE }}", "Copy-Item a b", STOP),
         ("powershell", f"Invoke-Command A CODE\n{EDIT}", "-FilePath save.ps1", f"{{ {STOP} }}"),
@@ -261,50 +255,40 @@ def test_a_skipped_deletion_of_files_is_not_sent_to_another_node(drive):
 
 
 def test_the_exit_code_is_not_set_inside_a_comment():
-    assert "<# a\nb #>" in enclose(f"{EDIT}\nif ($x) {{ 1 }} else {{ 2 }} <# a\nb #>")[0]
+    assert "<# a\nb #>" in enclose(f"{EDIT}\nif ($x) {{ 1 }} else {{ 2 }} <# a\nb #>")
 
 
-def test_a_failed_removal_skips_a_function_that_supplies_the_data():
-    assert "if ($checkpointError)" in enclose(f"function Get-Data {{ 1 }}\n{EDIT} (Get-Data)")[0]
-
-
-@pytest.mark.parametrize("guard", ["Test-Ready", "Get-Ready"])
-def test_a_failed_removal_does_not_skip_the_scripts_own_guard(guard):
-    fixed, _ = enclose(f"function {guard} {{ throw }}\n{EDIT}; {guard}; {EDIT}")
-    assert f"{{ {EDIT} }}; {guard}; if (-not $checkpointError)" in fixed
-
-
-def test_the_scripts_own_dry_run_switch_skips_the_checkpoint_commands():
-    assert enclose(f"{EDIT} -WhatIf:$DryRun")[0].count("if (-not ($WhatIfPreference -or $DryRun))") == 2
+def test_the_scripts_own_dry_run_switch_is_passed_to_the_function():
+    assert "} -AsDryRun $dryrun\n" in enclose(f"{EDIT} -WhatIf:$DryRun")
 
 
 @pytest.mark.parametrize(
-    ("text", "last"),
+    ("before", "rest", "after"),
     [
-        (REG, "if not %EDIT_ERRORLEVEL%==0 cmd /c exit %EDIT_ERRORLEVEL%"),
-        (f"{REG} || goto undo", "cmd /c exit %EDIT_ERRORLEVEL% || goto undo"),
-        (f"{REG}\nif errorlevel 1 exit /b 1", "cmd /c exit %EDIT_ERRORLEVEL%\nif errorlevel 1 exit /b 1"),
-        (f"if defined X (\n{REG} && goto done\n)", "cmd /c exit 1\nif not errorlevel 1 goto done\n)"),
+        ("", "", ""),
+        ("", " || goto undo", ""),
+        ("", "", "\nif errorlevel 1 exit /b 1"),
+        ("if defined X (\n", " && goto done", "\n)"),
     ],
 )
-def test_a_batch_file_tests_its_edit_after_the_checkpoint_is_back(text, last):
-    fixed, _, _ = enclose_batch_lines(barriers(text, "cmd"), [text.count("(")], COMMANDS, ())
-    assert fixed.index("REMOVE") < fixed.index(REG) < fixed.index("ADD")
-    assert fixed.endswith(f"{last}\nif defined CHECKPOINT_FAILED exit /b 1")
+def test_a_batch_file_tests_its_edit_after_the_checkpoint_is_back(before, rest, after):
+    expected = f"{before}{REMOVE}\n{REG}\n{ADD}{rest}{after}\nif defined CHECKPOINT_FAILED exit /b 1"
+    assert enclose(before + REG + rest + after, shell="cmd") == expected
 
 
 @pytest.mark.parametrize(
-    ("text", "copy"), [(REG, REMOTE_REG), ("reg import a.reg", rf'reg copy "{KEY}" "\\B\{KEY}" /f')]
+    ("text", "copy"),
+    [(REG, REG.replace(KEY, rf"\\%%Z\{KEY}")), ("reg import Port.reg", rf'reg copy "{KEY}" "\\%%Z\{KEY}" /f')],
 )
 def test_a_batch_file_copies_its_edit(text, copy):
-    fixed, (_, to_b), _ = enclose_batch_lines(barriers(text, "cmd"), [0], COMMANDS, [write()])
-    assert to_b == f'if /i not "%COMPUTERNAME%"=="B" {copy} >nul'
-    assert f'{to_b} || set "EDIT_FAILED=1"\nADD' in fixed
+    fixed = enclose(text, [write()], "cmd")
+    assert f"{text}\nif not errorlevel 1 for %%Z in (A B) do " in fixed
+    assert f"{copy} >nul\n)\n{ADD}" in fixed
 
 
-@pytest.mark.parametrize("text", [f"{REG} & goto done", f"{REG} || echo no & exit /b 1", "regedit /s a.reg"])
+@pytest.mark.parametrize("text", [f"{REG} & goto done", "regedit /s Port.reg"])
 def test_batch_lines_that_cannot_be_enclosed(text):
-    assert enclose_batch_lines(barriers(text, "cmd"), [0], COMMANDS, [write()]) is None
+    assert enclose(text, [write()], "cmd") is None
 
 
 @pytest.mark.parametrize(
@@ -312,22 +296,7 @@ def test_batch_lines_that_cannot_be_enclosed(text):
     [("&& del a", False), ("|| echo no & del a", False), ("|| (echo no) & del a", False), ("|| exit 1", True)],
 )
 def test_the_rest_of_a_line_does_not_escape_its_condition(rest, is_safe):
-    assert bool(enclose_batch_lines(barriers(f"if defined X {REG} {rest}", "cmd"), [0], COMMANDS, ())) is is_safe
-
-
-@pytest.mark.parametrize(
-    ("rest", "fails_anyway"),
-    [
-        ("net start App\nexit /b 1", True),
-        ("exit /b 0", False),
-        ("if defined X goto done\nexit /b 1", False),
-        ("if defined X (\nexit /b 1\n)", False),
-        ("exit /b 1\ncall :undo", False),
-    ],
-)
-def test_a_failed_copy_is_recorded_unless_the_batch_file_fails_anyway(rest, fails_anyway):
-    fixed, (_, to_b), _ = enclose_batch_lines(barriers(f":undo\n{REG}\n{rest}", "cmd"), [1], COMMANDS, [write()])
-    assert (f"{to_b}\nADD" in fixed) is fails_anyway
+    assert bool(enclose(f"if defined X {REG} {rest}", shell="cmd")) is is_safe
 
 
 @pytest.mark.parametrize(
@@ -336,21 +305,16 @@ def test_a_failed_copy_is_recorded_unless_the_batch_file_fails_anyway(rest, fail
         (REG, 1),
         (f"{EDIT}\nif ($a) {{ exit }} elseif ($b) {{ exit 2 }}\nexit 0 # done", 2),
         (f"{EDIT}\nif ($a) {{ return }}\nfunction F {{ return }}\nexit $code", 2),
-        (f"{EDIT}\nreg export {KEY} a.reg\n{EDIT}", 1),
-        (f"$result = {EDIT}", 0),
-        (f"try {{ {START} }} catch {{ {EDIT} }}", 0),
+        (f"try {{ {START} }} catch {{ {EDIT} }}", 1),
     ],
 )
-def test_a_failure_of_cluster_exe_skips_only_plain_edits(text, exits):
-    fixed, _ = enclose(text, commands=CheckpointCommands("cluster /remove", ["cluster /add"]))
-    assert fixed.count("{ exit 1 }") == exits
-    assert ("The edit is skipped" in fixed) is bool(exits)
-    assert fixed.count(f"if (-not $checkpointError) {{ {EDIT} }}") == (2 if "export" in text else 0)
+def test_each_successful_exit_tests_the_flag(text, exits):
+    assert enclose(text).count(TEST) == exits
 
 
 def test_no_code_is_added_below_a_signature():
     signature = "# SIG # Begin signature block\n# MIIF\n# SIG # End signature block"
-    assert enclose(f"{EDIT}\n{START} # done\n{signature}")[0].endswith(f"{{ exit 1 }}\n{signature}")
+    assert enclose(f"{EDIT}\n{START} # done\n{signature}").endswith(f"{TEST}\n{signature}")
 
 
 # --- another node
@@ -364,7 +328,7 @@ def on_b(code):
     ("shell", "keep", "text", "expected"),
     [
         ("cmd", False, REG, REMOTE_REG),
-        ("cmd", True, f"{REG}\nif errorlevel 1 exit", f"{REG} && {REMOTE_REG}"),
+        ("cmd", True, f"{REG}\nif errorlevel 1 exit", f"{REG}\nif not errorlevel 1 {REMOTE_REG}"),
         ("cmd", False, "regedit /s a.reg", None),
         ("prose", True, f"1. {REG}", f"1. {REG}\n   {REMOTE_REG}"),
         ("prose", False, f"Run `{EDIT}` now.", f"Run `Invoke-Command -ComputerName B {{ {EDIT} }}` now."),
@@ -384,7 +348,7 @@ def on_b(code):
 )
 def test_an_edit_is_sent_to_another_node(shell, keep, text, expected):
     changed = rewrites.run_on_nodes(ProcedureEditor(text, shell), 0, ["B"], keep=keep, remote=False)
-    assert changed == (expected and {0: expected})
+    assert (changed and {0: re.sub(r"(?<=\{)\n +|\n(?=\})", " ", changed[0])}) == (expected and {0: expected})
 
 
 @pytest.mark.parametrize(
@@ -556,8 +520,3 @@ def test_how_the_effects_of_a_fix_may_differ(old, new, reason):
         return TracedRun("", verdict(), tuple(effects), branches=True)
 
     assert find_difference(run(old), run(new)) == reason
-
-
-def test_a_condition_on_the_same_line_stays_outside_the_removal():
-    fixed, _ = enclose(f"if (Test-Path a) {{ {EDIT}; {START} }}")
-    assert fixed.index("if (Test-Path a) {\n") < fixed.index("REMOVE")

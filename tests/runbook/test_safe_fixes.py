@@ -7,7 +7,7 @@ from failsim.driver.core.tracing import record_trace
 from failsim.explore.runs.rerun import run_scenario
 from failsim.scenario.script_protocol import TracedCall
 from failsim.scripts.runbook.fix import find_correction
-from failsim.scripts.runbook.repair.rewrites import EDIT_SKIPPED, enable_what_if
+from failsim.scripts.runbook.repair.rewrites import enable_what_if
 from tests.runbook.procedures import MAIL, SCAN
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
@@ -22,13 +22,8 @@ REMOVE, ADD = (
 )
 WRAPPED = "remove the checkpoint of Mail Relay before line {} and add it back afterward"
 DRY = "-WhatIf:$using:WhatIfPreference"
-REPORTING = ADD + ' || (echo The checkpoint was not added. 1>&2 & set "CHECKPOINT_FAILED=1" & set "{}=1")'
-CLEAR, TEST = '@set "CHECKPOINT_FAILED="', "if defined CHECKPOINT_FAILED exit /b 1"
-GUARDED = [
-    'set "CHECKPOINT_ERROR="',
-    f'{REMOVE} || (echo {EDIT_SKIPPED}. 1>&2 & set "CHECKPOINT_ERROR=1" & set "CHECKPOINT_FAILED=1" & cmd /c exit 1)',
-    f"if not defined CHECKPOINT_ERROR {PORT}",
-]
+CALL = "Invoke-WithoutCheckpoint 'Mail Relay'"
+CALL_REMOVE, CALL_ADD = (rf'call :checkpoint {verb} "Mail Relay" "SOFTWARE\Corvin\Relay"' for verb in ("remove", "add"))
 
 
 def fix(file, *lines, cluster=MAIL):
@@ -66,11 +61,7 @@ def test_an_edit_stays_below_a_barrier(barrier):
     edit = f"Set-ItemProperty {KEY} Port $port"
     found = fix("a.ps1", "function Assert-Down { if ($false) { exit 1 } }", "$port = 587", STOP, barrier, edit, START)
     assert found.summary == (WRAPPED.format(5),)
-    lines = [line.strip() for line in found.text.split("\n")]
-    assert lines[4] == barrier
-    assert lines[6].startswith("if (-not $WhatIfPreference) { try { Remove-ClusterCheckpoint")
-    assert lines[10:13] == ["try {", edit, "} finally {"]
-    assert lines[13].startswith("if (-not $WhatIfPreference) { try { Add-ClusterCheckpoint")
+    assert f"{barrier}\n{CALL} 'SOFTWARE\\Corvin\\Relay' {{\n    {edit}\n}}\n{START}" in found.text
 
 
 @pytest.mark.parametrize(
@@ -87,7 +78,7 @@ def test_the_checkpoint_is_in_place_for_a_move_that_this_run_skips(file, text, m
     found = fix(file, text.replace("CODE", code))
     above = found.text.partition(code)[0]
     assert found.summary
-    assert ("Add-ClusterCheckpoint" in above or ADD in above) is moves
+    assert (found.text.count(CALL) + found.text.count(CALL_ADD) == 2 or above.count(f"{EDIT}$n\n}}") == 1) is moves
 
 
 @pytest.mark.parametrize(
@@ -95,13 +86,13 @@ def test_the_checkpoint_is_in_place_for_a_move_that_this_run_skips(file, text, m
     [
         (f"if ($DryRun) {{ return }}\n{EDIT}$n", True),
         (f"{EDIT}$n -WhatIf:$DryRun", True),
-        pytest.param(f"Log\n{EDIT}$n", False, marks=pytest.mark.extra),
+        pytest.param(f"{EDIT}$n", False, marks=pytest.mark.extra),
     ],
 )
 def test_the_removal_stays_in_a_function_that_has_a_dry_run(body, is_inside):
     head = "param([switch]$DryRun)", "function Log { if ($DryRun) { 'Dry run' } }", f"function Edit($n) {{\n{body}\n}}"
     found = fix("a.ps1", *head, STOP, "copy a b", "foreach ($n in 1, 2) { Edit $n }", START)
-    assert (found.text.index("Remove-ClusterCheckpoint") < found.text.index(STOP)) is is_inside
+    assert (found.text.index(CALL) < found.text.index(STOP)) is is_inside
 
 
 @pytest.mark.parametrize("name", ["DryRun", pytest.param("IsSet", marks=pytest.mark.extra)])
@@ -115,24 +106,24 @@ def test_the_switch_of_a_log_does_not_skip_the_removal_for_a_function_that_ignor
     loop = "foreach ($n in 1, 2) {", "Edit $n", "Add-Content a.log $n -WhatIf:$DryRun", "}"
     found = fix("a.ps1", "param([switch]$DryRun)", f"function Edit($n) {{\n{EDIT}$n\n}}", STOP, *loop, START)
     assert found.refusal or "Remove-ClusterCheckpoint" in found.text
-    assert "-or $DryRun" not in found.text
+    assert "-AsDryRun $" not in found.text
 
 
 def test_the_dry_run_switch_of_a_remote_edit_may_be_in_any_letter_case():
     edit = f"Invoke-Command POST1 {{ {EDIT} -WhatIf:$Using:DryRun }}"
-    assert "-or $DryRun))" in fix("a.ps1", "param([switch]$DryRun)", STOP, "copy a b", edit, START).text
+    assert "-AsDryRun $dryrun" in fix("a.ps1", "param([switch]$DryRun)", STOP, "copy a b", edit, START).text
 
 
 def test_no_removal_encloses_a_function_that_skips_its_block_in_a_dry_run():
     head = "param([switch]$DryRun)", "function Step($block) { if ($DryRun) { return }; & $block }"
     found = fix("a.ps1", *head, STOP, "copy a b", "foreach ($n in 1, 2) {", f"Step {{\n{EDIT}$n\n}}", "}", START)
-    assert "Remove-ClusterCheckpoint" not in found.text.partition("Step {")[0]
+    assert CALL not in found.text.partition("Step {")[0]
 
 
 def test_a_log_that_is_always_written_does_not_hide_the_dry_run_switch():
     loop = "foreach ($n in 1, 2) {", "Add-Content a.log $n -WhatIf:$false", f"{EDIT}$n -WhatIf:$DryRun", "}"
     found = fix("a.ps1", "param([switch]$DryRun)", STOP, *loop, START)
-    assert "if (-not ($WhatIfPreference -or $DryRun)) { try { Remove-ClusterCheckpoint" in found.text
+    assert "-AsDryRun $dryrun" in found.text
 
 
 @pytest.mark.parametrize(
@@ -146,19 +137,8 @@ def test_the_deletion_of_a_folder_that_a_value_names_stays_below_the_stop(path, 
 
 def test_a_batch_file_adds_the_checkpoint_before_it_acts_on_errorlevel():
     found = fix("a.cmd", OFF, "pause", f"{PORT} || exit /b 2", ON)
-    kept = [
-        'set "EDIT_ERRORLEVEL=%ERRORLEVEL%"',
-        REPORTING.format("EDIT_ERRORLEVEL"),
-        "cmd /c exit %EDIT_ERRORLEVEL% || exit /b 2",
-    ]
-    assert found.text.split("\n") == [CLEAR, OFF, "pause", *GUARDED, *kept, ON, TEST]
-
-
-def test_errorlevel_is_not_expanded_inside_parentheses():
-    found = fix("a.cmd", OFF, "if errorlevel 1 (exit /b 1) else (", f"{PORT} || exit /b 2", ")", ON)
-    saved = 'if errorlevel 1 (set "EDIT_FAILED=1") else (set "EDIT_FAILED=")'
-    kept = [saved, REPORTING.format("EDIT_FAILED"), "if defined EDIT_FAILED cmd /c exit 1", "if errorlevel 1 exit /b 2"]
-    assert found.text.split("\n")[3:10] == [*GUARDED, *kept]
+    changed = OFF, "pause", CALL_REMOVE, PORT, f"{CALL_ADD} || exit /b 2", ON, "if defined CHECKPOINT_FAILED exit /b 1"
+    assert found.text.endswith("\n".join(changed))
 
 
 def test_a_temporary_value_is_in_force_for_the_same_start():
@@ -183,7 +163,8 @@ def test_another_node_affects_only_the_edit(other):
 def test_expressions_are_evaluated_locally_and_a_dry_run_stays_dry():
     found = fix("a.ps1", "$n = '8 '", f"{DEPTH} $n.Trim()", cluster=SCAN)
     remote = f"Invoke-Command -ComputerName SCAN2 {{ {DEPTH} $using:argument2_1 {DRY} }}"
-    assert found.text.split("\n") == ["$n = '8 '", "$argument2_1 = $n.Trim()", remote]
+    assert found.text.split() == f"$n = '8 ' $argument2_1 = $n.Trim() {remote}".split()
+    assert max(map(len, found.text.split("\n"))) <= 120
 
 
 def test_a_local_check_still_finds_its_value():
@@ -233,7 +214,7 @@ def test_a_table_stays_whole():
 
 def test_steps_stay_in_order():
     found = fix("a.ps1", "# Step 1", STOP, "# Step 2", EDIT, "# Step 3", START)
-    assert [line.strip() for line in found.text.split("\n") if "Step" in line] == ["# Step 1", "# Step 2", "# Step 3"]
+    assert [line.strip() for line in found.text.split("\n") if "# Step" in line] == ["# Step 1", "# Step 2", "# Step 3"]
     assert found.verdict.passed
 
 

@@ -5,7 +5,8 @@ failure as a *trial*, and compares it with its *control*: the case with the same
 
 A trial counts if the script then enters a handler, even an empty one, or does something that it does in no normal case.
 If the script reports the failure, and the only result is that the failed write is missing, that is a warning instead.
-No script can save an offline edit if it cannot remove the checkpoint, so it only has to report that and fail.
+No script can save an offline edit if it cannot remove the checkpoint or reach the owner node. So in the routine that
+`--fix` inserts, a failure does not count if the script reports it and exits with an error.
 
 A failed start also counts if it loses a rollback that a health check triggers, because it is the likeliest reason for
 that check to fail. A start without changed settings is a trial only if a write follows it.
@@ -35,10 +36,8 @@ from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, LATE_EVENTS, NODE_EVENTS, Question, QuestionKind
 from failsim.judge.failures.failure import Subject
 from failsim.scripts.runbook.case import SKIPPED, Action, CheckedCase, to_action
-from failsim.syntax import lazy_re as re
+from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.syntax.reason import get_argument
-
-_REMOVES_CHECKPOINT = re.compile_nocase(r"\bRemove-ClusterCheckpoint\b|/removecheck")
 
 
 class Tally:
@@ -89,7 +88,7 @@ class Tally:
             # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
             lost = _list_lost(case) - _list_lost(control)
             reacts = bool(lost) and (reacts or (self._may_trigger_rollback(trial) and bool(lost & self._rollbacks)))
-        reacts = reacts and not (_is_only_refused(case, trial) or self._is_reported_removal(case))
+        reacts = reacts and not (_is_only_refused(case, trial) or self._is_reported_by_routine(case))
         # A later time-out might lead to an unreached change. But above the limit, every retry is made to fail too.
         if (not self._unreached or trial.occurrence > MAX_OCCURRENCES) and _only_waits(case):
             reacts = False
@@ -107,15 +106,16 @@ class Tally:
         self._controls[case] = control
         return case
 
-    def _is_reported_removal(self, case: CheckedCase) -> bool:
-        """Whether a script reports that it cannot remove a checkpoint, fails, and loses only its usual writes."""
-        failed = {each.name for each in case.questions if _REMOVES_CHECKPOINT.search(each.text)} & case.forced_errors
+    def _is_reported_by_routine(self, case: CheckedCase) -> bool:
+        """Whether the routine of `--fix` reports its failure, the script fails, and only usual writes are lost."""
+        lines = {line + 1 for script in case.scenario.scripts for line in find_inserted_lines(script.text)}
+        failed = {each.name for each in case.questions if each.location.main_line in lines} & case.forced_errors
         facts = case.run.monitor.facts
-        if not (failed and (facts.stopped or facts.exit_code == 1) and (lost := _list_lost(case))):
+        if not (failed and (facts.stopped or facts.exit_code)):
             return False
         control = self._evaluate({name: answer for name, answer in case.answers.items() if name not in failed}, False)
         is_reported = any(mark == REPORTED for _, mark in facts.handlers - control.run.monitor.facts.handlers)
-        return is_reported and lost <= {to_action(control.verdict, write) for write in control.verdict.writes}
+        return is_reported and _list_lost(case) <= {to_action(control.verdict, each) for each in control.verdict.writes}
 
     @cached_property
     def _rollbacks(self) -> set[Action]:

@@ -52,7 +52,7 @@ from failsim.registry.placeholders import PROGRAM_VALUE
 from failsim.scenario.cases import OWNER, without_holders
 from failsim.scenario.model import Scenario, Script, Step
 from failsim.scripts.detect import is_powershell_script
-from failsim.scripts.runbook.case import CheckedCase, to_action
+from failsim.scripts.runbook.case import SKIPPED, CheckedCase, to_action
 from failsim.scripts.runbook.failover import list_written_resources
 from failsim.scripts.runbook.loading.load import get_procedure_shell
 from failsim.scripts.runbook.owners import decide, list_other_owners
@@ -864,7 +864,9 @@ def _find_harm(old: TracedRun, new: TracedRun, candidate: FixCandidate, *, excus
         return "the fix would keep the Cluster service from starting on more nodes"
     trial = Trial(old.verdict, new.verdict)
     more_refused = _count_refused(new) > _count_refused(old)
-    if trial.down or trial.wipes or (not excused and (more_refused or trial.more_unresolved)):
+    # If the script stops early, the added commands are skipped with the others.
+    more_unresolved = trial.more_unresolved and any(entry.code not in SKIPPED for entry in new.verdict.unresolved)
+    if trial.down or trial.wipes or (not excused and (more_refused or more_unresolved)):
         return "a command would fail or could not be analyzed, or a resource would stay offline"
     return ""
 

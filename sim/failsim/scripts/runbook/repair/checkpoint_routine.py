@@ -52,8 +52,9 @@ function Invoke-WithoutCheckpoint {
     finally {<copy:
         try {
             if ($isLiveRun -and $CopyValues) {  # The role may have moved, so its owner node needs these values too.
-                $fromHive, $toHive = $CopyFrom, (Get-ClusterResource $Holder).OwnerNode.Name |
-                    ForEach-Object { [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $_) }
+                $copyTo = (Get-ClusterResource $Holder).OwnerNode.Name
+                $fromHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $CopyFrom)
+                $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $copyTo)
                 foreach ($valuePath in $CopyValues) {
                     $subkeyPath, $leafName = "$HeldKey\$valuePath" -split '\\(?!.*\\)'
                     $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
@@ -103,7 +104,7 @@ exit /b %EDIT_ERRORLEVEL%
 _OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
 _INSERTED = re.compile(r"^.*\n(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)\n", re.MULTILINE)
 _OWN_NAME = re.compile_nocase(
-    r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From)|isLiveRun"
+    r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
     r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end)?\b"
     r"|EDIT_ERRORLEVEL|CHECKPOINT_FAILED|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
@@ -113,7 +114,7 @@ _OWN_NAME = re.compile_nocase(
 
 def find_inserted_lines(text: str) -> set[int]:
     """The lines of the routine, and those of a batch file that copy an edit, from 0."""
-    if not (found := _INSERTED.search(text)):
+    if "Added by failsim" not in text or not (found := _INSERTED.search(text)):
         return set()
     copies = {at for at, line in enumerate(text.split("\n")) if "%%Z" in line}
     return copies.union(range(*(text.count("\n", 0, at) for at in found.span())))

@@ -19,7 +19,7 @@ _DRY_RUN = re.compile(
 def find_switch(barriers: FixBarriers, statements: Sequence[ast.Node], edits: Sequence[ast.Node]) -> str | None:
     """The value of the statements' own `-WhatIf:`, if any. None: they may have a dry run that cannot be passed on.
 
-    A switch such as `$DryRun` can reach a condition under any name, so in a script that has one, every condition counts.
+    A switch such as `$DryRun` can reach a condition under any name. In a script that has one, any condition counts.
     """
     tree = barriers.tree
     nodes = [node for each in statements for node in each.walk()]
@@ -61,31 +61,6 @@ def _has_hidden_switch(tree: ScriptTree, node: ast.Node) -> bool:
         return re.search(r"(?i)(?<![-$])\bwhatif(?:\s*=|['\"](?!\)))", tree.text) is not None
     words = split_words(tree.text, node) if isinstance(node, ast.Command) else ()
     return any(word.lower().startswith("-whatif:") and not _WHAT_IF.match(word) for word in words)
-
-
-def _calls_dry_run(barriers: FixBarriers, statement: ast.Node) -> bool:
-    """Whether a statement edits through a function or named block that has a dry-run switch. A log does not count."""
-    tree = barriers.tree
-    own = tree.lines_of(statement)
-    called = barriers.with_routines(own).difference(own)
-    for routine in (node for line in sorted(called) for node in tree.on_line(line) if tree.list_uses(node)):
-        has_switch = _tests_dry_run(tree, routine) or any(_get_switch(tree, node) for node in routine.walk())
-        uses = (use for use in tree.list_uses(routine) if use in statement.walk())
-        blocks = [node for use in uses for node in use.walk() if isinstance(node, ast.ScriptBlock)]  # it may run them
-        lines = [line for node in (routine, *blocks) for line in tree.lines_of(node)]
-        if has_switch and barriers.edits & barriers.with_routines(lines):
-            return True
-    return False
-
-
-def _edits_despite_switch(barriers: FixBarriers, statements: Sequence[ast.Node]) -> bool:
-    """Whether one command's `-WhatIf:` would skip the removal, while another calls a routine that still edits."""
-    tree = barriers.tree
-    own = [line for each in statements for line in tree.lines_of(each)]
-    commands = [node for each in statements for node in each.walk() if isinstance(node, ast.Command)]
-    plain = [line for node in commands if not _get_switch(tree, node) for line in tree.lines_of(node)]
-    called = barriers.with_routines(plain).difference(own)
-    return any(_get_switch(tree, node) for node in commands) and bool(barriers.edits & called)
 
 
 def _get_switch(tree: ScriptTree, node: ast.Node) -> str:

@@ -248,8 +248,8 @@ def method_may_change(node: ast.MethodCall, receiver: PSValue = None) -> bool:
     )
 
 
-_ON_OPEN_KEYS = ("opensubkey", "close", "dispose", "flush")
-"""Methods of an open registry key that change nothing in it."""
+_ON_OPEN_KEYS = ("openremotebasekey", "opensubkey", "close", "dispose", "flush")
+"""Methods that open or close a registry key, and change nothing in it."""
 
 
 def assigns_cluster_property(node: Node) -> bool:
