@@ -210,7 +210,7 @@ REMOVE = "Remove-ClusterCheckpoint 'Mail Relay' -CheckpointName 'SOFTWARE\\Corvi
         pytest.param(
             "a.ps1",
             f"{REMOVE}\n{EDIT}\n",
-            f"{REMOVE}\n{EDIT}\nif (-not $WhatIfPreference) {{ {ADD} | Out-Null }}\n",
+            f"{REMOVE}\n{EDIT}\nif (-not $WhatIfPreference) {{\n    {ADD} | Out-Null\n}}\n",
             id="a checkpoint comes back",
         ),
         pytest.param(
@@ -255,7 +255,7 @@ def test_key_in_a_variable_is_edited_on_the_owner():
 
 @pytest.mark.slow
 def test_checkpoint_follows_a_renamed_key():
-    made, verdict = fixed("a.ps1", MAIL, "Rename-Item HKLM:\\SOFTWARE\\Corvin\\Relay Relay2\n")
+    made, verdict = fixed("a.txt", MAIL, "1. Rename-Item HKLM:\\SOFTWARE\\Corvin\\Relay Relay2\n")
     assert exit_code_for_runs([verdict]) == 0
     assert ADD.replace("\\Relay", "\\Relay2") in made
 

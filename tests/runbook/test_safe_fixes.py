@@ -67,8 +67,8 @@ def test_an_edit_stays_below_a_barrier(barrier):
 @pytest.mark.parametrize(
     ("file", "text", "move"),
     [
-        ("a.ps1", f"{STOP}\ncopy a b\n{EDIT}\nif ($args) {{ CODE }}\n{TLS}\n{START}", MOVE),
-        ("a.ps1", f"{STOP}\ncopy a b\nforeach ($n in 1, 2) {{\n{EDIT}$n\nif ($args) {{ CODE }}\n}}\n{START}", MOVE),
+        ("a.ps1", f"{STOP}\ncopy a b\n{EDIT}\nif ($false) {{ CODE }}\n{TLS}\n{START}", MOVE),
+        ("a.ps1", f"{STOP}\ncopy a b\nforeach ($n in 1, 2) {{\n{EDIT}$n\nif ($false) {{ CODE }}\n}}\n{START}", MOVE),
         ("a.cmd", f'{OFF}\npause\n{PORT}\nif "%1"=="x" CODE\n{PORT.replace("Port", "Tls")}\n{ON}', "failover.cmd"),
     ],
 )
@@ -78,7 +78,7 @@ def test_the_checkpoint_is_in_place_for_a_move_that_this_run_skips(file, text, m
     found = fix(file, text.replace("CODE", code))
     above = found.text.partition(code)[0]
     assert found.summary
-    assert (found.text.count(CALL) + found.text.count(CALL_ADD) == 2 or above.count(f"{EDIT}$n\n}}") == 1) is moves
+    assert (above.split("\n")[-2].strip() in ("}", CALL_ADD)) is moves
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from 1 in a `TracedEffect` or a `Location`.
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import product
+from itertools import product, takewhile
 from typing import NamedTuple
 
 from failsim.commands.requests import AddCheckpoints, CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
@@ -432,6 +432,8 @@ class FixCandidates:
         if barrier := NAME_CLASH if has_name_clash(self.run.text) else self.barriers.to_enclose(group):
             yield FixCandidate("", "", tuple(group), barrier=barrier)
             return
+        if not (copied or self.procedure.prose) and self._follows_lost_edit(group):
+            return
 
         lost, lines = self._list_lost_on(group), tuple(range(group[0], group[-1] + 1))
         is_passive = all(write.cause is Cause.WRONG_NODE for write in lost)
@@ -452,6 +454,15 @@ class FixCandidates:
                 summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
                 summary += "; a failed resource is stopped meanwhile" if "pause" in removal.features else ""
                 yield FixCandidate(text, summary, lines, barrier=barrier, is_untested=untested)
+
+    def _follows_lost_edit(self, group: Sequence[int]) -> bool:
+        """Whether a script loses an earlier edit during the same stop, which must get its own removal first.
+
+        Adding the checkpoint after these lines would save that edit too, but not if other arguments skip them.
+        """
+        earlier = takewhile(lambda write: find_write_line(write) not in group, self.lost)
+        lines = (find_write_line(write) for write in earlier if write.cause is Cause.OFFLINE_EDIT)
+        return any(line < group[0] and not self.barriers.changes_cluster(range(line, group[0])) for line in lines)
 
     def _list_removals(self, group: Sequence[int], copied: Sequence[Write]) -> Iterator[Removal]:
         """Each checkpoint that reverts an edit of these lines."""

@@ -58,7 +58,7 @@ _STOPS_NODE = re.compile(r"\b(?:stop|restart)\b.*\b(?:clussvc|cluster service)\b
 _SCRIPT_FILE = re.compile(r"\.(?:ps1|cmd|bat|vbs)\b", re.IGNORECASE)
 
 _CHANGES_ITEM = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg|\.setvalue")
-_ERROR_EXIT = re.compile(r"\bexit\s+(?:/b\s+)?-?[1-9]", re.IGNORECASE)
+_ERROR_EXIT = re.compile(r"\bexit\s+(?:/b\s+)?-?[1-9]|(?:\bif\s+errorlevel\s+1|\|\|)\s*exit\b", re.IGNORECASE)
 
 _PRECAUTION = re.compile(
     r"\b(?:if|unless|only|confirm\w*|approv\w*|ask|check\w*(?<!checkpoint)|verif\w*|make\s+sure|ensure|go-ahead|abort"

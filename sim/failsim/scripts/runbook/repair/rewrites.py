@@ -53,6 +53,8 @@ _LONE_REG = re.compile_nocase(r"\s*@?reg\b(?:[^&|^]|(?<=>)&)*")
 
 _NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")  # `$edit = {`
 _SESSION = re.compile_nocase(r"-Session\s+")
+_BREAK = re.compile(r""" (?=-(?:Value |WhatIf:\$using:)(?:[^'"]|'[^']*'|"[^"]*")*\Z)""")
+"""A space outside quotes at which a long edit continues on the next line."""
 
 MAX_WIDTH = 120
 """The most characters in an added line, unless the script's own names make it longer."""
@@ -198,7 +200,8 @@ def _wrap_in_invoke_command(text: str, line: int, nodes: Sequence[str], *, keep:
         edit += " -WhatIf:$using:WhatIfPreference"
     start, end = _find_bounds(text, command)
     opening = f"Invoke-Command -ComputerName {_format_nodes(nodes)}"
-    call = _write_block(opening, edit, text[:start].rpartition("\n")[2]) if script else f"{opening} {{ {edit} }}"
+    head = text[:start].rpartition("\n")[2]
+    call = _write_block(opening, edit, head, " -ErrorAction Stop") if script else f"{opening} {{ {edit} }}"
     if re.search(r"-(?:ErrorAction|ea)[\s:]+['\"]?Stop\b", edit, re.IGNORECASE):  # inside, it only ends the block
         call += " -ErrorAction Stop"
 
@@ -300,13 +303,13 @@ def skip_in_dry_run(command: str, indent: str) -> str:
     return _write_block("if (-not $WhatIfPreference)", f"{command} | {output}", indent)
 
 
-def _write_block(opening: str, code: str, head: str) -> str:
-    """A statement with a block, on several lines if it does not fit after `head`, the start of its line."""
-    if len(f"{head}{opening} {{ {code} }} -ErrorAction Stop") <= MAX_WIDTH:
+def _write_block(opening: str, code: str, head: str, tail: str = "") -> str:
+    """A statement with a block, on several lines if it does not fit between the `head` and `tail` of its line."""
+    if len(f"{head}{opening} {{ {code} }}{tail}") <= MAX_WIDTH:
         return f"{opening} {{ {code} }}"
     indent = get_indent(head)
     if len(indent + code) > MAX_WIDTH - 4:
-        code = code.replace(" -WhatIf:$using:", f" `\n{indent}        -WhatIf:$using:")
+        code = _BREAK.sub(f" `\n{indent}        ", code)
     return f"{opening} {{\n{indent}    {code}\n{indent}}}"
 
 
