@@ -336,7 +336,7 @@ def on_b(code):
         ("powershell", False, "sp @edit -ea Stop", on_b("sp @using:edit -ea Stop") + " -ErrorAction Stop"),
         ("powershell", False, "sp K V $a.b", "$argument1_1 = $a.b\n" + on_b("sp K V $using:argument1_1")),
         ("powershell", True, "sp K V $a.b", None),
-        ("powershell", True, EDIT, f"{on_b(EDIT)} | Out-Null\n{EDIT}"),
+        ("powershell", True, "sp K V 1", on_b("sp K V 1") + " | Out-Null\nsp K V 1"),
         ("powershell", False, "$key = New-Item K", None),
         ("powershell", False, "$keys | sp -Name V -Value 1", None),
         ("powershell", False, "icm -Session $s { sp K V 1 }", "icm -ComputerName B { sp K V 1 }"),
@@ -348,7 +348,17 @@ def on_b(code):
 )
 def test_an_edit_is_sent_to_another_node(shell, keep, text, expected):
     changed = rewrites.run_on_nodes(ProcedureEditor(text, shell), 0, ["B"], keep=keep, remote=False)
-    assert (changed and {0: re.sub(r"(?<=\{)\n +|\n(?=\})", " ", changed[0])}) == (expected and {0: expected})
+    assert changed == (expected and {0: expected})
+
+
+def test_a_long_remote_edit_has_short_lines():
+    edit = f"{EDIT.removesuffix(' 1')} -Type {'String':70} -Value 'a -Value b'"
+    changed = rewrites.run_on_nodes(ProcedureEditor(edit, "powershell"), 0, ["B"], keep=False, remote=False)
+    first, _, last, _ = changed[0].split("\n")
+    assert (first.partition("{ ")[2], last.strip()) == (
+        "$WhatIfPreference = $using:WhatIfPreference",
+        "-Value 'a -Value b'",
+    )
 
 
 @pytest.mark.parametrize(

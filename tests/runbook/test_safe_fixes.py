@@ -21,7 +21,7 @@ REMOVE, ADD = (
     f'cluster resource "Mail Relay" /{verb}checkpoints:"SOFTWARE\\Corvin\\Relay"' for verb in ("remove", "add")
 )
 WRAPPED = "remove the checkpoint of Mail Relay before line {} and add it back afterward"
-DRY = "-WhatIf:$using:WhatIfPreference"
+DRY = "$WhatIfPreference = $using:WhatIfPreference"
 CALL = "Invoke-WithoutCheckpoint 'Mail Relay'"
 CALL_REMOVE, CALL_ADD = (rf'call :checkpoint {verb} "Mail Relay" "SOFTWARE\Corvin\Relay"' for verb in ("remove", "add"))
 
@@ -162,7 +162,7 @@ def test_another_node_affects_only_the_edit(other):
 
 def test_expressions_are_evaluated_locally_and_a_dry_run_stays_dry():
     found = fix("a.ps1", "$n = '8 '", f"{DEPTH} $n.Trim()", cluster=SCAN)
-    remote = f"Invoke-Command -ComputerName SCAN2 {{ {DEPTH} $using:argument2_1 {DRY} }}"
+    remote = f"Invoke-Command -ComputerName SCAN2 {{ {DRY} {DEPTH} $using:argument2_1 }}"
     assert found.text.split() == f"$n = '8 ' $argument2_1 = $n.Trim() {remote}".split()
     assert max(map(len, found.text.split("\n"))) <= 120
 

@@ -53,7 +53,8 @@ _LONE_REG = re.compile_nocase(r"\s*@?reg\b(?:[^&|^]|(?<=>)&)*")
 
 _NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")  # `$edit = {`
 _SESSION = re.compile_nocase(r"-Session\s+")
-_BREAK = re.compile(r""" (?=-(?:Value |WhatIf:\$using:)(?:[^'"]|'[^']*'|"[^"]*")*\Z)""")
+_PASS_WHAT_IF = " -WhatIf:$using:WhatIfPreference"
+_BREAK = re.compile(r""" (?=-Value (?:[^'"]|'[^']*'|"[^"]*")*\Z)""")
 """A space outside quotes at which a long edit continues on the next line."""
 
 MAX_WIDTH = 120
@@ -197,7 +198,7 @@ def _wrap_in_invoke_command(text: str, line: int, nodes: Sequence[str], *, keep:
 
     edit, assignments = _prepare_for_remoting(text, command, line)
     if script and "-whatif" not in edit.lower():
-        edit += " -WhatIf:$using:WhatIfPreference"
+        edit += _PASS_WHAT_IF
     start, end = _find_bounds(text, command)
     opening = f"Invoke-Command -ComputerName {_format_nodes(nodes)}"
     head = text[:start].rpartition("\n")[2]
@@ -307,10 +308,11 @@ def _write_block(opening: str, code: str, head: str, tail: str = "") -> str:
     """A statement with a block, on several lines if it does not fit between the `head` and `tail` of its line."""
     if len(f"{head}{opening} {{ {code} }}{tail}") <= MAX_WIDTH:
         return f"{opening} {{ {code} }}"
-    indent = get_indent(head)
-    if len(indent + code) > MAX_WIDTH - 4:
-        code = _BREAK.sub(f" `\n{indent}        ", code)
-    return f"{opening} {{\n{indent}    {code}\n{indent}}}"
+    indent, edit = get_indent(head), code.removesuffix(_PASS_WHAT_IF)
+    preference = "" if edit == code else " $WhatIfPreference = $using:WhatIfPreference"
+    if len(indent + edit) > MAX_WIDTH - 4:
+        edit = _BREAK.sub(f" `\n{indent}        ", edit)
+    return f"{opening} {{{preference}\n{indent}    {edit}\n{indent}}}"
 
 
 def enable_what_if(text: str) -> str | None:
