@@ -261,8 +261,9 @@ def _wrap_range(text: str, start: int, end: int, call: str, options: Sequence[st
 
 def _list_top_level(text: str) -> list[ast.Node]:
     script = parse_script(text)
-    statements = (each for block in (script.body, *script.blocks) for each in block if each.at >= script.body_at)
-    return sorted(statements, key=find_start)
+    if script.blocks:
+        return sorted((each for block in script.blocks for each in block), key=find_start)
+    return [each for each in script.body if each.at >= script.body_at]
 
 
 def _find_top(text: str) -> int:
