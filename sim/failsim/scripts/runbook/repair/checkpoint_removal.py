@@ -261,9 +261,11 @@ def _wrap_range(text: str, start: int, end: int, call: str, options: Sequence[st
 
 def _list_top_level(text: str) -> list[ast.Node]:
     script = parse_script(text)
-    if script.blocks:
-        return sorted((each for block in script.blocks for each in block), key=find_start)
-    return [each for each in script.body if each.at >= script.body_at]
+    # The parser puts `using`, and code from `param`, in front of the body or the first named block.
+    named = script.blocks and re.search(r"(?i)\b(?:begin|process|end)\s*\{", blank_prose(text, "powershell"))
+    top = named.start() if named else script.body_at
+    statements = [each for block in (script.body, *script.blocks) for each in block]
+    return sorted([each for each in statements if each.at >= top] or statements, key=find_start)
 
 
 def _find_top(text: str) -> int:
