@@ -82,11 +82,12 @@ def fix(tmp_path, monkeypatch):
     return run
 
 
-@pytest.mark.parametrize("assignment", [pytest.param("", marks=pytest.mark.extra), "$result = "])
-def test_fix_reports_untested_checkpoint_commands(fix, assignment):
-    result = fix(STOP, "Copy-Item a b", assignment + EDIT, START)
+@pytest.mark.parametrize("removes", [pytest.param(False, marks=pytest.mark.extra), True])
+def test_fix_reports_untested_checkpoint_commands(fix, removes):
+    remove = r"Remove-ClusterCheckpoint App -CheckpointName SOFTWARE\App -Force"
+    result = fix(STOP, remove if removes else "Copy-Item a b", EDIT, START)
     assert result.exit_code == 0
-    assert ("added for line 3 succeeded, so list the checkpoints afterward" in result.stderr) is bool(assignment)
+    assert ("added for line 3 succeeded, so list the checkpoints afterward" in result.stderr) is removes
 
 
 def test_fix_reports_an_unsafe_undo(fix):
