@@ -19,7 +19,7 @@ public static class Registry
         LocalMachine.CreateSubKey(RegistryKey.BelowRoot(key)).SetValue(name, value, kind);
 }
 
-public class RegistryKey
+public partial class RegistryKey
 {
     const string RootName = "HKEY_LOCAL_MACHINE";
 
@@ -86,21 +86,26 @@ public class RegistryKey
     {
         if (!writable) throw new UnauthorizedAccessException("The key is open for reading.");
         value = PSObject.AsPSObject(value).BaseObject;
-        if (kind == RegistryValueKind.Unknown) kind = value is int ? RegistryValueKind.DWord : RegistryValueKind.String;
+        if (kind == RegistryValueKind.Unknown) kind = KindOf(value);
         value = kind switch
         {
             RegistryValueKind.DWord => LanguagePrimitives.ConvertTo<int>(value),
-            RegistryValueKind.String => value.ToString(),
+            RegistryValueKind.QWord => LanguagePrimitives.ConvertTo<long>(value),
+            RegistryValueKind.String or RegistryValueKind.ExpandString => value.ToString(),
+            RegistryValueKind.MultiString => LanguagePrimitives.ConvertTo<string[]>(value),
+            RegistryValueKind.Binary => LanguagePrimitives.ConvertTo<byte[]>(value),
             _ => throw World.Unsupported($"the type {kind}"),
         };
         name = data.Values.GetValueOrDefault(name).Name ?? name;
+        Calls.Write(data.Node, data.Path, name, Show(value));
         data.Values[name] = (name, value, kind);
-        World.Record("set", data.Node, data.Path, name, (int)kind, value.ToString());
+        World.Record("set", data.Node, data.Path, name, (int)kind, Show(value));
     }
 
     public void DeleteValue(string name)
     {
         if (!writable) throw new UnauthorizedAccessException("The key is open for reading.");
+        Calls.Write(data.Node, data.Path, name, "nothing");
         if (!data.Values.Remove(name, out var old)) throw new ArgumentException($"There is no value '{name}'.");
         World.Record("delete", data.Node, data.Path, old.Name);
     }
@@ -125,7 +130,7 @@ public class RegistryProvider : NavigationCmdletProvider, IDynamicPropertyCmdlet
 {
     static RegistryKey Open(string path, bool writable = true) => Registry.LocalMachine.OpenSubKey(RegistryKey.BelowRoot(path), writable);
 
-    void Fail(string message) => WriteError(new ErrorRecord(new PSArgumentException(message), "Stub", ErrorCategory.InvalidArgument, null));
+    protected void Fail(string message) => WriteError(new ErrorRecord(new PSArgumentException(message), "Stub", ErrorCategory.InvalidArgument, null));
 
     bool Has(string path, string name)
     {

@@ -29,7 +29,8 @@ public class Node : Named
 public class Group : Named
 {
     public Node OwnerNode { get; set; }
-    public ResourceState State => Resources().All(each => each.State == ResourceState.Online) ? ResourceState.Online : ResourceState.Offline;
+    public ResourceState State => Resources().Any(each => each.State == ResourceState.Failed) ? ResourceState.Failed
+        : Resources().All(each => each.State == ResourceState.Online) ? ResourceState.Online : ResourceState.Offline;
     public Resource[] Resources() => World.Resources.Where(each => each.OwnerGroup == this).ToArray();
 
     public void Move(Node target)
@@ -48,6 +49,7 @@ public class Resource : Named
     public Group OwnerGroup { get; init; }
     public Named ResourceType { get; init; }
     public Node OwnerNode => OwnerGroup.OwnerNode;
+    public string[] Providers = [];
     public ResourceState State { get; private set; } = ResourceState.Online;
 
     public void Enter(ResourceState state)
@@ -82,6 +84,8 @@ public static class World
     {
         Nodes = nodes.Select(name => new Node { Name = name }).ToList();
         (Groups, Resources, Trace, Effects, Problems, Sleeps) = (new(), new(), new(), new(), new(), 0);
+        Checkpoints.All = new();
+        Calls.Faults = null;
         RegistryKey.Reset();
     }
 
@@ -97,6 +101,7 @@ public static class World
     {
         Trace.Add(change);
         Effects.Add(change);
+        Checkpoints.Notice(change);
     }
 
     public static void Observe(string action, string node, string subject) => Effects.Add([action, node, subject]);

@@ -1,7 +1,9 @@
 # Reads one job per line of standard input, runs each of its scripts in a new runspace on a new stub cluster, and answers
-# with their traces on one line. See ../pwsh.py.
+# with their traces on one line. See ../pwsh.py. $Extension names a script beside this one that adds stubs and
+# replaces Invoke-Run.
+param([string]$Extension)
 $ErrorActionPreference = 'Stop'
-Add-Type -Path "$PSScriptRoot/World.cs", "$PSScriptRoot/Registry.cs"
+Add-Type -Path "$PSScriptRoot/World.cs", "$PSScriptRoot/Registry.cs", "$PSScriptRoot/Stateful.cs"
 
 # The real cmdlets that a script may use. None of them starts a process or opens a connection.
 $allowed = -split '
@@ -65,6 +67,8 @@ function Invoke-Run($job, $run) {
     }
     @{ trace = [Stubs.World]::Trace.ToArray(); effects = [Stubs.World]::Effects.ToArray(); problems = [Stubs.World]::Problems.ToArray() }
 }
+
+if ($Extension) { . "$PSScriptRoot/$Extension" }
 
 # Scripts get an empty console, so that they can neither read a job nor write into an answer.
 $jobs, $answers = [Console]::In, [Console]::Out
