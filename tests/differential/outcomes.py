@@ -259,8 +259,8 @@ class Comparison:
         tried: set[object] = set()
         for failures in waiting:
             old, new = self.run(self.original, failures, intended=True), self.run(self.corrected, failures)
-            if not new.has_met(failures) and failures:
-                self.unmatched += 1
+            if not new.has_met(failures):
+                self.unmatched += old.has_met(failures)
                 continue
             yield failures, cases[failures]
             crossings = _list_crossings(old, new)

@@ -42,10 +42,10 @@ def find_broken_rules(original: tuple[str, ...], corrected: tuple[str, ...]) -> 
 @pytest.mark.parametrize(
     "lines",
     [
-        pytest.param(("try {", *CLASSIC, "} catch {", UNDO, START, "throw", "}"), id="rollback in catch"),
         pytest.param(CLASSIC, id="classic"),
-        pytest.param((STOP, "try {", COPY, EDIT, "} finally {", START, "}"), id="copy"),
         pytest.param(WITH_ROLLBACK, id="health check"),
+        pytest.param((STOP, "try {", COPY, EDIT, "} finally {", START, "}"), id="copy"),
+        pytest.param(("try {", *CLASSIC, "} catch {", UNDO, START, "throw", "}"), id="rollback in catch"),
     ],
 )
 def test_a_corrected_script_ends_as_intended(lines: tuple[str, ...], tmp_path: Path) -> None:
