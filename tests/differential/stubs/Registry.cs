@@ -110,6 +110,12 @@ public partial class RegistryKey
         World.Record("delete", data.Node, data.Path, old.Name);
     }
 
+    public void DeleteSubKeyTree(string name, bool throwOnMissing)
+    {
+        var at = name.LastIndexOf('\\');
+        if (throwOnMissing || OpenSubKey(name) != null) OpenSubKey(name[..at], true).DeleteSubKeyTree(name[(at + 1)..]);
+    }
+
     public void DeleteSubKeyTree(string name)
     {
         var key = OpenSubKey(name, true);

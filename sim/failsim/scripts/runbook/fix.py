@@ -395,7 +395,7 @@ class _Search:
         self.searches = {text: original.searched.search}
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.required_owners: list[tuple[str, str]] = []
-        self.rollbacks = fix_candidates.find_rollback_writes(original.searched.tried)
+        self.rollbacks = fix_candidates.find_rollback_writes(original.searched)
         self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
         self.rejected: list[str] = []
@@ -427,7 +427,7 @@ class _Search:
     def find_rollbacks(self, result: Decision, origins: Sequence[int]) -> set[int]:
         """Record the rollbacks in a version's cases. Return the original lines of those that need another fix now."""
         new = set()
-        for line, rollback in fix_candidates.find_rollback_writes(result.searched.tried).items():
+        for line, rollback in fix_candidates.find_rollback_writes(result.searched).items():
             if 0 <= line < len(origins):
                 known = self.rollbacks.get(origins[line])
                 if known is None or (rollback.meets_restarts and not known.meets_restarts):
@@ -864,8 +864,9 @@ def _find_harm(old: TracedRun, new: TracedRun, candidate: FixCandidate, *, excus
         return "the fix would keep the Cluster service from starting on more nodes"
     trial = Trial(old.verdict, new.verdict)
     more_refused = _count_refused(new) > _count_refused(old)
-    # If the script stops early, the added commands are skipped with the others.
-    more_unresolved = trial.more_unresolved and any(entry.code not in SKIPPED for entry in new.verdict.unresolved)
+    # If the script stops early, the added commands are skipped with the others, also in a block that it has not run.
+    skipped = {*SKIPPED, *(entry.code for entry in old.verdict.unresolved if entry.code == "block-not-run")}
+    more_unresolved = trial.more_unresolved and any(entry.code not in skipped for entry in new.verdict.unresolved)
     if trial.down or trial.wipes or (not excused and (more_refused or more_unresolved)):
         return "a command would fail or could not be analyzed, or a resource would stay offline"
     return ""

@@ -134,8 +134,10 @@ def _enclose(
         dry_run = [f"-AsDryRun {switch}"] if switch else []
         text = _wrap_range(text, start, end, f"{dot}{FUNCTION_NAME} {arguments}", [*dry_run, *options])
 
-    features.update("copy" if write.data else "deletion" for write in removal.copied if write.value)
-    features.update(["copy"] if "deletion" in features else ())
+    for write in removal.copied:
+        features |= {"copy", "copy" if write.data else "deletion" if write.value else "subkey"}
+    if source or not removal.copied:
+        features.discard("owner")
     if not find_inserted_lines(text):
         text = _exit_if_failed(text)
     return Enclosed(insert_routine(text, _find_top(text), FUNCTION, features), "copy" in features)
@@ -160,11 +162,12 @@ def _write_options(removal: Removal, source: str) -> list[str] | None:
     """The words that follow the block; None if the name of a value to copy is not known, or has a backslash."""
     options = ["-StopFailed"] if "pause" in removal.features else []
     paths = []
-    for write in (each for each in removal.copied if each.value is not None):
-        subkey = as_typed(write.key)[len(as_typed(physical(removal.key))) :]
-        if not write.value or "\\" in write.value or UNKNOWN_TEXT.search(f"{subkey} {write.value}"):
+    for write in removal.copied:
+        subkey, name = as_typed(write.key)[len(as_typed(physical(removal.key))) :], write.value or ""
+        if write.value == "" or "\\" in name or UNKNOWN_TEXT.search(f"{subkey} {name}"):
             return None
-        paths.append(quote_powershell(f"{subkey}\\{write.value}"[1:]))
+        if path := f"{subkey}\\{name}"[1:]:  # a key ends with a backslash; the checkpointed one is never deleted
+            paths.append(quote_powershell(path))
     if paths:
         *others, last = dict.fromkeys(paths)
         options += (
@@ -219,7 +222,7 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
     for call in calls:
         if isinstance(call, ast.MethodCall) and call.arguments and get_name(call) in (".new", ".openremotebasekey"):
             sources.add(f"-ComputerName {get_name(call.arguments[-1]) or ast.constant_name(call.arguments[-1])}")
-        elif isinstance(call, ast.Command):
+        elif isinstance(call, ast.Command) and "-item" not in get_name(call):  # item cmdlets are always local
             words = [word.strip(" \t\n`") for word in split_words(tree.text, call)]
             values = [word for word in words[1:] if not word.startswith("-")]
             if get_name(call) == "new-object":
@@ -290,7 +293,7 @@ def _exit_if_failed(text: str) -> str:
         code = re.match(r"(?i)exit\s+(-?\d+)", text[node.at :])
         if ends and not tree.is_in_session(node) and (code is None or int(code[1]) in SUCCESS_CODES):
             head = text[: node.at].rpartition("\n")[2]
-            separator = "; " if head.strip() else f"\n{head}"
+            separator = "; " if 0 < len(head.strip()) < MAX_WIDTH / 2 else "\n" + get_indent(head)
             text = text[: node.at] + test + separator + text[node.at :]
     return text
 
@@ -309,7 +312,7 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     rest = (chained and chained["rest"]) or ""
     # `if` and `for` cover their whole line. On its own line, the rest would also run when the edit does not.
     is_escaping = rest and re.match(r"(?i)\s*@?(?:for\b|if\b.*(?:&&|\|\|\s*(?:[^(\s].*|\(.*\)\s*)[&|]))", last)
-    copies = _write_batch_copies(barriers, group, removal.copied)
+    copies = _write_batch_copies(barriers, group, removal)
     # A jump among the edits would leave the checkpoint removed.
     if is_escaping or copies is None or not barriers.runs_through(edits):
         return None
@@ -320,27 +323,35 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
     text = "\n".join((*lines[:start], f"{indent}call :checkpoint remove {arguments}", *edits, *below, *lines[end:]))
     header = re.match(r"(?i)(?:(?:@?rem\b.*|::.*|@echo\s+off\s*)\n)*", text)
-    inserted = insert_routine(text, header.end() if header else 0, SUBROUTINE, removal.features)
+    features, query = removal.features - {"owner"}, f':checkpoint_end\ncall :checkpoint_owner "{removal.resource}"\n'
+    if is_guarded := "CHECKPOINT_PASSIVE" in "".join(copies):
+        features |= {"owner", *(f"owner_{tool}" for tool in features)}
+    inserted = insert_routine(text, header.end() if header else 0, SUBROUTINE, features)
+    if is_guarded and query not in inserted:
+        inserted = inserted.replace(":checkpoint_end\n", query)
     corrected = batch_exits.exit_if_failed(inserted.split("\n"))
     if not corrected:
         return None
     return Enclosed("\n".join(corrected), bool(copies), batch_exits.may_lose_flag(corrected))
 
 
-def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], copied: Sequence[Write]) -> list[str] | None:
+def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> list[str] | None:
     """The lines that repeat successful edits on the other nodes; None if that is not possible."""
-    if not copied:
+    if not removal.copied:
         return []
     copies = []
     for line in group:
         if not (command := _REG_EDIT.match(barriers.lines[line])):
             return None
-        keys = dict.fromkeys(as_typed(write.key) for write in copied)
+        keys = dict.fromkeys(as_typed(write.key) for write in removal.copied)
         remote = retarget_reg(command[1].rstrip(), ["%%Z"])
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
     is_local = not any("\\\\" in barriers.code[line].partition("/")[0] for line in group)
-    others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' * is_local
-    opening = f"if not errorlevel 1 for %%Z in ({' '.join(barriers.nodes)}) do {others}("
+    others = "if /i not %%Z==%COMPUTERNAME% " * is_local
+    guard = (
+        "if not defined CHECKPOINT_PASSIVE " if is_local and removal.resource and "owner" in removal.features else ""
+    )
+    opening = f"if not errorlevel 1 {guard}for %%Z in ({' '.join(barriers.nodes)}) do {others}("
     why = "    rem The role may have moved, so the other nodes need the edit too."
     return [opening, why, *(f"    {copy} >nul" for copy in copies), ")"]
 

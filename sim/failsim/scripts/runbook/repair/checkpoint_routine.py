@@ -12,7 +12,10 @@ lookup            the resource that holds the checkpoint is not known
 switch            the change has a dry-run switch of its own
 pause             the cluster may still be restarting a resource. Without a checkpoint, nothing is restored after a
                   failover, so the new owner node's outdated copy would become the checkpoint.
-copy, deletion    a role that has failed to start may have moved away from the node that a rollback edits
+copy              a role that has failed to start may have moved away from the node that a rollback edits
+deletion, subkey  such a rollback deletes a value, or creates or deletes a key
+owner             it edits the local computer. On a passive node it restores outdated data, which must not be copied.
+                  In a batch file, `owner_cmdlets` or `owner_program` adds the query.
 
 Sources:  KB 912397 (remove the checkpoint, edit, add it again), about_Scopes,
           KB 316772 (an open key prevents a restore).
@@ -27,7 +30,10 @@ FAILED_FLAG = "$script:checkpointFailed"
 
 FUNCTION = r"""$script:checkpointFailed = $false
 # Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this function removes the checkpoint
-# during a change (KB 912397). If one of its own commands fails, the script continues, and then exits with code 1.
+# during a change (KB 912397). If one of its own commands fails, the script continues, and then exits with code 1.<owner:
+$script:ownedElsewhere = try {  # A passive node's values are out of date, so they are never copied.
+    Get-ClusterResource -ErrorAction Stop | ForEach-Object { if ($_.OwnerNode.Name -ne $env:COMPUTERNAME) { $_.Name } }
+} catch { Write-Warning $_ }>
 function Invoke-WithoutCheckpoint {
     param($Holder, $HeldKey, $ChangeBlock<switch:, $AsDryRun><pause:, [switch]$StopFailed><copy:, $CopyValues, $CopyFrom = $env:COMPUTERNAME>)
     $isLiveRun = -not $WhatIfPreference<switch: -and -not $AsDryRun><pause:
@@ -50,13 +56,19 @@ function Invoke-WithoutCheckpoint {
     } catch { $script:checkpointFailed = $true; Write-Error "Checkpoint not removed: $_" -ErrorAction Continue }
     try { . $ChangeBlock }
     finally {<copy:
-        try {
-            if ($isLiveRun -and $CopyValues) {  # The role may have moved, so its owner node needs these values too.
+        try {  # The role may have moved, so its owner node needs these values too.
+            if ($isLiveRun -and $CopyValues><owner: -and $Holder -notin $script:ownedElsewhere><copy:) {
                 $copyTo = (Get-ClusterResource $Holder).OwnerNode.Name
                 $fromHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $CopyFrom)
                 $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $copyTo)
                 foreach ($valuePath in $CopyValues) {
-                    $subkeyPath, $leafName = "$HeldKey\$valuePath" -split '\\(?!.*\\)'
+                    $subkeyPath, $leafName = "$HeldKey\$valuePath" -split '\\(?!.*\\)'><subkey:
+                    if (-not $leafName) {  # The change creates or deletes this key.
+                        $fromKey = $fromHive.OpenSubKey($subkeyPath)
+                        if ($fromKey) { $fromKey.Close(); $toHive.CreateSubKey($subkeyPath).Close() }
+                        else { $toHive.DeleteSubKeyTree($subkeyPath, $false) }
+                        continue
+                    }><copy:
                     $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
                     $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames')><deletion:
                     if ($null -eq $leafData) { $toKey.DeleteValue($leafName, $false) }><copy:
@@ -83,7 +95,8 @@ function Invoke-WithoutCheckpoint {
 
 SUBROUTINE = r"""set "CHECKPOINT_FAILED="
 rem Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this subroutine removes the
-rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.
+rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.<owner:
+set "CHECKPOINT_PASSIVE=">
 goto checkpoint_end
 :checkpoint
 if %1==add (set "EDIT_ERRORLEVEL=%ERRORLEVEL%") else (set "EDIT_ERRORLEVEL=0")
@@ -96,18 +109,23 @@ if %1==add powershell -NoProfile -Command "Add-ClusterCheckpoint '%HELD_BY%' -Re
 if %1==remove cluster resource "%HELD_BY%" /removecheckpoints:%3
 if %1==add cluster resource "%HELD_BY%" /addcheckpoints:%3>
 if not %ERRORLEVEL%==0 (echo ERROR: Cannot %1 the checkpoint. 1>&2 & set "CHECKPOINT_FAILED=1")
-exit /b %EDIT_ERRORLEVEL%
+exit /b %EDIT_ERRORLEVEL%<owner:
+:checkpoint_owner><owner_cmdlets:
+powershell -NoProfile -Command "(Get-ClusterResource '%~1').OwnerNode.Name" | findstr /i /x "%COMPUTERNAME%" >nul><owner_program:
+cluster resource %1 /status | findstr /i /c:" %COMPUTERNAME% " >nul><owner:
+if errorlevel 1 (echo WARNING: This node does not own %1, so no edit is copied. 1>&2 & set "CHECKPOINT_PASSIVE=1")
+exit /b 0>
 :checkpoint_end
-"""
+"""  # noqa: E501 - the tags are not printed
 """Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
 
-_OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
+_OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
 _INSERTED = re.compile(r"^.*\n(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)\n", re.MULTILINE)
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
-    r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
-    r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end)?\b"
-    r"|EDIT_ERRORLEVEL|CHECKPOINT_FAILED|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
+    r"|(?:failed|role)Resources|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner)?\b"
+    r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|PASSIVE)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )
 """The variables, functions and labels of the templates."""
 

@@ -11,7 +11,7 @@ Two edits of one value must keep their order, the starts and moves between them,
 
 `trace_effects` turns a run into a list of `TracedEffect`, its *trace*. `find_difference` compares two traces:
 
-1. `_make_comparable` removes the differences that a fix is meant to cause.
+1. `make_comparable` removes the differences that a fix is meant to cause.
 2. `_list_ordered` leaves out the edits and the added checkpoint commands. What remains must be equal.
 3. `_find_unsafe_move` compares the edits, and how many effects of each kind come before each of them.
 4. `_find_early_overwrite` compares the edits of one value with each other.
@@ -249,7 +249,7 @@ def find_difference(old: TracedRun, new: TracedRun, *, reads: bool = True) -> st
     `reads` False: values read, messages and the edits are not compared. That is for a fix that guards a `New-Item`,
     which adds a read and is meant to drop an edit.
     """
-    before, after = _make_comparable(old, new)
+    before, after = (list(run.effects) for run in make_comparable(old, new))
     if not reads:
         ignored = EffectKind.READ, EffectKind.PRINT
         before, after = ([effect for effect in run.effects if effect.kind not in ignored] for run in (old, new))
@@ -291,8 +291,8 @@ def is_cluster_change(effect: TracedEffect) -> bool:
     return isinstance(effect.what, tuple) and isinstance(effect.what[0], _ON_CLUSTER)
 
 
-def _make_comparable(old: TracedRun, new: TracedRun) -> tuple[Sequence[TracedEffect], Sequence[TracedEffect]]:
-    """Both traces, without the difference that a fix is meant to make: a read or start that no longer misses an edit.
+def make_comparable(old: TracedRun, new: TracedRun) -> tuple[TracedRun, TracedRun]:
+    """Both runs, without the difference that a fix is meant to make: a read or start that no longer misses an edit.
 
     A script may do anything with that result, such as no longer fail its final check, so its traces end there.
     """
@@ -303,9 +303,10 @@ def _make_comparable(old: TracedRun, new: TracedRun) -> tuple[Sequence[TracedEff
         read = before[old_at]
         if read.what == after[new_at].what and read.result != after[new_at].result and _misses_edit(read, old.verdict):
             if old.branches:
-                return before[:old_at], after[:new_at]
+                del before[old_at:], after[new_at:]
+                break
             before[old_at] = after[new_at]  # without branches, the rest of the trace cannot depend on this read
-    return before, after
+    return replace(old, effects=tuple(before)), replace(new, effects=tuple(after))
 
 
 def _until_repaired_start(old: TracedRun, new: TracedRun) -> tuple[list[TracedEffect], list[TracedEffect]]:

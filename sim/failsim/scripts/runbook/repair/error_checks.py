@@ -15,6 +15,7 @@ from failsim.scripts.runbook.repair.equivalence import (
     TracedRun,
     is_cluster_change,
     list_effects,
+    make_comparable,
 )
 from failsim.scripts.runbook.repair.protected_statements import quote_line
 from failsim.syntax import lazy_re as re
@@ -38,7 +39,8 @@ def find_broken_check(old: TracedRun, new: TracedRun, run: FailingRun, shell: st
     for original, edit in _pair_edits(old, new):
         if id(original) not in expected:
             expected[id(original)] = run(old.text, partial(_is_edit, original))
-        before, after = expected[id(original)], run(new.text, partial(_is_edit, edit))
+        # A handler may test for an earlier edit, which it finds only if that is no longer lost.
+        before, after = make_comparable(expected[id(original)], run(new.text, partial(_is_edit, edit)))
         # The messages that the old script prints only after the failure are those of its handler, and must remain.
         if _reaction(before) != _reaction(after) or not _messages(before) - usual_messages <= _messages(after):
             return f"the script would no longer handle a failure of {quote_line(original.text)} in the same way"

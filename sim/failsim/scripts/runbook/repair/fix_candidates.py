@@ -18,6 +18,7 @@ from failsim.files.text import get_indent
 from failsim.history.account import WRONG_KEY
 from failsim.history.events import Change, ResourceState, Write
 from failsim.history.fates import Cause, Fate
+from failsim.history.questions import QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
@@ -33,6 +34,7 @@ from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect,
 from failsim.scripts.runbook.repair.node_dependencies import writes_node_data
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_comment
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
+from failsim.scripts.runbook.search import Searched
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -93,26 +95,34 @@ def find_key_wiping_lines(run: TracedRun) -> list[int]:
     return sorted(lost & (creating - deleting))
 
 
-def find_rollback_writes(cases: Sequence[CheckedCase]) -> dict[int, RollbackLine]:
-    """The writes of each rollback or retry, by line: only in some cases, it edits a key again after a start."""
+def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
+    """The writes of each rollback or retry, by line: it edits a key again after a start.
+
+    It does so only in some cases, or else the script handles a failed start, as with `finally`, and loses that write.
+    """
     by_line: dict[int, list[Write]] = {}
     racing: set[int] = set()
     counts: dict[CheckedCase, Counter[int]] = {}
-    for case in cases:
+    optional: set[int] = set()
+    for case in searched.tried:
         verdict = case.verdict
         states = (event for event in verdict.history if isinstance(event, ResourceState))
         starts = (event.at for event in states if event.state in _RETRYING)
         start = next((at for at in starts if any(write.at <= at for write in verdict.writes)), None)
         if start is not None:
+            has_failed = any(name.startswith(QuestionKind.START) for name in case.forced_failures)
+            is_handled = has_failed and case in searched.cases
             late = [write for write in verdict.writes if write.at > start]
             for write in late:
                 at, event = verdict.reading.writes[write.id]
                 by_line.setdefault(find_write_line(write), []).append(event)
                 if any(verdict.reading.state_at(name, at) in _RETRYING for name in verdict.begin.resources):
                     racing.add(find_write_line(write))
+                if write.needs_fix and is_handled:
+                    optional.add(find_write_line(write))
             counts[case] = Counter(map(find_write_line, late))
     usual = [count for case, count in counts.items() if not case.forced_failures]
-    optional = {line for count, normal in product(counts.values(), usual) for line in count - normal}
+    optional |= {line for count, normal in product(counts.values(), usual) for line in count - normal}
     return {line: RollbackLine(writes, line in racing) for line, writes in by_line.items() if line in optional}
 
 
@@ -475,6 +485,8 @@ class FixCandidates:
         meets_restarts = any(self.rollbacks[line].meets_restarts for line in group if line in self.rollbacks)
         if meets_restarts and is_powershell and has_cmdlets:
             features |= {"pause"}
+        if self._is_on_owner(group):
+            features |= {"owner"}
         placed = [self.verdict.reading.writes[write.id] for write in self._list_lost_on(group)]
         for resource, key in dict.fromkeys(self._list_obstacles(placed)):
             yield Removal(resource, key, features, [write for write in copied if physical(key).covers(write.key)])

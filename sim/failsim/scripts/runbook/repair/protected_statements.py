@@ -327,12 +327,14 @@ class FixBarriers:
                 setters[name] += self.procedure.callers(line)
         return setters
 
-    @staticmethod
-    def runs_through(lines: Sequence[str]) -> bool:
+    def runs_through(self, lines: Sequence[str]) -> bool:
         """Whether these batch lines are whole commands that always reach their end and do not read ERRORLEVEL."""
         lines = blank_prose("\n".join(lines), "cmd").split("\n")
         bare = re.sub(r'"[^"\n]*"', "", "\n".join(lines))
-        leaves = any(name in (*_JUMPS, "end", "label", "?") or name[0] == ":" for _, name, _ in _batch_commands(lines))
+        names = {name for _, name, _ in _batch_commands(lines)}
+        called = (at for name in names for at in self._routines.get(name, ()))  # they may only log or edit
+        leaves = any(name in (*_JUMPS, "end", "label", "?") or name[0] == ":" for name in names - self._routines.keys())
+        leaves = leaves or not all(self._runs_only(at, EDITS, ("echo", "end", "label")) for at in called)
         return not leaves and bare.count("(") == bare.count(")") and "errorlevel" not in "".join(lines).lower()
 
     def jumps(self, line: int) -> bool:
