@@ -215,7 +215,7 @@ def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: in
                 # The corrected text has its own cases: a rollback has nothing to lose until the change is kept.
                 result = decide(search.searches[best.run.text])
                 solved = best, result
-                if search.find_rollbacks(result, best.origins):
+                if search.find_rollbacks(best.run.text, result, best.origins):
                     # With a rollback, the change itself needs another fix, so start again.
                     best = replace(search.original, runs=search.select_cases(text, original))
                     search.seen = {text}
@@ -424,11 +424,11 @@ class _Search:
                 self.other_owners.append(answers)
         return self._run_cases(text)
 
-    def find_rollbacks(self, result: Decision, origins: Sequence[int]) -> set[int]:
+    def find_rollbacks(self, text: str, result: Decision, origins: Sequence[int]) -> set[int]:
         """Record the rollbacks in a version's cases. Return the original lines of those that need another fix now."""
-        new = set()
+        new, inserted = set(), find_inserted_lines(text)
         for line, rollback in fix_candidates.find_rollback_writes(result.searched.tried).items():
-            if 0 <= line < len(origins):
+            if 0 <= line < len(origins) and line not in inserted:
                 known = self.rollbacks.get(origins[line])
                 if known is None or (rollback.meets_restarts and not known.meets_restarts):
                     self.rollbacks[origins[line]] = rollback

@@ -15,6 +15,8 @@ from failsim.registry.placeholders import UNKNOWN_TEXT
 from failsim.scenario.script_protocol import SUCCESS_CODES
 from failsim.scripts.runbook.repair import batch_exits
 from failsim.scripts.runbook.repair.checkpoint_routine import (
+    BATCH_COPY,
+    COPY_FUNCTION,
     FAILED_FLAG,
     FUNCTION,
     FUNCTION_NAME,
@@ -49,6 +51,9 @@ _SETS_SCOPE = re.compile_nocase(
 )
 """Code, other than an assignment, that defines something in the current scope."""
 
+_REMOTE_KEY = re.compile_nocase(r"\\\\([$\w:.-]+)\\HK")
+r"""The computer in a key of reg.exe: `\\$node\HKLM`."""
+
 _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)(?P<rest>\s*(?:\|\||&&).*)?")
 """A batch line split at its first unquoted `||` or `&&`, as in `reg add ... || exit /b 1`."""
 
@@ -60,6 +65,7 @@ class Removal(NamedTuple):
 
     `features`: those that the routine needs. `copied`: the writes that must also reach the role's new owner node.
     `per_edit`: each run of the edit has another key, so the script looks up the checkpoint by the edit's own path.
+    `is_passive`: the edit may be on a passive node. Without `features`, it is only copied, and the checkpoint stays.
     """
 
     resource: str
@@ -67,6 +73,7 @@ class Removal(NamedTuple):
     features: frozenset[str]
     copied: Sequence[Write] = ()
     per_edit: bool = False
+    is_passive: bool = False
 
     @property
     def name(self) -> str:
@@ -89,29 +96,30 @@ def enclose_statements(barriers: FixBarriers, group: Sequence[int], removal: Rem
     tree = barriers.tree
     edits = _find_edits(tree, group)
     sites = [site for edit in edits for site in tree.find_around(edit, is_remote_call) or [edit]]
-    source = _find_source(barriers, sites) if removal.copied else ""
     loops = sites
-    if barriers.is_repeated(group) and not removal.per_edit:
+    if barriers.is_repeated(group) and not (removal.per_edit or removal.is_passive):
         loops = [loop for site in sites for loop in _find_whole_loops(barriers, site)]
         if len({edit.node for edit in barriers.run.edits if edit.line - 1 in group}) == len(barriers.nodes):
-            removal, source = removal._replace(copied=()), ""  # the script edits every node itself
-    if source is None or not sites:
+            removal = removal._replace(copied=())  # the script edits every node itself
+    if not sites:
         return None
-    return _enclose(barriers, loops, edits, removal, source) or _enclose(barriers, sites, edits, removal, source)
+    return _enclose(barriers, loops, edits, removal) or _enclose(barriers, sites, edits, removal)
 
 
 def _enclose(
-    barriers: FixBarriers, sites: Sequence[ast.Node], edits: Sequence[ast.Node], removal: Removal, source: str
+    barriers: FixBarriers, sites: Sequence[ast.Node], edits: Sequence[ast.Node], removal: Removal
 ) -> Enclosed | None:
-    """Enclose the statements of these sites. `source`: as `_find_source` returns it."""
+    """Enclose the statements of these sites."""
     tree, text, features = barriers.tree, barriers.tree.text, set(removal.features)
-    arguments, options = _write_arguments(tree, edits[0], removal), _write_options(removal, source)
-    if not arguments or options is None:
+    arguments, paths = _write_arguments(tree, edits[0], removal), _write_paths(removal)
+    if not arguments or paths is None:
         return None
 
     # A function or named block is enclosed at each of its uses.
     is_direct = all(any(site in tree.climb(edit) for edit in edits) for site in sites)
     for part in [sites] if is_direct else [[site] for site in sorted(set(sites), key=lambda site: -site.at)]:
+        if (source := _find_source(barriers, part) if removal.copied else "") is None:
+            return None
         statements, rest = tree.find_statements(part)
         if rest and "$?" in map(get_name, rest[0].walk()):  # the function would reset it
             statements += rest[:1]
@@ -122,7 +130,8 @@ def _enclose(
         nodes = [node for each in statements for node in each.walk()]
         assigned = {name for node in nodes for name in list_assigned(node)}
         # The arguments are evaluated before the statements run.
-        if reads_earlier_status([code]) or list_variables(f"{arguments} {source}") & (assigned | {"_", "psitem"}):
+        current = {"_", "psitem"} if removal.per_edit or len(set(part)) > 1 else set()
+        if reads_earlier_status([code]) or list_variables(f"{arguments} {source}") & (assigned | current):
             return None
         lines = [line for each in statements for line in tree.lines_of(each)]
         may_move = barriers.may_change_cluster if len(set(part)) > 1 else barriers.has_skipped_move
@@ -132,13 +141,23 @@ def _enclose(
         dot = ". " if assigned or _SETS_SCOPE.search(code) else ""  # the call then has no scope of its own
         features.update(["switch"] if switch else ())
         dry_run = [f"-AsDryRun {switch}"] if switch else []
-        text = _wrap_range(text, start, end, f"{dot}{FUNCTION_NAME} {arguments}", [*dry_run, *options])
+        on, values = ("-EditedOn", "-EditedValues") if removal.is_passive else ("-CopyFrom", "-CopyValues")
+        copy = [f"{on} {source} {values}" if source else values, *paths] if paths else []
+        calls = []
+        if removal.is_passive:
+            calls, copy = [(f"{dot}Invoke-WithOwnerCopy {arguments}", dry_run + copy)], []
+        # The first of several uses of a block is the change, which needs no removal while the role is online.
+        if removal.features and not (calls and len(part) < len(sites) and part[0] is sites[0]):
+            calls.append((f"{dot}{FUNCTION_NAME} {arguments}", dry_run + ["-StopFailed"] * ("pause" in features) + copy))
+        text = _wrap_range(text, start, end, calls)
 
-    features.update("copy" if write.data else "deletion" for write in removal.copied if write.value)
-    features.update(["copy"] if "deletion" in features else ())
     if not find_inserted_lines(text):
         text = _exit_if_failed(text)
-    return Enclosed(insert_routine(text, _find_top(text), FUNCTION, features), "copy" in features)
+    if removal.is_passive:
+        text = insert_routine(text, _find_top(text), COPY_FUNCTION, features)
+    elif paths:
+        features.update(["copy"], ("deletion" for write in removal.copied if write.value and not write.data))
+    return Enclosed(insert_routine(text, _find_top(text), FUNCTION, features) if removal.features else text, bool(paths))
 
 
 def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
@@ -156,23 +175,15 @@ def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
     return f"$null {path}" if re.fullmatch(r'\$[\w:.]+|"(?:[^"$]|\$[\w{]|\$\(\$[\w:.]+\))*"', path) else ""
 
 
-def _write_options(removal: Removal, source: str) -> list[str] | None:
-    """The words that follow the block; None if the name of a value to copy is not known, or has a backslash."""
-    options = ["-StopFailed"] if "pause" in removal.features else []
+def _write_paths(removal: Removal) -> list[str] | None:
+    """The words that list the values to copy; None if a name is not known, or has a backslash."""
     paths = []
     for write in (each for each in removal.copied if each.value is not None):
         subkey = as_typed(write.key)[len(as_typed(physical(removal.key))) :]
         if not write.value or "\\" in write.value or UNKNOWN_TEXT.search(f"{subkey} {write.value}"):
             return None
         paths.append(quote_powershell(f"{subkey}\\{write.value}"[1:]))
-    if paths:
-        *others, last = dict.fromkeys(paths)
-        options += (
-            f"-CopyFrom {source} -CopyValues" if source else "-CopyValues",
-            *(f"{each}," for each in others),
-            last,
-        )
-    return options
+    return ",\n".join(dict.fromkeys(paths)).splitlines()
 
 
 def _needs_own_block(tree: ScriptTree, node: ast.Node, start: int) -> bool:
@@ -215,7 +226,7 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
         lines += barriers.find_sources(barriers.list_used(lines))
         calls += [node for line in lines for node in tree.on_line(line)]
 
-    sources = set()
+    sources = {f"-ComputerName {name}" for line in lines for name in _REMOTE_KEY.findall(barriers.code[line])}
     for call in calls:
         if isinstance(call, ast.MethodCall) and call.arguments and get_name(call) in (".new", ".openremotebasekey"):
             sources.add(f"-ComputerName {get_name(call.arguments[-1]) or ast.constant_name(call.arguments[-1])}")
@@ -233,13 +244,16 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
     # Anything but one name or variable could lead to another computer when it is evaluated again.
     source = re.sub(r"(?i)-\w+ \$env:COMPUTERNAME\Z", "", " ".join(sorted(sources)))
     parameter, _, computer = source.partition(" ")
-    if not re.fullmatch(r"(?i)(?:-(?:comp\w*|cn|session) [$\w.:'\"-]+)?", source):
+    if not re.fullmatch(r"(?i)(?:-(?:comp\w*|cn|session) (?:[$\w.:'\"-]|, |\[\d\])+)?", source):
         return None
     return computer + ".ComputerName" * (parameter.lower() == "-session")
 
 
-def _wrap_range(text: str, start: int, end: int, call: str, options: Sequence[str]) -> str:
-    """Put the statements between two offsets into the block of a call. Other statements on their lines stay outside."""
+def _wrap_range(text: str, start: int, end: int, calls: Sequence[tuple[str, list[str]]]) -> str:
+    """Put the statements between two offsets into the blocks of calls, the innermost first, with the words after each.
+
+    Other statements on their lines stay outside.
+    """
     head, tail = text[:start].rpartition("\n")[2], text[end:].partition("\n")[0]
     indent = get_indent(head) + "    " * ("{" in head)
     if tail.strip(" \t;")[:1] in ("", "#"):
@@ -247,15 +261,16 @@ def _wrap_range(text: str, start: int, end: int, call: str, options: Sequence[st
     before = text[:start].rstrip(" \t;") + ("\n" if head.strip() else "")
     after = (f"\n{indent}" if tail else "") + text[end:].lstrip(" \t;")
 
-    body = (indent + text[start:end]).split("\n")
-    # Indenting would change a string that spans several lines.
-    if not any(line.count('"') % 2 or line.count("'") % 2 or len(line) > MAX_WIDTH - 4 for line in body):
-        body = [line and f"    {line}" for line in body]
-    lines = [f"{indent}{call} {{", *body, f"{indent}}}"]
-    for word in options:
-        if lines[-1].endswith(",") and len(lines[-1] + word) >= MAX_WIDTH:
-            lines.append(f"{indent}   ")
-        lines[-1] += f" {word}"
+    lines = (indent + text[start:end]).split("\n")
+    for call, options in calls:
+        # Indenting would change a string that spans several lines.
+        if not any(line.count('"') % 2 or line.count("'") % 2 or len(line) > MAX_WIDTH - 4 for line in lines):
+            lines = [line and f"    {line}" for line in lines]
+        lines = [f"{indent}{call} {{", *lines, f"{indent}}}"]
+        for word in options:
+            if lines[-1].endswith(",") and len(lines[-1] + word) >= MAX_WIDTH:
+                lines.append(f"{indent}   ")
+            lines[-1] += f" {word}"
     return before + "\n".join(lines) + after
 
 
@@ -325,6 +340,20 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     if not corrected:
         return None
     return Enclosed("\n".join(corrected), bool(copies), batch_exits.may_lose_flag(corrected))
+
+
+def copy_batch_edits(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> Enclosed | None:
+    """A batch file that repeats the `reg add` of each of these lines on the owner node; None if one has none."""
+    lines = list(barriers.lines)
+    for at in group:
+        command = _REG_EDIT.match(lines[at])
+        remote = command and retarget_reg(command[1].rstrip(), ["%%Z"])
+        handler = re.search(r"\s*\|\|.*|\Z", lines[at])
+        if not (remote and handler) or re.search(r"[()]|(?<!>)&", re.sub(r'"[^"]*"', "", lines[at])):
+            return None
+        copy = "\n" + BATCH_COPY.format(removal.resource, remote, handler[0])
+        lines[at] += copy.replace("\n", "\n" + get_indent(lines[at]))
+    return Enclosed("\n".join(lines), has_copy=True)
 
 
 def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], copied: Sequence[Write]) -> list[str] | None:

@@ -81,6 +81,56 @@ function Invoke-WithoutCheckpoint {
 """  # noqa: E501 - the tags are not printed
 """The change can see the function's variables, so their names are ones that a script is unlikely to have."""
 
+COPY_FUNCTION = r"""$script:checkpointFailed = $false
+# Added by failsim: the cluster saves only the owner node's key, so this function copies a passive node's edit there.
+# If one of its own commands fails, the script continues, and then exits with code 1.
+function Invoke-WithOwnerCopy {
+    param($OwnedBy, $OwnedKey, $EditBlock<switch:, $AsDryRun>, $EditedValues, $EditedOn = $env:COMPUTERNAME)
+    function Copy-EditedValue($fromHost, $toHost) {
+        if ($fromHost -eq $toHost) { return }
+        $fromHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $fromHost)
+        $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $toHost)
+        foreach ($valuePath in $EditedValues) {
+            $subkeyPath, $leafName = "$OwnedKey\$valuePath" -split '\\(?!.*\\)'
+            $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
+            $leafData = $null
+            if ($fromKey) { $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames') }
+            if ($null -ne $leafData) {
+                if (-not $toKey) { $toKey = $toHive.CreateSubKey($subkeyPath) }
+                $toKey.SetValue($leafName, $leafData, $fromKey.GetValueKind($leafName))
+            } elseif ($toKey) { $toKey.DeleteValue($leafName, $false) }
+            if ($fromKey) { $fromKey.Close() }
+            if ($toKey) { $toKey.Close() }
+        }
+    }
+    $EditedOn, $hasOwnerData = "$(@($EditedOn)[0])", $false
+    try {  # Start from the owner's data, so that a failed or skipped edit cannot bring back outdated data.
+        if (-not $WhatIfPreference<switch: -and -not $AsDryRun>) {
+            Copy-EditedValue (Get-ClusterResource $OwnedBy -ErrorAction Stop).OwnerNode.Name $EditedOn
+            $hasOwnerData = $true
+        }
+    } catch { $script:checkpointFailed = $true; Write-Error "Edit will not be copied: $_" -ErrorAction Continue }
+    try { . $EditBlock }
+    finally {
+        try {
+            if ($hasOwnerData) {
+                Copy-EditedValue $EditedOn (Get-ClusterResource $OwnedBy -ErrorAction Stop).OwnerNode.Name
+            }
+        } catch { $script:checkpointFailed = $true; Write-Error "Edit not copied: $_" -ErrorAction Continue }
+    }
+}
+"""
+"""For an edit on a passive node. Unless the role is offline, its checkpoint stays in place."""
+
+BATCH_COPY = """if not errorlevel 1 (
+    rem Added by failsim: repeat the edit on the owner node. ERRORLEVEL stays 1 if that node is not found.
+    cmd /c exit 1
+    for /f %%Z in ('powershell -NoProfile "(Get-ClusterResource '{}').OwnerNode.Name"') do (
+        {} >nul{}
+    )
+)"""
+"""Follows an edit on a passive node. Its fields are the resource, the edit, and the edit's own `||` handler."""
+
 SUBROUTINE = r"""set "CHECKPOINT_FAILED="
 rem Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this subroutine removes the
 rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.
@@ -102,10 +152,14 @@ exit /b %EDIT_ERRORLEVEL%
 """Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
 
 _OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
-_INSERTED = re.compile(r"^.*\n(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)\n", re.MULTILINE)
+_INSERTED = re.compile(
+    r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
+    re.MULTILINE,
+)
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
     r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end)?\b"
     r"|EDIT_ERRORLEVEL|CHECKPOINT_FAILED|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )
@@ -114,10 +168,10 @@ _OWN_NAME = re.compile_nocase(
 
 def find_inserted_lines(text: str) -> set[int]:
     """The lines of the routine, and those of a batch file that copy an edit, from 0."""
-    if "Added by failsim" not in text or not (found := _INSERTED.search(text)):
+    if "Added by failsim" not in text:
         return set()
     copies = {at for at, line in enumerate(text.split("\n")) if "%%Z" in line}
-    return copies.union(range(*(text.count("\n", 0, at) for at in found.span())))
+    return copies.union(*(range(*(text.count("\n", 0, at) for at in found.span())) for found in _INSERTED.finditer(text)))
 
 
 def has_name_clash(text: str) -> bool:
@@ -127,6 +181,6 @@ def has_name_clash(text: str) -> bool:
 
 def insert_routine(text: str, at: int, template: str, features: Collection[str]) -> str:
     """The text with the routine at an offset, or with further features in the one that it has."""
-    old = "".join(_INSERTED.findall(text)[:1])
+    old = "".join(each for each in _INSERTED.findall(text) if each.split("\n")[1] in template)
     routine = _OPTIONAL.sub(lambda part: part[2] if part[1] in features or part[2] in old else "", template)
     return text.replace(old, routine) if old else f"{text[:at]}{routine}\n{text[at:]}"

@@ -391,6 +391,12 @@ def _list_edits(effects: Sequence[TracedEffect]) -> list[_Edit]:
     return edits
 
 
+def has_values_by_node(effects: Sequence[TracedEffect]) -> bool:
+    """Whether a value gets some data only on some nodes, and other data only on others."""
+    pairs = combinations(_list_edits(effects), 2)
+    return any(_place(one.effect) == _place(other.effect) and one.nodes.isdisjoint(other.nodes) for one, other in pairs)
+
+
 def _place(edit: TracedEffect) -> tuple[KeyPath | None, str | None]:
     """The key and value that an edit changes; None where it may be several."""
     name = getattr(edit.what, "name", None)

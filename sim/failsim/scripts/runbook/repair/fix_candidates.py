@@ -1,6 +1,7 @@
 """The changes that `--fix` tries, the least disruptive first. `equivalence` decides which are safe.
 
-A candidate moves the lost edits above a stop, makes them on another node, or adds checkpoint commands around them.
+A candidate moves the lost edits above a stop, makes them on another node, copies them to the owner node, or adds
+checkpoint commands around them.
 If an outdated copy of the key would reach the service, a candidate puts the cluster commands in another order.
 A *group* is a sequence of lines with lost edits that one candidate deals with together. Lines count from 0 here, but
 from 1 in a `TracedEffect` or a `Location`.
@@ -27,10 +28,10 @@ from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.repair import retarget, rewrites
-from failsim.scripts.runbook.repair.checkpoint_removal import Enclosed, Removal, enclose_batch_lines, enclose_statements
+from failsim.scripts.runbook.repair.checkpoint_removal import Enclosed, Removal, copy_batch_edits, enclose_batch_lines, enclose_statements
 from failsim.scripts.runbook.repair.checkpoint_routine import has_name_clash
 from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change
-from failsim.scripts.runbook.repair.node_dependencies import writes_node_data
+from failsim.scripts.runbook.repair.node_dependencies import may_copy_to_owner, writes_node_data
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_comment
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 
@@ -151,6 +152,9 @@ class FixCandidates:
             return
         adjacent = list(self._group_adjacent(lost_lines))
         singles = [(line,) for line in lost_lines if (line,) not in adjacent]
+        # A procedure that stages its edit for a move keeps its own nodes, so that it works with every owner.
+        if self.barriers.changes_cluster(range(lost_lines[0], len(self.lines))) and self.lost[0].cause is Cause.WRONG_NODE:
+            yield from self._propose_copies((*adjacent, *singles))
         for group in (*adjacent, *singles):
             if copied := [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]:
                 yield from self._propose_removal(group, copied)
@@ -166,6 +170,7 @@ class FixCandidates:
             for group in groups:
                 yield from self._propose_removal(group)
                 yield None
+        yield from self._propose_copies((*adjacent, *singles))
 
     def _list_lost_on(self, lines: Sequence[int]) -> list[WriteVerdict]:
         return [write for write in self.lost if find_write_line(write) in lines]
@@ -367,6 +372,28 @@ class FixCandidates:
         owners += [event.node for event in states if event.resource in holders and event.node]
         single = [(node,) for node in dict.fromkeys(owners)]
         return [self.nodes, *single] if any(write.fate is Fate.UNPROTECTED for write in lost) else [*single, self.nodes]
+
+    def _propose_copies(self, groups: Sequence[Sequence[int]]) -> Iterator[FixCandidate | None]:
+        """The values of each group copied from a passive node to the owner. An offline role also needs a removal."""
+        reading, is_batch = self.verdict.reading, self.procedure.shell == "cmd"
+        for group in groups if self._tool.profile == "wsfc" or is_batch else ():
+            if self._is_typed(group) or self._is_on_owner(group) or has_name_clash(self.run.text):
+                continue
+            lost = self._list_lost_on(group)
+            late = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
+            is_online = not late and all(write.cause is Cause.WRONG_NODE for write in lost)
+            for removal in self._list_removals(group, [*(reading.writes[write.id][1] for write in lost), *late]):
+                resource, key = removal.resource, removal.key
+                if (
+                    resource in self.verdict.begin.resources
+                    and not (is_unsettled(self.scenario, key) or is_machine_wide(key))
+                    and may_copy_to_owner(group, self.barriers, key, reading.host_at(resource, 0).lower())
+                ):
+                    removal = removal._replace(is_passive=True, features=frozenset() if is_online else removal.features)
+                    if copy := (copy_batch_edits if is_batch else enclose_statements)(self.barriers, group, removal):
+                        how = "" if is_online or is_batch else ", with the checkpoint removed where the role may be offline"
+                        yield FixCandidate(copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group))
+            yield None
 
     # --- checkpoint commands
 

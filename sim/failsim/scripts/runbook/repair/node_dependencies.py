@@ -18,7 +18,7 @@ from failsim.history.fates import Fate
 from failsim.judge.fixes.advice import UNCOVER_IDENTITY
 from failsim.judge.fixes.node_identity import Identity, classify_write, contains_node_name, is_misplaced_identity
 from failsim.registry import KeyPath, physical
-from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change, is_export
+from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, has_values_by_node, is_cluster_change, is_export
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, list_variables, quote_line
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.syntax import lazy_re as re
@@ -69,6 +69,8 @@ The lookbehind skips a loop variable (`%%a`) and an escaped sign, and the lookah
 """
 
 _NODE_NAME = re.compile_nocase(r"[:%!]COMPUTERNAME\b|\(hostname|::MachineName")
+_OTHER_NODES = re.compile_nocase(r'-(?:ne|notin|notlike) +"?\$env:COMPUTERNAME|(?:not "%%\w" ?==|neq) ?"%COMPUTERNAME%')
+"""A test that selects the other nodes, and so chooses where an edit is made, but not its data."""
 _MESSAGE = re.compile_nocase(r"(?:Write-(?:Host|Warning|Verbose|Error)|&\s*echo)\b[^;&]*")
 _REGISTRY_READ = re.compile_nocase(r"\bGet-Item\w*|\.GetValue|\bgpv?\b|(?:\bfor\s+/f\b.*['`])?\breg(?:\.exe)?\s+query")
 
@@ -323,8 +325,21 @@ def _find_node_data(edit: TracedEffect, barriers: FixBarriers) -> str:
     return _quote(barriers.lines, dependent_lines, "may give a different result on each node")
 
 
-def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyPath) -> bool:
-    """Whether an edit's data comes from its node. What the script has read from the checkpointed key does not.
+def may_copy_to_owner(lines: Sequence[int], barriers: FixBarriers, checkpoint: KeyPath, owner: str) -> bool:
+    """Whether the edits of these lines are as right on the owner node as on a passive one. `owner`: the first owner."""
+    edits = [edit for edit in barriers.run.edits if not edit.target or physical(checkpoint).covers(edit.target.key)]
+    # What the script reads before its first edit may be outdated, and is what a rollback would restore.
+    if not edits or _find_backup(edits[0], owner, barriers) or has_values_by_node(edits):
+        return False
+    return not any(
+        writes_node_data(edit, barriers, checkpoint, owner) or _find_related_step(edit, owner, barriers, False)
+        for edit in edits
+        if edit.line - 1 in lines
+    )
+
+
+def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyPath, owner: str = "") -> bool:
+    """Whether an edit's data comes from its node. What was read from the checkpointed key (on `owner`) does not.
 
     This is for a copy of the edit's result. The conditions still run on the original node, so most do not count.
     """
@@ -334,16 +349,20 @@ def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyP
         return False
 
     inputs = barriers.find_data_inputs(edit.line - 1)
-    conditions = (barriers.code[at] for at in barriers.find_conditions(inputs))
+    conditions = (_OTHER_NODES.sub("", barriers.code[at]) for at in barriers.find_conditions(inputs))
     is_own = _names_own_node(edit) or _find_own_value(edit, barriers.run, Identity.CERTAIN)
     if is_own or any(map(_NODE_NAME.search, conditions)):
         return True
 
-    reads = [(read.line - 1, read.target.key) for read in effects if read.kind is EffectKind.READ and read.target]
-    local = {line for line, key in reads if not physical(checkpoint).covers(physical(key))}
-    shared = {line for line, _ in reads} - local
+    reads = [(read, read.target.key) for read in effects if read.kind is EffectKind.READ and read.target]
+    shared = {read.line - 1 for read, _ in reads} - {
+        read.line - 1
+        for read, key in reads
+        if not physical(checkpoint).covers(physical(key)) or owner not in ("", read.node)
+    }
     for line in inputs:
-        text = _MESSAGE.sub("", barriers.without_routine_names(line))  # a routine's own lines are inputs, too
+        # A routine's own lines are inputs, too.
+        text = _OTHER_NODES.sub("", _MESSAGE.sub("", barriers.without_routine_names(line)))
         if _queries_node(_REGISTRY_READ.sub("", text) if line in shared else text, edit, barriers):
             return True
         if barriers.assigns_output(line) and shared.isdisjoint(barriers.with_routines([line])):
