@@ -63,12 +63,10 @@ function Invoke-WithoutCheckpoint {
                 $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $copyTo)
                 foreach ($valuePath in $CopyValues) {
                     $subkeyPath, $leafName = "$HeldKey\$valuePath" -split '\\(?!.*\\)'><subkey:
-                    if (-not $leafName) {  # The change creates or deletes this key.
-                        $fromKey = $fromHive.OpenSubKey($subkeyPath)
-                        if ($fromKey) { $fromKey.Close(); $toHive.CreateSubKey($subkeyPath).Close() }
-                        else { $toHive.DeleteSubKeyTree($subkeyPath, $false) }
-                        continue
-                    }><copy:
+                    $fromKey = $fromHive.OpenSubKey($subkeyPath)  # A path that ends with a backslash is a key.
+                    if ($fromKey) { $fromKey.Close(); $toHive.CreateSubKey($subkeyPath).Close() }
+                    elseif (-not $leafName) { $toHive.DeleteSubKeyTree($subkeyPath, $false) }
+                    if (-not ($fromKey -and $leafName)) { continue }><copy:
                     $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
                     $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames')><deletion:
                     if ($null -eq $leafData) { $toKey.DeleteValue($leafName, $false) }><copy:
@@ -93,10 +91,59 @@ function Invoke-WithoutCheckpoint {
 """  # noqa: E501 - the tags are not printed
 """The change can see the function's variables, so their names are ones that a script is unlikely to have."""
 
+COPY_FUNCTION = r"""$script:checkpointFailed = $false
+# Added by failsim: the cluster saves only the owner node's key, so this function copies a passive node's edit there.
+# If one of its own commands fails, the script continues, and then exits with code 1.
+function Invoke-WithOwnerCopy {
+    param($OwnedBy, $OwnedKey, $EditBlock<switch:, $AsDryRun>, $EditedValues, $EditedOn = $env:COMPUTERNAME)
+    function Copy-EditedValue($fromHost, $toHost) {
+        if ($fromHost -eq $toHost) { return }
+        $fromHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $fromHost)
+        $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $toHost)
+        foreach ($valuePath in $EditedValues) {
+            $subkeyPath, $leafName = "$OwnedKey\$valuePath" -split '\\(?!.*\\)'
+            $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
+            $leafData = $null
+            if ($fromKey) { $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames') }
+            if ($null -ne $leafData) {
+                if (-not $toKey) { $toKey = $toHive.CreateSubKey($subkeyPath) }
+                $toKey.SetValue($leafName, $leafData, $fromKey.GetValueKind($leafName))
+            } elseif ($toKey) { $toKey.DeleteValue($leafName, $false) }
+            if ($fromKey) { $fromKey.Close() }
+            if ($toKey) { $toKey.Close() }
+        }
+    }
+    $EditedOn, $hasOwnerData = "$(@($EditedOn)[0])", $false
+    try {  # Start from the owner's data, so that a failed or skipped edit cannot bring back outdated data.
+        if (-not $WhatIfPreference<switch: -and -not $AsDryRun>) {
+            Copy-EditedValue (Get-ClusterResource $OwnedBy -ErrorAction Stop).OwnerNode.Name $EditedOn
+            $hasOwnerData = $true
+        }
+    } catch { $script:checkpointFailed = $true; Write-Error "Edit will not be copied: $_" -ErrorAction Continue }
+    try { . $EditBlock }
+    finally {
+        try {
+            if ($hasOwnerData) {
+                Copy-EditedValue $EditedOn (Get-ClusterResource $OwnedBy -ErrorAction Stop).OwnerNode.Name
+            }
+        } catch { $script:checkpointFailed = $true; Write-Error "Edit not copied: $_" -ErrorAction Continue }
+    }
+}
+"""
+"""For an edit on a passive node. Unless the role is offline, its checkpoint stays in place."""
+
+BATCH_COPY = """if not errorlevel 1 (
+    rem Added by failsim: repeat the edit on the owner node. ERRORLEVEL stays 1 if that node is not found.
+    cmd /c exit 1
+    for /f %%Z in ('powershell -NoProfile "(Get-ClusterResource '{}').OwnerNode.Name"') do (
+        {} >nul{}
+    )
+)"""
+"""Follows an edit on a passive node. Its fields are the resource, the edit, and the edit's own `||` handler."""
+
 SUBROUTINE = r"""set "CHECKPOINT_FAILED="
 rem Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this subroutine removes the
-rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.<owner:
-set "CHECKPOINT_PASSIVE=">
+rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.
 goto checkpoint_end
 :checkpoint
 if %1==add (set "EDIT_ERRORLEVEL=%ERRORLEVEL%") else (set "EDIT_ERRORLEVEL=0")
@@ -110,32 +157,40 @@ if %1==remove cluster resource "%HELD_BY%" /removecheckpoints:%3
 if %1==add cluster resource "%HELD_BY%" /addcheckpoints:%3>
 if not %ERRORLEVEL%==0 (echo ERROR: Cannot %1 the checkpoint. 1>&2 & set "CHECKPOINT_FAILED=1")
 exit /b %EDIT_ERRORLEVEL%<owner:
-:checkpoint_owner><owner_cmdlets:
+:checkpoint_owner
+rem A passive node's values are out of date, so they are never copied.
+set "CHECKPOINT_NODES=%~2"><owner_cmdlets:
 powershell -NoProfile -Command "(Get-ClusterResource '%~1').OwnerNode.Name" | findstr /i /x "%COMPUTERNAME%" >nul><owner_program:
 cluster resource %1 /status | findstr /i /c:" %COMPUTERNAME% " >nul><owner:
-if errorlevel 1 (echo WARNING: This node does not own %1, so no edit is copied. 1>&2 & set "CHECKPOINT_PASSIVE=1")
+if errorlevel 1 (echo WARNING: This node does not own %1, so no edit is copied. 1>&2 & set "CHECKPOINT_NODES=")
 exit /b 0>
 :checkpoint_end
 """  # noqa: E501 - the tags are not printed
 """Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
 
-_OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
-_INSERTED = re.compile(r"^.*\n(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)\n", re.MULTILINE)
+_OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
+_INSERTED = re.compile(
+    r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
+    re.MULTILINE,
+)
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
-    r"|(?:failed|role)Resources|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|\$(?:\w+:)?(?:Owned(?:By|Key|Elsewhere)|Edit(?:Block|edValues|edOn)|hasOwnerData)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner)?\b"
-    r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|PASSIVE)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
+    r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|NODES)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )
 """The variables, functions and labels of the templates."""
 
 
 def find_inserted_lines(text: str) -> set[int]:
     """The lines of the routine, and those of a batch file that copy an edit, from 0."""
-    if "Added by failsim" not in text or not (found := _INSERTED.search(text)):
+    if "Added by failsim" not in text:
         return set()
     copies = {at for at, line in enumerate(text.split("\n")) if "%%Z" in line}
-    return copies.union(range(*(text.count("\n", 0, at) for at in found.span())))
+    return copies.union(
+        *(range(*(text.count("\n", 0, at) for at in found.span())) for found in _INSERTED.finditer(text))
+    )
 
 
 def has_name_clash(text: str) -> bool:
@@ -145,6 +200,6 @@ def has_name_clash(text: str) -> bool:
 
 def insert_routine(text: str, at: int, template: str, features: Collection[str]) -> str:
     """The text with the routine at an offset, or with further features in the one that it has."""
-    old = "".join(_INSERTED.findall(text)[:1])
+    old = "".join(each for each in _INSERTED.findall(text) if each.split("\n")[1] in template)
     routine = _OPTIONAL.sub(lambda part: part[2] if part[1] in features or part[2] in old else "", template)
     return text.replace(old, routine) if old else f"{text[:at]}{routine}\n{text[at:]}"
