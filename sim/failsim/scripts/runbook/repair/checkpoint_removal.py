@@ -5,7 +5,7 @@ unless the loop changes a role or has a dry run. A rollback also *copies* its va
 """
 
 from collections.abc import Sequence
-from itertools import pairwise, takewhile
+from itertools import pairwise, product, takewhile
 from typing import NamedTuple
 
 from failsim.files.text import get_indent
@@ -148,16 +148,24 @@ def _enclose(
             calls, copy = [(f"{dot}Invoke-WithOwnerCopy {arguments}", dry_run + copy)], []
         # The first of several uses of a block is the change, which needs no removal while the role is online.
         if removal.features and not (calls and len(part) < len(sites) and part[0] is sites[0]):
-            calls.append((f"{dot}{FUNCTION_NAME} {arguments}", dry_run + ["-StopFailed"] * ("pause" in features) + copy))
+            calls.append(
+                (f"{dot}{FUNCTION_NAME} {arguments}", dry_run + ["-StopFailed"] * ("pause" in features) + copy)
+            )
         text = _wrap_range(text, start, end, calls)
 
     if not find_inserted_lines(text):
         text = _exit_if_failed(text)
     if removal.is_passive:
+        hives = barriers.run.verdict.begin.registry.values()
+        for write, hive in product(removal.copied, hives):
+            if write.value and not (write.data and hive.value_at(write.key, write.value)):
+                features.add("absent")
         text = insert_routine(text, _find_top(text), COPY_FUNCTION, features)
     elif paths:
         features.update(["copy"], ("deletion" for write in removal.copied if write.value and not write.data))
-    return Enclosed(insert_routine(text, _find_top(text), FUNCTION, features) if removal.features else text, bool(paths))
+    return Enclosed(
+        insert_routine(text, _find_top(text), FUNCTION, features) if removal.features else text, bool(paths)
+    )
 
 
 def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:

@@ -13,6 +13,7 @@ switch            the change has a dry-run switch of its own
 pause             the cluster may still be restarting a resource. Without a checkpoint, nothing is restored after a
                   failover, so the new owner node's outdated copy would become the checkpoint.
 copy, deletion    a role that has failed to start may have moved away from the node that a rollback edits
+absent            a value that is copied from a passive node does not exist before or after the edit
 
 Sources:  KB 912397 (remove the checkpoint, edit, add it again), about_Scopes,
           KB 316772 (an open key prevents a restore).
@@ -92,15 +93,18 @@ function Invoke-WithOwnerCopy {
         $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $toHost)
         foreach ($valuePath in $EditedValues) {
             $subkeyPath, $leafName = "$OwnedKey\$valuePath" -split '\\(?!.*\\)'
-            $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
-            $leafData = $null
-            if ($fromKey) { $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames') }
-            if ($null -ne $leafData) {
-                if (-not $toKey) { $toKey = $toHive.CreateSubKey($subkeyPath) }
-                $toKey.SetValue($leafName, $leafData, $fromKey.GetValueKind($leafName))
-            } elseif ($toKey) { $toKey.DeleteValue($leafName, $false) }
-            if ($fromKey) { $fromKey.Close() }
-            if ($toKey) { $toKey.Close() }
+            $fromKey = $fromHive.OpenSubKey($subkeyPath)<absent:
+            if (-not $fromKey -or $null -eq $fromKey.GetValue($leafName)) {
+                $toKey = $toHive.OpenSubKey($subkeyPath, $true)
+                if ($toKey) { $toKey.DeleteValue($leafName, $false); $toKey.Close() }
+                if ($fromKey) { $fromKey.Close() }
+                continue
+            }>
+            $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames')
+            $leafKind = $fromKey.GetValueKind($leafName)
+            $toKey = $toHive.CreateSubKey($subkeyPath)
+            $toKey.SetValue($leafName, $leafData, $leafKind)
+            $fromKey.Close(); $toKey.Close()
         }
     }
     $EditedOn, $hasOwnerData = "$(@($EditedOn)[0])", $false
@@ -159,7 +163,7 @@ _INSERTED = re.compile(
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
     r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
-    r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
+    r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end)?\b"
     r"|EDIT_ERRORLEVEL|CHECKPOINT_FAILED|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )
@@ -171,7 +175,9 @@ def find_inserted_lines(text: str) -> set[int]:
     if "Added by failsim" not in text:
         return set()
     copies = {at for at, line in enumerate(text.split("\n")) if "%%Z" in line}
-    return copies.union(*(range(*(text.count("\n", 0, at) for at in found.span())) for found in _INSERTED.finditer(text)))
+    return copies.union(
+        *(range(*(text.count("\n", 0, at) for at in found.span())) for found in _INSERTED.finditer(text))
+    )
 
 
 def has_name_clash(text: str) -> bool:

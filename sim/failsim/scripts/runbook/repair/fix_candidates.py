@@ -28,7 +28,13 @@ from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.repair import retarget, rewrites
-from failsim.scripts.runbook.repair.checkpoint_removal import Enclosed, Removal, copy_batch_edits, enclose_batch_lines, enclose_statements
+from failsim.scripts.runbook.repair.checkpoint_removal import (
+    Enclosed,
+    Removal,
+    copy_batch_edits,
+    enclose_batch_lines,
+    enclose_statements,
+)
 from failsim.scripts.runbook.repair.checkpoint_routine import has_name_clash
 from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.node_dependencies import may_copy_to_owner, writes_node_data
@@ -153,7 +159,10 @@ class FixCandidates:
         adjacent = list(self._group_adjacent(lost_lines))
         singles = [(line,) for line in lost_lines if (line,) not in adjacent]
         # A procedure that stages its edit for a move keeps its own nodes, so that it works with every owner.
-        if self.barriers.changes_cluster(range(lost_lines[0], len(self.lines))) and self.lost[0].cause is Cause.WRONG_NODE:
+        if (
+            self.barriers.changes_cluster(range(lost_lines[0], len(self.lines)))
+            and self.lost[0].cause is Cause.WRONG_NODE
+        ):
             yield from self._propose_copies((*adjacent, *singles))
         for group in (*adjacent, *singles):
             if copied := [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]:
@@ -391,8 +400,14 @@ class FixCandidates:
                 ):
                     removal = removal._replace(is_passive=True, features=frozenset() if is_online else removal.features)
                     if copy := (copy_batch_edits if is_batch else enclose_statements)(self.barriers, group, removal):
-                        how = "" if is_online or is_batch else ", with the checkpoint removed where the role may be offline"
-                        yield FixCandidate(copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group))
+                        how = (
+                            ""
+                            if is_online or is_batch
+                            else ", with the checkpoint removed where the role may be offline"
+                        )
+                        yield FixCandidate(
+                            copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group)
+                        )
             yield None
 
     # --- checkpoint commands

@@ -18,7 +18,14 @@ from failsim.history.fates import Fate
 from failsim.judge.fixes.advice import UNCOVER_IDENTITY
 from failsim.judge.fixes.node_identity import Identity, classify_write, contains_node_name, is_misplaced_identity
 from failsim.registry import KeyPath, physical
-from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, has_values_by_node, is_cluster_change, is_export
+from failsim.scripts.runbook.repair.equivalence import (
+    EffectKind,
+    TracedEffect,
+    TracedRun,
+    has_values_by_node,
+    is_cluster_change,
+    is_export,
+)
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, list_variables, quote_line
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.syntax import lazy_re as re
