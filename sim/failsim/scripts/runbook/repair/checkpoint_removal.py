@@ -5,7 +5,7 @@ unless the loop changes a role or has a dry run. A rollback also *copies* its va
 """
 
 from collections.abc import Sequence
-from itertools import pairwise, product, takewhile
+from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from failsim.files.text import get_indent
@@ -155,17 +155,19 @@ def _enclose(
 
     if not find_inserted_lines(text):
         text = _exit_if_failed(text)
+    if source or not removal.copied or removal.is_passive:
+        features.discard("owner")
+    hives = barriers.run.verdict.begin.registry.values()
+    for write in removal.copied:
+        if not removal.is_passive:
+            features |= {"copy", "copy" if write.data else "deletion" if write.value else "subkey"}
+        elif not (write.data and all(hive.value_at(write.key, write.value or "") for hive in hives)):
+            features.add("absent")
     if removal.is_passive:
-        hives = barriers.run.verdict.begin.registry.values()
-        for write, hive in product(removal.copied, hives):
-            if write.value and not (write.data and hive.value_at(write.key, write.value)):
-                features.add("absent")
         text = insert_routine(text, _find_top(text), COPY_FUNCTION, features)
-    elif paths:
-        features.update(["copy"], ("deletion" for write in removal.copied if write.value and not write.data))
-    return Enclosed(
-        insert_routine(text, _find_top(text), FUNCTION, features) if removal.features else text, bool(paths)
-    )
+    if removal.features:
+        text = insert_routine(text, _find_top(text), FUNCTION, features)
+    return Enclosed(text, bool(paths))
 
 
 def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
@@ -186,11 +188,12 @@ def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
 def _write_paths(removal: Removal) -> list[str] | None:
     """The words that list the values to copy; None if a name is not known, or has a backslash."""
     paths = []
-    for write in (each for each in removal.copied if each.value is not None):
-        subkey = as_typed(write.key)[len(as_typed(physical(removal.key))) :]
-        if not write.value or "\\" in write.value or UNKNOWN_TEXT.search(f"{subkey} {write.value}"):
+    for write in removal.copied:
+        subkey, name = as_typed(write.key)[len(as_typed(physical(removal.key))) :], write.value or ""
+        if write.value == "" or "\\" in name or UNKNOWN_TEXT.search(f"{subkey} {name}"):
             return None
-        paths.append(quote_powershell(f"{subkey}\\{write.value}"[1:]))
+        if path := f"{subkey}\\{name}"[1:]:  # a key ends with a backslash; the checkpointed one is never deleted
+            paths.append(quote_powershell(path))
     return ",\n".join(dict.fromkeys(paths)).splitlines()
 
 
@@ -238,7 +241,7 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
     for call in calls:
         if isinstance(call, ast.MethodCall) and call.arguments and get_name(call) in (".new", ".openremotebasekey"):
             sources.add(f"-ComputerName {get_name(call.arguments[-1]) or ast.constant_name(call.arguments[-1])}")
-        elif isinstance(call, ast.Command):
+        elif isinstance(call, ast.Command) and "-item" not in get_name(call):  # item cmdlets are always local
             words = [word.strip(" \t\n`") for word in split_words(tree.text, call)]
             values = [word for word in words[1:] if not word.startswith("-")]
             if get_name(call) == "new-object":
@@ -313,7 +316,7 @@ def _exit_if_failed(text: str) -> str:
         code = re.match(r"(?i)exit\s+(-?\d+)", text[node.at :])
         if ends and not tree.is_in_session(node) and (code is None or int(code[1]) in SUCCESS_CODES):
             head = text[: node.at].rpartition("\n")[2]
-            separator = "; " if head.strip() else f"\n{head}"
+            separator = "; " if 0 < len(head.strip()) < MAX_WIDTH / 2 else "\n" + get_indent(head)
             text = text[: node.at] + test + separator + text[node.at :]
     return text
 
@@ -332,7 +335,7 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     rest = (chained and chained["rest"]) or ""
     # `if` and `for` cover their whole line. On its own line, the rest would also run when the edit does not.
     is_escaping = rest and re.match(r"(?i)\s*@?(?:for\b|if\b.*(?:&&|\|\|\s*(?:[^(\s].*|\(.*\)\s*)[&|]))", last)
-    copies = _write_batch_copies(barriers, group, removal.copied)
+    copies = _write_batch_copies(barriers, group, removal)
     # A jump among the edits would leave the checkpoint removed.
     if is_escaping or copies is None or not barriers.runs_through(edits):
         return None
@@ -343,7 +346,12 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
     text = "\n".join((*lines[:start], f"{indent}call :checkpoint remove {arguments}", *edits, *below, *lines[end:]))
     header = re.match(r"(?i)(?:(?:@?rem\b.*|::.*|@echo\s+off\s*)\n)*", text)
-    inserted = insert_routine(text, header.end() if header else 0, SUBROUTINE, removal.features)
+    features, query = removal.features - {"owner"}, f':checkpoint_end\ncall :checkpoint_owner "{removal.resource}"\n'
+    if is_guarded := "CHECKPOINT_PASSIVE" in "".join(copies):
+        features |= {"owner", *(f"owner_{tool}" for tool in features)}
+    inserted = insert_routine(text, header.end() if header else 0, SUBROUTINE, features)
+    if is_guarded and query not in inserted:
+        inserted = inserted.replace(":checkpoint_end\n", query)
     corrected = batch_exits.exit_if_failed(inserted.split("\n"))
     if not corrected:
         return None
@@ -364,20 +372,23 @@ def copy_batch_edits(barriers: FixBarriers, group: Sequence[int], removal: Remov
     return Enclosed("\n".join(lines), has_copy=True)
 
 
-def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], copied: Sequence[Write]) -> list[str] | None:
+def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> list[str] | None:
     """The lines that repeat successful edits on the other nodes; None if that is not possible."""
-    if not copied:
+    if not removal.copied:
         return []
     copies = []
     for line in group:
         if not (command := _REG_EDIT.match(barriers.lines[line])):
             return None
-        keys = dict.fromkeys(as_typed(write.key) for write in copied)
+        keys = dict.fromkeys(as_typed(write.key) for write in removal.copied)
         remote = retarget_reg(command[1].rstrip(), ["%%Z"])
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
     is_local = not any("\\\\" in barriers.code[line].partition("/")[0] for line in group)
-    others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' * is_local
-    opening = f"if not errorlevel 1 for %%Z in ({' '.join(barriers.nodes)}) do {others}("
+    others = "if /i not %%Z==%COMPUTERNAME% " * is_local
+    guard = (
+        "if not defined CHECKPOINT_PASSIVE " if is_local and removal.resource and "owner" in removal.features else ""
+    )
+    opening = f"if not errorlevel 1 {guard}for %%Z in ({' '.join(barriers.nodes)}) do {others}("
     why = "    rem The role may have moved, so the other nodes need the edit too."
     return [opening, why, *(f"    {copy} >nul" for copy in copies), ")"]
 

@@ -19,6 +19,7 @@ from failsim.files.text import get_indent
 from failsim.history.account import WRONG_KEY
 from failsim.history.events import Change, ResourceState, Write
 from failsim.history.fates import Cause, Fate
+from failsim.history.questions import QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
@@ -40,6 +41,7 @@ from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect,
 from failsim.scripts.runbook.repair.node_dependencies import may_copy_to_owner, writes_node_data
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_comment
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
+from failsim.scripts.runbook.search import Searched
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -100,26 +102,34 @@ def find_key_wiping_lines(run: TracedRun) -> list[int]:
     return sorted(lost & (creating - deleting))
 
 
-def find_rollback_writes(cases: Sequence[CheckedCase]) -> dict[int, RollbackLine]:
-    """The writes of each rollback or retry, by line: only in some cases, it edits a key again after a start."""
+def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
+    """The writes of each rollback or retry, by line: it edits a key again after a start.
+
+    It does so only in some cases, or else the script handles a failed start, as with `finally`, and loses that write.
+    """
     by_line: dict[int, list[Write]] = {}
     racing: set[int] = set()
     counts: dict[CheckedCase, Counter[int]] = {}
-    for case in cases:
+    optional: set[int] = set()
+    for case in searched.tried:
         verdict = case.verdict
         states = (event for event in verdict.history if isinstance(event, ResourceState))
         starts = (event.at for event in states if event.state in _RETRYING)
         start = next((at for at in starts if any(write.at <= at for write in verdict.writes)), None)
         if start is not None:
+            has_failed = any(name.startswith(QuestionKind.START) for name in case.forced_failures)
+            is_handled = has_failed and case in searched.cases
             late = [write for write in verdict.writes if write.at > start]
             for write in late:
                 at, event = verdict.reading.writes[write.id]
                 by_line.setdefault(find_write_line(write), []).append(event)
                 if any(verdict.reading.state_at(name, at) in _RETRYING for name in verdict.begin.resources):
                     racing.add(find_write_line(write))
+                if write.needs_fix and is_handled:
+                    optional.add(find_write_line(write))
             counts[case] = Counter(map(find_write_line, late))
     usual = [count for case, count in counts.items() if not case.forced_failures]
-    optional = {line for count, normal in product(counts.values(), usual) for line in count - normal}
+    optional |= {line for count, normal in product(counts.values(), usual) for line in count - normal}
     return {line: RollbackLine(writes, line in racing) for line, writes in by_line.items() if line in optional}
 
 
@@ -384,31 +394,30 @@ class FixCandidates:
 
     def _propose_copies(self, groups: Sequence[Sequence[int]]) -> Iterator[FixCandidate | None]:
         """The values of each group copied from a passive node to the owner. An offline role also needs a removal."""
-        reading, is_batch = self.verdict.reading, self.procedure.shell == "cmd"
-        for group in groups if self._tool.profile == "wsfc" or is_batch else ():
-            if self._is_typed(group) or self._is_on_owner(group) or has_name_clash(self.run.text):
-                continue
+        enclose = copy_batch_edits if self.procedure.shell == "cmd" else enclose_statements
+        for group in groups:
             lost = self._list_lost_on(group)
-            late = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
-            is_online = not late and all(write.cause is Cause.WRONG_NODE for write in lost)
-            for removal in self._list_removals(group, [*(reading.writes[write.id][1] for write in lost), *late]):
-                resource, key = removal.resource, removal.key
-                if (
-                    resource in self.verdict.begin.resources
-                    and not (is_unsettled(self.scenario, key) or is_machine_wide(key))
-                    and may_copy_to_owner(group, self.barriers, key, reading.host_at(resource, 0).lower())
-                ):
-                    removal = removal._replace(is_passive=True, features=frozenset() if is_online else removal.features)
-                    if copy := (copy_batch_edits if is_batch else enclose_statements)(self.barriers, group, removal):
-                        how = (
-                            ""
-                            if is_online or is_batch
-                            else ", with the checkpoint removed where the role may be offline"
-                        )
+            writes = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
+            is_online = not writes and all(write.cause is Cause.WRONG_NODE for write in lost)
+            writes += (self.verdict.reading.writes[write.id][1] for write in lost)
+            for removal in self._list_removals(group, [write for write in writes if write.value]):
+                if removal.copied and (is_online or enclose is enclose_statements) and self._may_copy(group, removal):
+                    features = frozenset() if is_online else removal.features
+                    if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
+                        how = "" if is_online else ", without the checkpoint where the role may be offline"
                         yield FixCandidate(
                             copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group)
                         )
             yield None
+
+    def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
+        """Whether a script can look up the owner node, and these lines' edits of another node are right for it."""
+        holder, key = self.verdict.begin.resources.get(removal.resource), removal.key
+        if self._is_typed(group) or self._is_on_owner(group) or has_name_clash(self.run.text):
+            return False
+        if holder is None or self.verdict.begin.profile != "wsfc" or is_unsettled(self.scenario, key):
+            return False
+        return not is_machine_wide(key) and may_copy_to_owner(group, self.barriers, key, holder.node.lower())
 
     # --- checkpoint commands
 
@@ -490,7 +499,13 @@ class FixCandidates:
                 removal = removal._replace(resource="", features=removal.features | {"lookup"})
 
             for text, has_copy, untested in self._enclose(group, resource, removal):
-                if has_copy and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key)):
+                # A batch file repeats its `reg add`, which takes no data from the edited node.
+                repeats = self.procedure.shell == "cmd" and "reg copy" not in text and self._may_copy(group, removal)
+                if (
+                    has_copy
+                    and not repeats
+                    and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key))
+                ):
                     continue
                 copy = ", copy the edit in case the role has moved," if has_copy else ""
                 summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
@@ -517,6 +532,8 @@ class FixCandidates:
         meets_restarts = any(self.rollbacks[line].meets_restarts for line in group if line in self.rollbacks)
         if meets_restarts and is_powershell and has_cmdlets:
             features |= {"pause"}
+        if self._is_on_owner(group):
+            features |= {"owner"}
         placed = [self.verdict.reading.writes[write.id] for write in self._list_lost_on(group)]
         for resource, key in dict.fromkeys(self._list_obstacles(placed)):
             yield Removal(resource, key, features, [write for write in copied if physical(key).covers(write.key)])
