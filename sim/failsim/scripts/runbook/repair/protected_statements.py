@@ -290,7 +290,10 @@ class FixBarriers:
         """The lines that decide what a line writes, but not whether it runs: its statement, callers and variables."""
         own = self.with_routines(self._statement(line))
         own.update(at for caller in self.procedure.callers(line) for at in self._statement(caller))
-        return sorted({*own, *self.find_sources(self.list_used(own))})
+        names = self.list_used(own)
+        if self.procedure.shell == "cmd":  # the name of a log file is no data
+            names &= list_variables(re.sub(r'>\s*(?:"[^"]*"|\S+)', "", "\n".join(self.code[at] for at in own)))
+        return sorted({*own, *self.find_sources(names)})
 
     def without_routine_names(self, line: int) -> str:
         """A line's code without the names of the script's own functions, which can look like cmdlets."""
