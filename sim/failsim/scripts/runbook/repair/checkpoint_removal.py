@@ -155,15 +155,19 @@ def _enclose(
 
     if not find_inserted_lines(text):
         text = _exit_if_failed(text)
+    if source or not removal.copied or removal.is_passive:
+        features.discard("owner")
+    hives = barriers.run.verdict.begin.registry.values()
+    for write in removal.copied:
+        if not removal.is_passive:
+            features |= {"copy", "copy" if write.data else "deletion" if write.value else "subkey"}
+        elif not (write.data and all(hive.value_at(write.key, write.value or "") for hive in hives)):
+            features.add("absent")
     if removal.is_passive:
         text = insert_routine(text, _find_top(text), COPY_FUNCTION, features)
-    elif paths:
-        features.update(["copy"], ("deletion" if each.value else "subkey" for each in removal.copied if not each.data))
-    if source:  # the script chooses that computer itself
-        features.discard("owner")
-    return Enclosed(
-        insert_routine(text, _find_top(text), FUNCTION, features) if removal.features else text, bool(paths)
-    )
+    if removal.features:
+        text = insert_routine(text, _find_top(text), FUNCTION, features)
+    return Enclosed(text, bool(paths))
 
 
 def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
@@ -188,8 +192,8 @@ def _write_paths(removal: Removal) -> list[str] | None:
         subkey, name = as_typed(write.key)[len(as_typed(physical(removal.key))) :], write.value or ""
         if write.value == "" or "\\" in name or UNKNOWN_TEXT.search(f"{subkey} {name}"):
             return None
-        if name or (subkey and not removal.is_passive):  # the checkpointed key itself is never deleted
-            paths.append(quote_powershell(f"{subkey}\\{name}"[1:]))
+        if path := f"{subkey}\\{name}"[1:]:  # a key ends with a backslash; the checkpointed one is never deleted
+            paths.append(quote_powershell(path))
     return ",\n".join(dict.fromkeys(paths)).splitlines()
 
 

@@ -16,6 +16,7 @@ copy              a role that has failed to start may have moved away from the n
 deletion, subkey  such a rollback deletes a value, or creates or deletes a key
 owner             it edits the local computer. On a passive node it restores outdated data, which must not be copied.
                   In a batch file, `owner_cmdlets` or `owner_program` adds the query.
+absent            a value that is copied from a passive node does not exist before or after the edit
 
 Sources:  KB 912397 (remove the checkpoint, edit, add it again), about_Scopes,
           KB 316772 (an open key prevents a restore).
@@ -102,15 +103,18 @@ function Invoke-WithOwnerCopy {
         $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $toHost)
         foreach ($valuePath in $EditedValues) {
             $subkeyPath, $leafName = "$OwnedKey\$valuePath" -split '\\(?!.*\\)'
-            $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
-            $leafData = $null
-            if ($fromKey) { $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames') }
-            if ($null -ne $leafData) {
-                if (-not $toKey) { $toKey = $toHive.CreateSubKey($subkeyPath) }
-                $toKey.SetValue($leafName, $leafData, $fromKey.GetValueKind($leafName))
-            } elseif ($toKey) { $toKey.DeleteValue($leafName, $false) }
-            if ($fromKey) { $fromKey.Close() }
-            if ($toKey) { $toKey.Close() }
+            $fromKey = $fromHive.OpenSubKey($subkeyPath)<absent:
+            if (-not $fromKey -or $null -eq $fromKey.GetValue($leafName)) {
+                $toKey = $toHive.OpenSubKey($subkeyPath, $true)
+                if ($toKey) { $toKey.DeleteValue($leafName, $false); $toKey.Close() }
+                if ($fromKey) { $fromKey.Close() }
+                continue
+            }>
+            $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames')
+            $leafKind = $fromKey.GetValueKind($leafName)
+            $toKey = $toHive.CreateSubKey($subkeyPath)
+            $toKey.SetValue($leafName, $leafData, $leafKind)
+            $fromKey.Close(); $toKey.Close()
         }
     }
     $EditedOn, $hasOwnerData = "$(@($EditedOn)[0])", $false
@@ -168,15 +172,15 @@ exit /b 0>
 """  # noqa: E501 - the tags are not printed
 """Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
 
-_OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
+_OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
 _INSERTED = re.compile(
     r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
     re.MULTILINE,
 )
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
-    r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
-    r"|\$(?:\w+:)?(?:Owned(?:By|Key|Elsewhere)|Edit(?:Block|edValues|edOn)|hasOwnerData)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
+    r"|(?:failed|role)Resources|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner)?\b"
     r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|NODES)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )

@@ -29,7 +29,13 @@ from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.repair import retarget, rewrites
-from failsim.scripts.runbook.repair.checkpoint_removal import Enclosed, Removal, copy_batch_edits, enclose_batch_lines, enclose_statements
+from failsim.scripts.runbook.repair.checkpoint_removal import (
+    Enclosed,
+    Removal,
+    copy_batch_edits,
+    enclose_batch_lines,
+    enclose_statements,
+)
 from failsim.scripts.runbook.repair.checkpoint_routine import has_name_clash
 from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.node_dependencies import may_copy_to_owner, writes_node_data
@@ -163,7 +169,10 @@ class FixCandidates:
         adjacent = list(self._group_adjacent(lost_lines))
         singles = [(line,) for line in lost_lines if (line,) not in adjacent]
         # A procedure that stages its edit for a move keeps its own nodes, so that it works with every owner.
-        if self.barriers.changes_cluster(range(lost_lines[0], len(self.lines))) and self.lost[0].cause is Cause.WRONG_NODE:
+        if (
+            self.barriers.changes_cluster(range(lost_lines[0], len(self.lines)))
+            and self.lost[0].cause is Cause.WRONG_NODE
+        ):
             yield from self._propose_copies((*adjacent, *singles))
         for group in (*adjacent, *singles):
             if copied := [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]:
@@ -385,25 +394,30 @@ class FixCandidates:
 
     def _propose_copies(self, groups: Sequence[Sequence[int]]) -> Iterator[FixCandidate | None]:
         """The values of each group copied from a passive node to the owner. An offline role also needs a removal."""
-        reading, is_batch = self.verdict.reading, self.procedure.shell == "cmd"
-        for group in groups if self._tool.profile == "wsfc" or is_batch else ():
-            if self._is_typed(group) or self._is_on_owner(group) or has_name_clash(self.run.text):
-                continue
+        enclose = copy_batch_edits if self.procedure.shell == "cmd" else enclose_statements
+        for group in groups:
             lost = self._list_lost_on(group)
-            late = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
-            is_online = not late and all(write.cause is Cause.WRONG_NODE for write in lost)
-            for removal in self._list_removals(group, [*(reading.writes[write.id][1] for write in lost), *late]):
-                resource, key = removal.resource, removal.key
-                if (
-                    resource in self.verdict.begin.resources
-                    and not (is_unsettled(self.scenario, key) or is_machine_wide(key))
-                    and may_copy_to_owner(group, self.barriers, key, reading.host_at(resource, 0).lower())
-                ):
-                    removal = removal._replace(is_passive=True, features=frozenset() if is_online else removal.features)
-                    if copy := (copy_batch_edits if is_batch else enclose_statements)(self.barriers, group, removal):
-                        how = "" if is_online or is_batch else ", with the checkpoint removed where the role may be offline"
-                        yield FixCandidate(copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group))
+            writes = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
+            is_online = not writes and all(write.cause is Cause.WRONG_NODE for write in lost)
+            writes += (self.verdict.reading.writes[write.id][1] for write in lost)
+            for removal in self._list_removals(group, [write for write in writes if write.value]):
+                if removal.copied and (is_online or enclose is enclose_statements) and self._may_copy(group, removal):
+                    features = frozenset() if is_online else removal.features
+                    if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
+                        how = "" if is_online else ", without the checkpoint where the role may be offline"
+                        yield FixCandidate(
+                            copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group)
+                        )
             yield None
+
+    def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
+        """Whether a script can look up the owner node, and these lines' edits of another node are right for it."""
+        holder, key = self.verdict.begin.resources.get(removal.resource), removal.key
+        if self._is_typed(group) or self._is_on_owner(group) or has_name_clash(self.run.text):
+            return False
+        if holder is None or self.verdict.begin.profile != "wsfc" or is_unsettled(self.scenario, key):
+            return False
+        return not is_machine_wide(key) and may_copy_to_owner(group, self.barriers, key, holder.node.lower())
 
     # --- checkpoint commands
 
@@ -485,7 +499,13 @@ class FixCandidates:
                 removal = removal._replace(resource="", features=removal.features | {"lookup"})
 
             for text, has_copy, untested in self._enclose(group, resource, removal):
-                if has_copy and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key)):
+                # A batch file repeats its `reg add`, which takes no data from the edited node.
+                repeats = self.procedure.shell == "cmd" and "reg copy" not in text and self._may_copy(group, removal)
+                if (
+                    has_copy
+                    and not repeats
+                    and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key))
+                ):
                     continue
                 copy = ", copy the edit in case the role has moved," if has_copy else ""
                 summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
