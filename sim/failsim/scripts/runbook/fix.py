@@ -36,7 +36,7 @@ from failsim.explore.runs.deadline import require_time
 from failsim.history.account import UNCLEAR_SENTENCE, WRONG_KEY
 from failsim.history.events import Change, ResourceCreated
 from failsim.history.fates import Cause, Fate
-from failsim.history.questions import QuestionKind
+from failsim.history.questions import FAILS, QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.fates.outdated_backups import BACK_UP_ON_OWNER, READ_ON_OWNER, find_backup_fix
 from failsim.judge.fixes.machine_keys import is_machine_wide
@@ -849,6 +849,12 @@ def _find_harm(old: TracedRun, new: TracedRun, candidate: FixCandidate, *, excus
 
     `excused`: the commands that now fail or cannot be analyzed are known to do no harm.
     """
+    # A failure is chosen by its command's text, so it can miss a rewritten line. `_harm_on_failure` covers that one.
+    monitor, asked = old.verdict.monitor, {each.name for each in new.verdict.monitor.questions}
+    for each in monitor.questions:
+        is_missed = each.name not in asked and monitor.run_setup.answers.get(each.name) == FAILS
+        if is_missed and each.location.main_line - 1 in candidate.lines:
+            return ""
     if candidate.reordered:
         difference = find_reordering_difference(old, new, candidate.reordered)
     else:  # a repair keeps `New-Item` from running on an existing key, so it is meant to change what the script reads

@@ -25,7 +25,13 @@ from failsim.scripts.runbook.repair.checkpoint_routine import (
     insert_routine,
 )
 from failsim.scripts.runbook.repair.dry_runs import find_switch
-from failsim.scripts.runbook.repair.protected_statements import EDITS, FixBarriers, list_variables, reads_earlier_status
+from failsim.scripts.runbook.repair.protected_statements import (
+    EDITS,
+    WRITES_FILE,
+    FixBarriers,
+    list_variables,
+    reads_earlier_status,
+)
 from failsim.scripts.runbook.repair.retarget import retarget_reg
 from failsim.scripts.runbook.repair.rewrites import MAX_WIDTH
 from failsim.scripts.runbook.repair.script_tree import (
@@ -333,6 +339,8 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     chained = _CHAINED.fullmatch(last)
     edits.append(chained["edit"] if chained else last)
     rest = (chained and chained["rest"]) or ""
+    if rest and WRITES_FILE.search(edits[-1]):  # if cmd cannot open a file, only `||` and `&&` notice that
+        edits[-1] += " || cmd /c exit 1"
     # `if` and `for` cover their whole line. On its own line, the rest would also run when the edit does not.
     is_escaping = rest and re.match(r"(?i)\s*@?(?:for\b|if\b.*(?:&&|\|\|\s*(?:[^(\s].*|\(.*\)\s*)[&|]))", last)
     copies = _write_batch_copies(barriers, group, removal)

@@ -103,7 +103,7 @@ _KEEPS_STATE = re.compile(rf"\$(?:script|global):|{_ARITHMETIC.pattern}", re.IGN
 """A line of a routine that may affect its next call, as a counter does."""
 
 _IMPORTS_FILE = re.compile(r"\b(?:import|restore|regedit)\b(?!-)", re.IGNORECASE)
-_WRITES_FILE = re.compile(r">(?!>|&|\s*(?:nul|\$null)\b)", re.IGNORECASE)
+WRITES_FILE = re.compile(r">(?!>|&|\s*(?:nul|\$null)\b)", re.IGNORECASE)
 
 _VARIABLES = re.compile(r"[$@%!]\{?~?(?:[a-z]+:(?=\w))?(\w+)", re.IGNORECASE)
 """A variable in either shell, such as `$port`, `${env:PORT}`, `%PORT%` or `!PORT!`. The group is its name."""
@@ -409,7 +409,7 @@ class FixBarriers:
         lines, edit = self.with_routines(passed), self.with_routines(moved)
         found: list[int] = []
         if any(_IMPORTS_FILE.search(self.code[at]) for at in edit):  # any other path may lead to the same file
-            found += (at for at in lines if _WRITES_FILE.search(self.code[at]))
+            found += (at for at in lines if WRITES_FILE.search(self.code[at]))
         if self.procedure.shell == "cmd":
             commands = ((at, text) for at, _, text in _batch_commands(self.code) if text and at in lines)
             return sorted([*found, *(at for at, text in commands if not is_harmless_program(text))])
