@@ -22,9 +22,12 @@ These differences are legitimate:
 - A write moves above a stop, a move, a wait, a query or a log entry. If that call fails, the value may already be
   changed. If the write fails, the role may be left untouched. It may not move above any other call (`barrier`).
 - After a failure or under -WhatIf, the correction ends as the original really does, which is no harm.
+- A resource ends online that the original leaves Failed. A cluster restarts a failed resource, but the stubs do not.
+  A correction that suspends these restarts during a rollback must resume them, and it does that with a start.
 
 Each inserted call also fails in turn. The resources must then end as in the original (`left down`), no outdated copy
 may be saved (`outdated`), and a missing checkpoint (`silent`) or write (`silent loss`) must be reported.
+An inserted start fails only once: a resource that can never start stays down in the original too.
 
 Limits: PowerShell 7, not 5.1; no batch files; commands complete at once; a failed program leaves `$?` true.
 As in `pwsh.py`, this is not a sandbox. Run only scripts that you have read.
@@ -248,7 +251,8 @@ class Comparison:
         for failures, _ in compared:
             run = self.run(self.corrected, failures)
             for failure in dict.fromkeys(_list_failures(run, tried)):
-                if _is_inserted(failure, run, own):
+                never_starts = failure.call.startswith("Start-Cluster") and not failure.number
+                if _is_inserted(failure, run, own) and not never_starts:
                     for rule, evidence in self._check_inserted(failures, failure):
                         yield Difference(rule, f"inserted {_name_run((failure, *failures))}", evidence)
 
@@ -298,7 +302,9 @@ class Comparison:
             ("exit", "", old.exit_code, new.exit_code),
         ]
         if not (allowed.untouched_role and all(each.action not in ("offline", "move") for each in new.effects)):
-            parts.append(("roles", "", old.states + old.owners, new.states + new.owners))
+            restarted = {each.replace(" is Failed", " is Online"): each for each in old.states}
+            states = [restarted.get(each, each) for each in new.states]
+            parts.append(("roles", "", old.states + old.owners, states + new.owners))
         tables = [("writes", self._list_data(old), self._list_data(new))]
         if old.checkpoints.keys() == new.checkpoints.keys():
             tables.append(("content", dict(old.content), dict(new.content)))

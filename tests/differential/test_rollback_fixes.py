@@ -122,6 +122,13 @@ def correct(*lines: str) -> Correction:
     return find_correction(text, lambda new: failsim.runbook("change.ps1", cluster(), text=new))
 
 
+def test_a_rollback_in_finally_is_copied_unless_the_script_runs_on_a_passive_node() -> None:
+    fix = correct("try {{\n{edit}\n{stop}\n{start}\n}} finally {{\n{stop}\n{undo}\n{start}\n}}".format_map(STATEMENTS))
+    assert (fix.verdict.passed, "-CopyValues 'Port'" in fix.text) == (True, True)
+    passive = failsim.run(failsim.runbook("change.ps1", cluster(), text=fix.text, on="NODE2"))
+    assert {write.node for write in passive.writes} == {"NODE2"}
+
+
 @pytest.mark.extra
 def test_a_loop_over_values_is_enclosed_once() -> None:
     loop = f"foreach ($name in 'Port', 'Limit') {{ Set-ItemProperty {PATH} $name 80 }}"

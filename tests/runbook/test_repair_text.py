@@ -45,10 +45,10 @@ def barriers(text, shell="powershell"):
     return FixBarriers(ProcedureEditor(text, shell), TracedRun(text, verdict(), (), branches=True))
 
 
-def enclose(text, copied=(), shell="powershell"):
+def enclose(text, copied=(), shell="powershell", features=()):
     """The script with the lines that edit Port enclosed, and without the routine; None if that is not possible."""
     group = [at for at, line in enumerate(text.split("\n")) if "Port" in line]
-    removal = Removal("App", write().key, frozenset(["cmdlets"]), copied)
+    removal = Removal("App", write().key, frozenset(["cmdlets", *features]), copied)
     result = (enclose_batch_lines if shell == "cmd" else enclose_statements)(barriers(text, shell), group, removal)
     return result and re.sub(r"(?s)[^\n]*\n(#|rem) Added by failsim.*?\n(\}|:checkpoint_end)\n\n", "", result.text)
 
@@ -88,7 +88,7 @@ def test_code_that_refers_to_its_own_block_is_not_enclosed(code):
 @pytest.mark.parametrize("template", [FUNCTION, SUBROUTINE], ids=["function", "subroutine"])
 @pytest.mark.parametrize("tool", ["cmdlets", "program"])
 def test_the_routine_is_inserted_once_in_short_lines(template, tool):
-    features = {"lookup", "switch", "pause", "copy", "deletion"}
+    features = {"lookup", "switch", "pause", "copy", "deletion", "subkey", "owner", f"owner_{tool}"}
     plain, full = (insert_routine("last", 0, template, {tool, *more}) for more in ((), features))
     assert insert_routine(plain, 0, template, {tool, *features}) == insert_routine(full, 0, template, {tool}) == full
     assert find_inserted_lines(full) == set(range(full.count("\n") - 1))
@@ -106,6 +106,7 @@ def test_a_script_that_uses_a_variable_of_the_function_has_a_name_clash():
     ("text", "source"),
     [
         (EDIT, ""),
+        ("Set-ItemProperty @oldPort", ""),
         (f"Invoke-Command B {{ {EDIT} }}", "-CopyFrom B "),
         (f"Invoke-Command -Session $s {{ {EDIT} }}", "-CopyFrom $s.ComputerName "),
         (
@@ -116,6 +117,11 @@ def test_a_script_that_uses_a_variable_of_the_function_has_a_name_clash():
 )
 def test_a_value_is_copied_from_the_edited_computer(text, source):
     assert f"\n}} {source}-CopyValues 'Port'\n" in enclose(text, [write()])
+
+
+def test_a_subkey_is_copied_but_not_the_checkpointed_key():
+    keys = [write(key=key, value=None, data=None) for key in (write().key, write().key.child("Sub"))]
+    assert "\n} -CopyValues 'Sub\\'\n" in enclose(EDIT, keys)
 
 
 def test_a_long_list_of_values_continues_on_the_next_line():
@@ -284,6 +290,23 @@ def test_a_batch_file_copies_its_edit(text, copy):
     fixed = enclose(text, [write()], "cmd")
     assert f"{text}\nif not errorlevel 1 for %%Z in (A B) do " in fixed
     assert f"{copy} >nul\n)\n{ADD}" in fixed
+
+
+def test_a_batch_file_copies_only_if_it_starts_on_the_owner_node():
+    fixed = enclose("reg import Port.reg", [write()], "cmd", ["owner"])
+    assert ':checkpoint_end\ncall :checkpoint_owner "App" "A B"\n' in fixed
+    assert "for %%Z in (%CHECKPOINT_NODES%)" in fixed
+
+
+def test_a_log_that_cannot_be_opened_still_reaches_the_handler():
+    fixed = enclose(f"{REG} >> a.log || exit /b 2", shell="cmd")
+    assert f"{REG} >> a.log || cmd /c exit 1\n{ADD} || exit /b 2" in fixed
+
+
+@pytest.mark.parametrize(("body", "returns"), [("echo %*", True), ("exit 1", False), ("call other.cmd", False)])
+def test_a_batch_loop_may_call_a_routine_that_only_logs(body, returns):
+    lines = ["call :log", "exit /b", ":log", body, "goto :eof"]
+    assert barriers("\n".join(lines), "cmd").runs_through(lines[:1]) is returns
 
 
 @pytest.mark.parametrize("text", [f"{REG} & goto done", "regedit /s Port.reg"])
