@@ -186,7 +186,7 @@ def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
 
 
 def _write_paths(removal: Removal) -> list[str] | None:
-    """The words that list the values to copy; None if a name is not known, or has a backslash."""
+    """The words that list the values and keys to copy; None if a name is not known, or has a backslash."""
     paths = []
     for write in removal.copied:
         subkey, name = as_typed(write.key)[len(as_typed(physical(removal.key))) :], write.value or ""
@@ -346,12 +346,13 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
     text = "\n".join((*lines[:start], f"{indent}call :checkpoint remove {arguments}", *edits, *below, *lines[end:]))
     header = re.match(r"(?i)(?:(?:@?rem\b.*|::.*|@echo\s+off\s*)\n)*", text)
-    features, query = removal.features - {"owner"}, f':checkpoint_end\ncall :checkpoint_owner "{removal.resource}"\n'
-    if is_guarded := "CHECKPOINT_PASSIVE" in "".join(copies):
+    features = removal.features - {"owner"}
+    if "%CHECKPOINT_NODES%" in text and ":checkpoint_owner" not in text:
         features |= {"owner", *(f"owner_{tool}" for tool in features)}
     inserted = insert_routine(text, header.end() if header else 0, SUBROUTINE, features)
-    if is_guarded and query not in inserted:
-        inserted = inserted.replace(":checkpoint_end\n", query)
+    if "owner" in features:
+        query = f'call :checkpoint_owner "{removal.resource}" "' + " ".join(barriers.nodes) + '"'
+        inserted = inserted.replace(":checkpoint_end\n", f":checkpoint_end\n{query}\n")
     corrected = batch_exits.exit_if_failed(inserted.split("\n"))
     if not corrected:
         return None
@@ -384,11 +385,10 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
         remote = retarget_reg(command[1].rstrip(), ["%%Z"])
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
     is_local = not any("\\\\" in barriers.code[line].partition("/")[0] for line in group)
-    others = "if /i not %%Z==%COMPUTERNAME% " * is_local
-    guard = (
-        "if not defined CHECKPOINT_PASSIVE " if is_local and removal.resource and "owner" in removal.features else ""
-    )
-    opening = f"if not errorlevel 1 {guard}for %%Z in ({' '.join(barriers.nodes)}) do {others}("
+    others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' * is_local
+    is_guarded = is_local and removal.resource and "owner" in removal.features
+    nodes = "%CHECKPOINT_NODES%" if is_guarded else " ".join(barriers.nodes)
+    opening = f"if not errorlevel 1 for %%Z in ({nodes}) do {others}("
     why = "    rem The role may have moved, so the other nodes need the edit too."
     return [opening, why, *(f"    {copy} >nul" for copy in copies), ")"]
 

@@ -64,12 +64,10 @@ function Invoke-WithoutCheckpoint {
                 $toHive = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $copyTo)
                 foreach ($valuePath in $CopyValues) {
                     $subkeyPath, $leafName = "$HeldKey\$valuePath" -split '\\(?!.*\\)'><subkey:
-                    if (-not $leafName) {  # The change creates or deletes this key.
-                        $fromKey = $fromHive.OpenSubKey($subkeyPath)
-                        if ($fromKey) { $fromKey.Close(); $toHive.CreateSubKey($subkeyPath).Close() }
-                        else { $toHive.DeleteSubKeyTree($subkeyPath, $false) }
-                        continue
-                    }><copy:
+                    $fromKey = $fromHive.OpenSubKey($subkeyPath)  # A path that ends with a backslash is a key.
+                    if ($fromKey) { $fromKey.Close(); $toHive.CreateSubKey($subkeyPath).Close() }
+                    elseif (-not $leafName) { $toHive.DeleteSubKeyTree($subkeyPath, $false) }
+                    if (-not ($fromKey -and $leafName)) { continue }><copy:
                     $fromKey, $toKey = $fromHive.OpenSubKey($subkeyPath), $toHive.OpenSubKey($subkeyPath, $true)
                     $leafData = $fromKey.GetValue($leafName, $null, 'DoNotExpandEnvironmentNames')><deletion:
                     if ($null -eq $leafData) { $toKey.DeleteValue($leafName, $false) }><copy:
@@ -149,8 +147,7 @@ BATCH_COPY = """if not errorlevel 1 (
 
 SUBROUTINE = r"""set "CHECKPOINT_FAILED="
 rem Added by failsim: the cluster reverts an offline edit of a checkpointed key, so this subroutine removes the
-rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.<owner:
-set "CHECKPOINT_PASSIVE=">
+rem checkpoint or adds it back (KB 912397). If that fails, the script continues, and then exits with code 1.
 goto checkpoint_end
 :checkpoint
 if %1==add (set "EDIT_ERRORLEVEL=%ERRORLEVEL%") else (set "EDIT_ERRORLEVEL=0")
@@ -164,26 +161,28 @@ if %1==remove cluster resource "%HELD_BY%" /removecheckpoints:%3
 if %1==add cluster resource "%HELD_BY%" /addcheckpoints:%3>
 if not %ERRORLEVEL%==0 (echo ERROR: Cannot %1 the checkpoint. 1>&2 & set "CHECKPOINT_FAILED=1")
 exit /b %EDIT_ERRORLEVEL%<owner:
-:checkpoint_owner><owner_cmdlets:
+:checkpoint_owner
+rem A passive node's values are out of date, so they are never copied.
+set "CHECKPOINT_NODES=%~2"><owner_cmdlets:
 powershell -NoProfile -Command "(Get-ClusterResource '%~1').OwnerNode.Name" | findstr /i /x "%COMPUTERNAME%" >nul><owner_program:
 cluster resource %1 /status | findstr /i /c:" %COMPUTERNAME% " >nul><owner:
-if errorlevel 1 (echo WARNING: This node does not own %1, so no edit is copied. 1>&2 & set "CHECKPOINT_PASSIVE=1")
+if errorlevel 1 (echo WARNING: This node does not own %1, so no edit is copied. 1>&2 & set "CHECKPOINT_NODES=")
 exit /b 0>
 :checkpoint_end
 """  # noqa: E501 - the tags are not printed
 """Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
 
-_OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
+_OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
 _INSERTED = re.compile(
     r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
     re.MULTILINE,
 )
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
-    r"|(?:failed|role)Resources|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
-    r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
+    r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|\$(?:\w+:)?(?:Owned(?:By|Key|Elsewhere)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner)?\b"
-    r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|PASSIVE)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
+    r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|NODES)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )
 """The variables, functions and labels of the templates."""
 

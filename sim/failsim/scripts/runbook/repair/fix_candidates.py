@@ -532,7 +532,7 @@ class FixCandidates:
         meets_restarts = any(self.rollbacks[line].meets_restarts for line in group if line in self.rollbacks)
         if meets_restarts and is_powershell and has_cmdlets:
             features |= {"pause"}
-        if self._is_on_owner(group):
+        if copied and self._is_on_owner(group):
             features |= {"owner"}
         placed = [self.verdict.reading.writes[write.id] for write in self._list_lost_on(group)]
         for resource, key in dict.fromkeys(self._list_obstacles(placed)):
