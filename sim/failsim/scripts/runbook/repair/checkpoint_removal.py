@@ -363,8 +363,7 @@ def copy_batch_edits(barriers: FixBarriers, group: Sequence[int], removal: Remov
     """A batch file that repeats the `reg add` of each of these lines on the owner node; None if one has none."""
     lines = list(barriers.lines)
     for at in group:
-        command = _REG_EDIT.match(lines[at])
-        remote = command and retarget_reg(command[1].rstrip(), ["%%Z"])
+        remote = _repeat_reg(barriers, at)
         handler = re.search(r"\s*\|\|.*|\Z", lines[at])
         if not (remote and handler) or re.search(r"[()]|(?<!>)&", re.sub(r'"[^"]*"', "", lines[at])):
             return None
@@ -373,18 +372,31 @@ def copy_batch_edits(barriers: FixBarriers, group: Sequence[int], removal: Remov
     return Enclosed("\n".join(lines), has_copy=True)
 
 
+def _repeat_reg(barriers: FixBarriers, line: int) -> str | None:
+    """A line's `reg add` for the node %%Z; None if it has no such command."""
+    command = _REG_EDIT.match(barriers.lines[line])
+    remote = command and retarget_reg(command[1].rstrip(), ["%%Z"])
+    if remote and _has_remote_key(barriers, line):  # `%KEY:*\HK=HK%` is the variable without its computer
+        return re.sub(r"(%%Z\\([%!])\w+)\2", r"\1:*\\HK=HK\2", remote)
+    return remote
+
+
+def _has_remote_key(barriers: FixBarriers, line: int) -> bool:
+    return any(re.search(r"(?i)\\\\\S+\\HK", barriers.code[at]) for at in barriers.find_data_inputs(line))
+
+
 def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> list[str] | None:
     """The lines that repeat successful edits on the other nodes; None if that is not possible."""
     if not removal.copied:
         return []
     copies = []
     for line in group:
-        if not (command := _REG_EDIT.match(barriers.lines[line])):
+        if not _REG_EDIT.match(barriers.lines[line]):
             return None
         keys = dict.fromkeys(as_typed(write.key) for write in removal.copied)
-        remote = retarget_reg(command[1].rstrip(), ["%%Z"])
+        remote = _repeat_reg(barriers, line)
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
-    is_local = not any("\\\\" in barriers.code[line].partition("/")[0] for line in group)
+    is_local = not any(_has_remote_key(barriers, line) for line in group)
     others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' * is_local
     is_guarded = is_local and removal.resource and "owner" in removal.features
     nodes = "%CHECKPOINT_NODES%" if is_guarded else " ".join(barriers.nodes)

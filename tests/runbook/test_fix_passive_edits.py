@@ -1,0 +1,60 @@
+"""`--fix` copies a passive node's edit to the owner node, unless its data belongs to that node or may be outdated."""
+
+import pytest
+
+from tests.support.builder import nodes
+from tests.support.fix_search import HOST, KEY, PORT, QUOTES, fix
+
+MOVE = "Move-ClusterGroup 'Quotes Role' -Node BIRCH"
+SET = f"Set-ItemProperty {QUOTES} Port"
+OPEN = "[Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $n)"
+ADD = "/v Port /t REG_DWORD /d 1 /f"
+THREE = (
+    nodes("ALDER", "BIRCH", "CEDAR", profile="wsfc")
+    .resource("Quotes Role", "Quotes", type="Generic Service")
+    .checkpoint("Quotes Role", "Quotes", r"SOFTWARE\Lark\Quotes", Port=80)
+)
+
+
+@pytest.mark.sampled(one_in=2)
+@pytest.mark.parametrize(
+    "edit",
+    [
+        f"$edit = {{ {PORT} }}\nicm $n $edit",
+        f"$key = {OPEN}.OpenSubKey('SOFTWARE\\Lark\\Quotes', $true)\n$key.SetValue('Port', 1)\n$key.Close()",
+        f"reg add \\\\$n\\{KEY} {ADD}",
+        f"(Get-ClusterNode).Name -ne $env:COMPUTERNAME | ForEach-Object {{\nicm $_ {{ {PORT} }}\n}}",
+        f"icm $n {{\nNew-Item {QUOTES}\\Limits\nSet-ItemProperty {QUOTES}\\Limits Size 2\n}}",
+    ],
+)
+def test_a_staged_edit_is_copied_without_removing_the_checkpoint(edit):
+    text = f"$n = 'BIRCH'\n{edit}\n{MOVE}"
+    found = fix("a.ps1", text)
+    assert (found.refusal, found.verdict.passed) == ("", True)
+    assert "Invoke-WithOwnerCopy 'Quotes'" in found.text
+    assert "ClusterCheckpoint" not in found.text
+    lines = [line.strip() for line in found.text.split("\n")]
+    assert set(text.split("\n")) <= set(lines)
+    assert max(map(len, found.text.split("\n"))) <= 120
+
+
+@pytest.mark.parametrize("key", [f"\\\\BIRCH\\{KEY}", "%KEY%"])
+def test_a_batch_file_repeats_the_edit_on_the_owner_node(key):
+    text = f'set KEY=\\\\BIRCH\\{KEY}\nreg add {key} {ADD} || exit /b 2\ncluster group "Quotes Role" /moveto:BIRCH'
+    found = fix("a.cmd", text)
+    assert (found.summary, found.verdict.passed) == (("copy the edit on line 2 to the owner node",), True)
+    assert f"{ADD} >nul || exit /b 2" in found.text
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        f"icm BIRCH {{ {SET} $env:NUMBER_OF_PROCESSORS }}",
+        f"icm BIRCH {{ {SET} (Get-ItemProperty {HOST}).Id }}",
+        f"$old = icm BIRCH {{ (Get-ItemProperty {QUOTES}).Port }}\nicm BIRCH {{ {PORT} }}",
+        f"icm BIRCH {{ {SET} 1 }}\nicm CEDAR {{ {SET} 2 }}",
+        f"Copy-Item a.lic \\\\BIRCH\\c$\nicm BIRCH {{ {PORT} }}",
+    ],
+)
+def test_an_edit_that_is_tied_to_its_node_is_not_copied(edit):
+    assert "Invoke-WithOwnerCopy" not in fix("a.ps1", f"{edit}\n{MOVE}", THREE).text
