@@ -13,6 +13,7 @@ from tests.support.fix_search import ADD, CLUSTER, HOST, KEY, PORT, SET, TRACE, 
 
 EVERY, OWNER = "whole procedure on every node", "on the node that owns the role"
 RESTART = "Restart-Service Spooler"
+NO_COPY = "$EditBlock = 1"  # the routine that copies an edit needs this name
 DOT_NET = r"[Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\Lark\{}', $true).SetValue('Level', 3)"
 GROUP = nodes("SQL01", "SQL02", sql_server={"version": 2019, "availability_group": "Sales", "listener": "SALESLSN"})
 LOGS = (
@@ -38,14 +39,8 @@ LOGS = (
         ("a.cmd", f"reg export HKLM\\SOFTWARE\\Lark a.reg /y\n{ADD} x", {}, EVERY),
         ("a.txt", f"1. On BIRCH: reg export {KEY} a.reg /y\n2. On BIRCH: {PORT}", {}, OWNER),
         ("a.txt", f"1. On BIRCH, back up the registry key.\n2. On BIRCH: {PORT}", {}, OWNER),
-        ("a.ps1", f"param($Node)\nicm $Node {{ {PORT} }}", {"arguments": ["BIRCH"]}, "owns the role as -Node"),
-        ("a.ps1", f"param($N)\n$s = New-PSSession $N\nicm -Session $s {{ {PORT} }}", {"arguments": ["BIRCH"]}, "as -N"),
         ("a.ps1", f"param($N)\nicm $N {{ {SET} x }}", {"arguments": ["BIRCH"]}, "for every node, with its name as -N"),
-        ("a.ps1", f"param($N)\n$N |\n% {{\n  icm $_ {{ {PORT} }}\n}}", {"arguments": ["BIRCH"]}, "as -N"),
         ("a.ps1", f"icm $args[0] {{ {PORT} }}", {"arguments": ["BIRCH"]}, "as $args"),
-        ("a.ps1", f"(Get-ClusterNode)[1] | % {{ icm $_.Name {{ {PORT} }} }}", {}, "change the lookup"),
-        ("a.cmd", f"set N=%1\nreg add \\\\%N%\\{KEY} /v Port /d 1 /f", {"arguments": ["BIRCH"]}, "role as %N%"),
-        ("a.ps1", f"$n = (Get-ClusterNode)[1].Name\nicm $n {{ {PORT} }}", {}, "change the lookup that sets $n"),
         ("a.ps1", f"foreach ($n in (Get-ClusterNode).Name) {{\n  icm $n {{ {SET} x }}\n  break\n}}", {}, "skips the"),
         (
             "a.ps1",
@@ -66,8 +61,6 @@ LOGS = (
         ("a.ps1", f"{SET} x\n{RESTART}", {}, EVERY),
         ("a.ps1", f"Suspend-ClusterNode ALDER -Drain -Wait\n{SET} x\nResume-ClusterNode ALDER", {}, f"{EVERY};"),
         ("a.ps1", f"param($N)\n$p = @{{Cn=$N}}\nicm @p {{ {PORT} }}", {"arguments": ["birch"]}, "ALDER instead of"),
-        ("a.cmd", f"set K=\\\\%1\\{KEY}\nreg add %K% /v Port /d 1 /f", {"arguments": ["BIRCH"]}, "ALDER instead of"),
-        ("a.ps1", DOT_NET.format("Quotes"), {"on": "BIRCH"}, OWNER),
         ("a.ps1", DOT_NET.format("Trace"), {}, "make the change on every node"),
     ],
 )
@@ -76,6 +69,26 @@ def test_an_edit_that_depends_on_its_node_gets_a_manual_fix(file, text, options,
     assert found.text == text
     assert describe_fix(found).startswith("Fix: ")
     assert remedy in found.refusal
+
+
+@pytest.mark.sampled(one_in=2)
+@pytest.mark.parametrize(
+    ("file", "text", "options"),
+    [
+        ("a.ps1", f"param($Node)\nicm $Node {{ {PORT} }}", {"arguments": ["BIRCH"]}),
+        ("a.ps1", f"param($N)\n$s = New-PSSession $N\nicm -Session $s {{ {PORT} }}", {"arguments": ["BIRCH"]}),
+        ("a.ps1", f"param($N)\n$N |\n% {{\n  icm $_ {{ {PORT} }}\n}}", {"arguments": ["BIRCH"]}),
+        ("a.ps1", f"(Get-ClusterNode)[1] | % {{ icm $_.Name {{ {PORT} }} }}", {}),
+        ("a.cmd", f"set N=%1\nreg add \\\\%N%\\{KEY} /v Port /d 1 /f", {"arguments": ["BIRCH"]}),
+        ("a.ps1", f"$n = (Get-ClusterNode)[1].Name\nicm $n {{ {PORT} }}", {}),
+        ("a.cmd", f"set K=\\\\%1\\{KEY}\nreg add %K% /v Port /d 1 /f", {"arguments": ["BIRCH"]}),
+        ("a.ps1", DOT_NET.format("Quotes"), {"on": "BIRCH"}),
+    ],
+)
+def test_an_edit_on_a_node_that_the_script_chooses_is_copied_to_the_owner(file, text, options):
+    found = fix(file, text, **options)
+    assert found.summary[0].startswith("copy the edit")
+    assert found.verdict.passed
 
 
 @pytest.mark.sampled(one_in=2)
@@ -97,7 +110,7 @@ def test_an_independent_edit_still_goes_to_another_node(file, text):
 
 @pytest.mark.slow
 def test_another_argument_is_only_half_of_the_fix_if_the_owner_would_lose_the_edit_too():
-    text = f"param($N)\nStop-ClusterResource Quotes\nicm $N {{ {PORT} }}\nStart-ClusterResource Quotes"
+    text = f"param($N)\nStop-ClusterResource Quotes\nicm $N {{ {PORT} }}\nStart-ClusterResource Quotes\n{NO_COPY}"
     found = fix("a.ps1", text, arguments=["BIRCH"])
     assert found.text == text
     assert (
@@ -109,7 +122,9 @@ def test_another_argument_is_only_half_of_the_fix_if_the_owner_would_lose_the_ed
 @pytest.mark.slow
 @pytest.mark.parametrize(("head", "arguments"), [("param($N)", ["BIRCH"]), ("param($N = 'BIRCH')", [])])
 def test_the_owner_is_not_recommended_as_the_argument_of_a_script_that_drains_it(head, arguments):
-    found = fix("a.ps1", f"{head}\nSuspend-ClusterNode $N -Drain -Wait\nicm $N {{ {PORT} }}", arguments=arguments)
+    found = fix(
+        "a.ps1", f"{head}\nSuspend-ClusterNode $N -Drain -Wait\nicm $N {{ {PORT} }}\n{NO_COPY}", arguments=arguments
+    )
     assert found.refusal.endswith("owns the role at that point in the procedure")
 
 

@@ -172,15 +172,15 @@ exit /b 0>
 """  # noqa: E501 - the tags are not printed
 """Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
 
-_OPTIONAL = re.compile(r"<(\w+):(.*?)>", re.DOTALL)
+_OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
 _INSERTED = re.compile(
     r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
     re.MULTILINE,
 )
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
-    r"|(?:failed|role)Resources|covering|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
-    r"|\$(?:\w+:)?(?:Owned(?:By|Key|Elsewhere)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
+    r"|(?:failed|role)Resources|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
+    r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
     r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner)?\b"
     r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|NODES)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )

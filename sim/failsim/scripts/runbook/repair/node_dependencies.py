@@ -10,6 +10,8 @@ edits are needed on every node, and not only on the owner.
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from failsim.cluster import database
 from failsim.commands.requests import OnNode, OnService, SetValue
 from failsim.declarations.resource_types import ResourceType
@@ -339,7 +341,9 @@ def may_copy_to_owner(lines: Sequence[int], barriers: FixBarriers, checkpoint: K
     if not edits or _find_backup(edits[0], owner, barriers) or has_values_by_node(edits):
         return False
     return not any(
-        writes_node_data(edit, barriers, checkpoint, owner) or _find_related_step(edit, owner, barriers, False)
+        _is_role_leaving(replace(edit, node=owner), barriers.run)
+        or writes_node_data(edit, barriers, checkpoint, owner)
+        or _find_related_step(edit, owner, barriers, False)
         for edit in edits
         if edit.line - 1 in lines
     )
