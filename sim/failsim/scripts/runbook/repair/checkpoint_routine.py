@@ -174,7 +174,8 @@ exit /b 0>
 
 _OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
 _INSERTED = re.compile(
-    r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
+    r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)"
+    r"|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
     re.MULTILINE,
 )
 _OWN_NAME = re.compile_nocase(

@@ -292,7 +292,7 @@ class FixBarriers:
         own.update(at for caller in self.procedure.callers(line) for at in self._statement(caller))
         names = self.list_used(own)
         if self.procedure.shell == "cmd":  # the name of a log file is no data
-            names &= list_variables(re.sub(r'>\s*(?:"[^"]*"|\S+)', "", "\n".join(self.code[at] for at in own)))
+            names &= list_variables(re.sub(r'>+\s*(?:"[^"]*"|\S+)', "", "\n".join(self.code[at] for at in own)))
         return sorted({*own, *self.find_sources(names)})
 
     def without_routine_names(self, line: int) -> str:
