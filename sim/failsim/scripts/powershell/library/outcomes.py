@@ -336,7 +336,9 @@ def decide_query(shell: PSState, stage: PipelineStage) -> bool:
     # The output of a `try` statement may be collected, as in `$node = try { ... } catch { 'NODE1' }`.
     guards = ((frame, block) for frame in frames for block in frame.open if isinstance(block, GuardBlock))
     outputs = (frame.outs[block.output_depth - 1] for frame, block in guards if block.kind == "try")
-    has_fallback = any(map(traits.is_relevant, traits.of(handlers).assigns)) or any(out is not None for out in outputs)
+    # The flag that `--fix` adds is no such value, so a correction has the same cases as its original.
+    assigned = traits.of(handlers).assigns - {"script:checkpointfailed"}
+    has_fallback = any(map(traits.is_relevant, assigned)) or any(out is not None for out in outputs)
     has_fallback = has_fallback or any(_guards_only_reads(shell, frame) for frame in frames)
     action, is_caught, is_seen = _find_route(shell, stage)
     if is_caught:
