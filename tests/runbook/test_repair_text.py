@@ -120,7 +120,7 @@ def test_a_value_is_copied_from_the_edited_computer(text, source):
 
 
 def test_a_subkey_is_copied_but_not_the_checkpointed_key():
-    keys = [write(key=key, value=None, data=None) for key in (write().key, write().key.child("Sub"))]
+    keys = [write(key=key, value=None, data=None) for key in (write().key, write().key / "Sub")]
     assert "\n} -CopyValues 'Sub\\'\n" in enclose(EDIT, keys)
 
 
