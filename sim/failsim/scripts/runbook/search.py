@@ -162,6 +162,7 @@ class CaseSearch:
     def __init__(self, scenario: Scenario, settings: RunSettings) -> None:
         self.scenario, self.settings = scenario, settings
         self._needs_trials = not all(is_command_list(script.text, script.shell) for script in scenario.scripts)
+        self.race_free_paths: dict[object, bool] = {}  # see `timings.list_race_free`
         self._existing: dict[str, str] = {}
         self._built: dict[frozenset[tuple[str, str]], Scenario] = {}
         self._notices_untouched: dict[frozenset[int], bool] = {}  # by the lines that a case runs

@@ -17,6 +17,7 @@ from failsim.scenario.cases import without_holders
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.disturbances.races import can_race, vary_delays
+from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.rule import Decision
 
 _DURATIONS = {
@@ -48,7 +49,8 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
         )
 
     # Cases that differ only in which command fails share their delayed runs, if the script reacts in the same way.
-    by_path: dict[object, bool] = {}
+    by_path = decision.searched.search.race_free_paths
+    free: list[CheckedCase] = []
     for case in decision.cases:
         monitor = case.run.monitor
         # Once an assumed failure has ruled out a pass, it remains to find a loss that needs none.
@@ -56,17 +58,44 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
         if is_settled or not (monitor.facts.has_open_timing or monitor.facts.has_skipped_wait):
             yield case
         elif not _can_race(case):
+            if (
+                _fails_twice(case)
+                and has_routine(case.scenario)
+                and any(_only_ends_earlier(case, each) for each in free)
+            ):
+                yield case
+                continue
             facts = {each for each in without_holders(case.answers).items() if each[0] not in case.forced_errors}
             path = case.run.lines, case.run.changes, frozenset(monitor.facts.handlers), frozenset(facts)
             if path not in by_path:
                 by_path[path] = all(is_alike(case, run) for run in vary_delays(case.scenario, decision.settings.policy))
             if by_path[path]:
+                free.append(case)
                 yield case
 
 
 def _can_race(case: CheckedCase) -> bool:
     """If the rollback fails too and the script says so, no timing can make the nodes agree."""
-    return can_race(case.verdict, may_be_partial=case.stopped and len(case.forced_errors) > 1)
+    return can_race(case.verdict, may_be_partial=_fails_twice(case), has_routine=has_routine(case.scenario))
+
+
+def _fails_twice(case: CheckedCase) -> bool:
+    return case.stopped and len(case.forced_errors) > 1
+
+
+def has_routine(scenario: Scenario) -> bool:
+    """Whether a script has the routine of `--fix`."""
+    return any(find_inserted_lines(script.text) for script in scenario.scripts)
+
+
+def _only_ends_earlier(case: CheckedCase, other: CheckedCase) -> bool:
+    """Whether a second failure ends a corrected script, after the same removals as in a case without that failure."""
+    end = max((span.last or 0 for span in case.verdict.reading.spans), default=0)
+    return (
+        other.answers.items() < case.answers.items()
+        and case.change_statements <= other.change_statements
+        and case.run.history[:end] == other.run.history[:end]
+    )
 
 
 def describe_timings(scenario: Scenario, pace: str) -> tuple[str, ...]:

@@ -5,6 +5,8 @@ The fate of a write does not depend on timing if it is one of these:
 - It is made on the owner of an online resource before anything stops or moves, and its checkpoint stays.
 - Every node gets the same data while no checkpoint covers the key, and all writes end before one is added. Then it
   makes no difference which node's copy is saved or restored, or when, unless the copies differed at the start.
+- It is made while the routine of `--fix` has removed its checkpoint, and the role stays on the node where the resource
+  last started until the checkpoint is back. That node's copy is current, and it is the one that is saved.
 
 Timing can still send the script down another path, as a timeout does. So the same must hold in each run of
 `vary_delays`. Delays that the script does not notice are tried alone and all together, but not in each combination.
@@ -22,12 +24,15 @@ from failsim.judge.verdict import Verdict
 from failsim.registry import overlap
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import Execute, Query
+from failsim.scripts.runbook.case import STARTING
 
 _TRANSITIONS = (events.ResourceState, events.ProcessEnded, events.GroupOwner, events.NodeState)
 
 
-def can_race(verdict: Verdict, *, may_be_partial: bool = False) -> bool:
+def can_race(verdict: Verdict, *, may_be_partial: bool = False, has_routine: bool = False) -> bool:
     """Whether a write of this run could have another fate in another timing. `may_be_partial`: nodes may differ."""
+    if has_routine and _moves_before_add(verdict):
+        return True
     if verdict.monitor.outdated and verdict.monitor.outdated.commands:
         return True  # the copies differ in more than the written values, so it matters which one is saved
     reading = verdict.reading
@@ -44,6 +49,8 @@ def can_race(verdict: Verdict, *, may_be_partial: bool = False) -> bool:
         )
         if write.rejected or (active and not (is_watched and at < at_rest_until)):
             return True
+        if has_routine and not active and any(span.first <= at for span in spans):
+            continue
         if not active or any(span.last is not None for span in spans):
             added = sum(span.first <= at for span in spans)
             copies.setdefault((write.cell, added), {})[write.node] = write.change, write.data
@@ -52,6 +59,24 @@ def can_race(verdict: Verdict, *, may_be_partial: bool = False) -> bool:
     return not (
         may_be_partial or all(data.keys() == nodes and len(set(data.values())) == 1 for data in copies.values())
     )
+
+
+def _moves_before_add(verdict: Verdict) -> bool:
+    """Whether a removed checkpoint is not added back on the node where its resource last started."""
+    reading = verdict.reading
+    for span in reading.spans:
+        if span.last is not None:
+            added = [each.first for each in reading.spans if each.first > span.last and each.key == span.key]
+            if not added:
+                return True
+            for at in reversed(range(min(added))):
+                event = verdict.history[at]
+                if isinstance(event, events.GroupOwner | events.NodeState):
+                    return True
+                is_start = isinstance(event, events.ResourceState) and event.state == STARTING
+                if is_start and at < span.last and event.resource == span.resource:
+                    break
+    return False
 
 
 def vary_delays(scenario: Scenario, policy: Policy | None) -> Iterator[RunResult]:
