@@ -242,6 +242,7 @@ def test_messages_keep_their_order():
     ],
 )
 def test_no_remote_call_is_nested_in_another(lines):
+    lines = *lines, "$EditBlock = 1"  # this name rules out the routine that copies the edit
     found = fix("a.ps1", *lines, "Restart-Computer SCAN3 -Force -Wait", cluster=SCAN)
     assert found.text == "\n".join((*lines, "Restart-Computer SCAN3 -Force -Wait")).replace("SCAN3", "SCAN2", 1)
 
