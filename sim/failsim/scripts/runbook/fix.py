@@ -196,8 +196,17 @@ def find_correction(text: str, build: ScenarioBuilder, policy: Policy | None = N
     return correction
 
 
-def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: int | None = None) -> Correction | None:
-    """As `find_correction`, from the text's result. Return None if that takes more than this number of trials."""
+def search_fix(
+    text: str,
+    original: Decision,
+    build: ScenarioBuilder,
+    trials: int | None = None,
+    searches: dict[str, CaseSearch] | None = None,
+) -> Correction | None:
+    """As `find_correction`, from the text's result. Return None if that takes more than this number of trials.
+
+    `searches` receives the search over the best text's cases, so that the caller need not run them again.
+    """
     if not (original.certain or original.disputed or any(case.verdict.unverified_copies for case in original.cases)):
         return Correction(text, original.verdict)
 
@@ -225,6 +234,8 @@ def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: in
         return None
 
     best, result = solved or (best, decide(search.searches[best.run.text]) if best.summary else original)
+    if searches is not None and best.summary:
+        searches[best.run.text] = result.searched.search
     refusal, manual = search.explain_rest(best, result)
     if refusal and (advice := _advise_new_checkpoint(original)):  # any other obstacle follows from that mistake
         return Correction(text, original.verdict, refusal=advice, manual=True)

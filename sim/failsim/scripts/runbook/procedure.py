@@ -109,6 +109,7 @@ class Procedure:
         self.cluster = cluster or self._guess_cluster()
         self.pace = PACES if options.pace is None and options.every and not is_script(file) else options.pace
         self._versions: dict[str, Scenario] = {}  # the results of `single_run`, by text
+        self._searches: dict[str, CaseSearch] = {}  # those of the corrections, by text
         self._plain: dict[str, Decision] = {}  # the results of `decide_once`, by text
         self._confirmed: dict[str, Decision] = {}  # the same in every timing
         self._other_owners: dict[str, OtherOwners] = {}  # the same with other owners
@@ -182,7 +183,8 @@ class Procedure:
         if text not in self._plain:
             scenario, settings = self.single_run(text), RunSettings(policy=self.options.policy)
             is_own = scenario is self.own_scenario and self.options.seed is None
-            self._plain[text] = decide(self._own_search if is_own else CaseSearch(scenario, settings))
+            search = self._own_search if is_own else self._searches.get(text)
+            self._plain[text] = decide(search or CaseSearch(scenario, settings))
         return self._plain[text]
 
     def confirm_timings(self, decision: Decision) -> Decision:
@@ -256,7 +258,7 @@ class Procedure:
                 )
 
         try:
-            correction = fix.search_fix(text, original, self.single_run, trials)
+            correction = fix.search_fix(text, original, self.single_run, trials, self._searches)
             if correction is None or trials is not None or not correction.keeps_everything:
                 return correction
 

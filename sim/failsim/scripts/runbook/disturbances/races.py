@@ -5,8 +5,8 @@ The fate of a write does not depend on timing if it is one of these:
 - It is made on the owner of an online resource before anything stops or moves, and its checkpoint stays.
 - Every node gets the same data while no checkpoint covers the key, and all writes end before one is added. Then it
   makes no difference which node's copy is saved or restored, or when, unless the copies differed at the start.
-- It is made while the routine of `--fix` has removed its checkpoint, and the role stays on the node where the resource
-  last started until the checkpoint is back. That node's copy is current, and it is the one that is saved.
+- It is made like the first kind, or while the routine of `--fix` has removed its checkpoint. Until that is back, the
+  role stays on the node where the resource last started. That node's copy is current, and it is the one that is saved.
 
 Timing can still send the script down another path, as a timeout does. So the same must hold in each run of
 `vary_delays`. Delays that the script does not notice are tried alone and all together, but not in each combination.
@@ -49,7 +49,7 @@ def can_race(verdict: Verdict, *, may_be_partial: bool = False, has_routine: boo
         )
         if write.rejected or (active and not (is_watched and at < at_rest_until)):
             return True
-        if has_routine and not active and any(span.first <= at for span in spans):
+        if has_routine and any(span.first <= at for span in spans):
             continue
         if not active or any(span.last is not None for span in spans):
             added = sum(span.first <= at for span in spans)
