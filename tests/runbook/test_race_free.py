@@ -9,6 +9,7 @@ from failsim.history.questions import FAILS
 from failsim.scenario.script_protocol import Inputs
 from failsim.scripts.runbook import procedure
 from failsim.scripts.runbook.owners import decide
+from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, insert_routine
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
 from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
 
@@ -133,3 +134,14 @@ def check_seed(seed, monkeypatch):
 
     passed, is_shortened = compare(lines, monkeypatch)
     return Counter(passed=int(bool(passed)), shortened=int(is_shortened))
+
+
+@pytest.mark.parametrize(
+    ("before", "is_free"),
+    [(f"{STOP} -Wait 60", True), (MOVE, False), (f"{STOP} -Wait 9; Move-ClusterGroup G -Node B", False)],
+)
+def test_the_routine_needs_no_search_only_if_the_role_stays_where_it_last_started(before, is_free):
+    call = rf"Invoke-WithoutCheckpoint App 'SOFTWARE\App' {{ {EDIT} }}"
+    lines = before, call, START, "if ($script:checkpointFailed) { exit 1 }"
+    decision, race_free = find_race_free(insert_routine("\n".join(lines), 0, FUNCTION, ["cmdlets"]))
+    assert (decision.cases[0] in race_free) == is_free

@@ -27,6 +27,8 @@ MAX_BRANCHES = 16
 """The most cases that are run for one last resort, to cover the conditions in the script's reaction to it."""
 
 _ADDS_CHECKPOINT = re.compile(r"\bAdd-ClusterCheckpoint\b|/addcheck", re.IGNORECASE)
+_REMOVES_CHECKPOINT = re.compile(r"Remove-ClusterCheckpoint|/removecheck", re.IGNORECASE)
+_ADDS_IN_FINALLY = "    try { . $ChangeBlock }\n    finally {"
 
 _Removal = tuple[Location, str, KeyPath]
 """The command that removes a checkpoint, with the checkpoint's resource and key."""
@@ -69,7 +71,9 @@ def _try_last_resorts(searched: Searched) -> Iterator[CheckedCase]:
 
     Each is tried once for each path that removes a checkpoint. One timing shows how the script reacts.
     """
-    if searched.evaluate is None:
+    text = "".join(script.text for script in searched.search.scenario.scripts)
+    # The function of `--fix` adds the checkpoint back in a `finally` block, so only another removal can be left.
+    if searched.evaluate is None or (_ADDS_IN_FINALLY in text and len(_REMOVES_CHECKPOINT.findall(text)) == 1):
         return
     seen: set[object] = set()
     for base in filter(_list_added_back, searched.cases):
