@@ -95,6 +95,13 @@ def test_the_routine_is_inserted_once_in_short_lines(template, tool):
     assert max(map(len, full.split("\n"))) <= rewrites.MAX_WIDTH
 
 
+@pytest.mark.parametrize("end", ["}", "} ", "} # end", "  }"])
+def test_the_lines_below_an_edited_function_do_not_count_as_inserted(end):
+    routine = insert_routine("", 0, FUNCTION, {"cmdlets"}).replace("\n}\n", f"\n{end}\n")
+    inserted = find_inserted_lines(f"{routine}if ($apply) {{\n    {EDIT}\n}}\n")
+    assert inserted <= set(range(routine.count("\n")))
+
+
 def test_a_script_that_uses_a_variable_of_the_function_has_a_name_clash():
     automatic = {"$_", "$true", "$false", "$null", "$env:COMPUTERNAME", "$WhatIfPreference"}
     names = {name for name in re.findall(r"\$[\w:]+", FUNCTION) if "LASTEXITCODE" not in name} - automatic

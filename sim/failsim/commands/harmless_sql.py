@@ -38,7 +38,7 @@ _UNKNOWN_DEFINITION = re.compile(
 """Matches the first words of CREATE, ALTER or DROP, unless its kind of object is only an entry in a catalog."""
 
 _UNSAFE_DEFINITION = re.compile(
-    r"\b(?:create|alter|drop) (?:server configuration|endpoint|service master key"
+    r"\b(?:create|alter|drop|restore) (?:server configuration|endpoint|service master key"
     # These load or activate code.
     r"|assembly|cryptographic provider|external (?:library|language)|(?<=alter )queue)\b"
 )

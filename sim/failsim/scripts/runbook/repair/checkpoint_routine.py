@@ -174,7 +174,9 @@ exit /b 0>
 
 _OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
 _INSERTED = re.compile(
-    r"^.*\n(?:(?:#|rem) Added by failsim: (?s:.*?)\n(?:\}|:checkpoint_end)"
+    # Only the function's own lines start at the margin, so an edited last line cannot extend it over the user's code.
+    r"^.*\n(?:# Added by failsim: .*\n(?:(?:[# \t]|\$script:owned|\} catch|function Invoke-With).*\n|\n)*?\}"
+    r"|rem Added by failsim: (?s:.*?)\n:checkpoint_end"
     r"|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
     re.MULTILINE,
 )
