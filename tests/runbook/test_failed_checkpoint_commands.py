@@ -16,6 +16,7 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.scenario.script_protocol import Execute, ScriptEnd
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.repair.batch_exits import SET_FLAG, exit_if_failed, may_lose_flag
+from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, insert_routine
 from tests.judge.two_nodes import case
 
 COPY = "copy a b"
@@ -62,6 +63,7 @@ POWERSHELL = {
     "restart required": f"{STOP}\n{EDIT}\n{START}\nexit 3010",
     "assignment": f"{STOP}\n$result = {EDIT}\n{START}",
     "named block": f"process {{\n{STOP}\n{EDIT}\n{START}\n}}",
+    "named blocks on one line": f"begin {{ $a = 1 }}\nprocess {{\n{STOP}\n{EDIT}\n{START}\n}}\nend {{ $a }}",
     "finally": f"{STOP}\ntry {{ Copy-Item c d }} finally {{\n{EDIT}\n}}\n{START}",
 }
 
@@ -128,6 +130,7 @@ def test_a_powershell_script(shape):
     [
         ("change.txt", f"$port = 81\n{STOP}\nEnter-PSSession A\n{EDIT}\nexit\n{START}", 5),
         ("change.cmd", f"cluster res App /removecheckpoints:SOFTWARE\\App\n{CHANGE}", 4),
+        ("change.ps1", f"{STOP}\n{EDIT}\nif ($?) {{ {START}; exit 0 }}\nexit 2", 3),
     ],
 )
 def test_untested_commands_are_named_and_do_not_prevent_the_start(file, text, line):
@@ -160,6 +163,11 @@ def test_a_guarded_new_item_still_creates_each_missing_key(create, is_fixed):
     keys = r"$keys = 'HKLM:\SOFTWARE\App', 'HKLM:\SOFTWARE\App\New'"
     fix = find_correction(f"{keys}\n{create}\n{EDIT}", lambda new: failsim.runbook("change.ps1", case(), text=new))
     assert (bool(fix.summary), bool(fix.refusal)) == (is_fixed, not is_fixed)
+
+
+def test_a_second_fix_keeps_the_code_before_the_function():
+    once = insert_routine("begin { $a = 1 }", len("begin { "), FUNCTION, ["cmdlets"])
+    assert insert_routine(once, 0, FUNCTION, ["cmdlets"]) == once
 
 
 @pytest.mark.slow

@@ -121,6 +121,7 @@ def _enclose(
     if not arguments or paths is None:
         return None
 
+    exits_early = False  # an `exit` in the block sets its code before the checkpoint is added
     # A function or named block is enclosed at each of its uses.
     is_direct = all(any(site in tree.climb(edit) for edit in edits) for site in sites)
     for part in [sites] if is_direct else [[site] for site in sorted(set(sites), key=lambda site: -site.at)]:
@@ -144,6 +145,7 @@ def _enclose(
         if may_move(lines) or any(_needs_own_block(tree, node, start) for node in nodes):
             return None
 
+        exits_early |= any(isinstance(node, ast.Exit) and _may_succeed(tree, node) for node in nodes)
         dot = ". " if assigned or _SETS_SCOPE.search(code) else ""  # the call then has no scope of its own
         features.update(["switch"] if switch else ())
         dry_run = [f"-AsDryRun {switch}"] if switch else []
@@ -173,7 +175,7 @@ def _enclose(
         text = insert_routine(text, _find_top(text), COPY_FUNCTION, features)
     if removal.features:
         text = insert_routine(text, _find_top(text), FUNCTION, features)
-    return Enclosed(text, bool(paths))
+    return Enclosed(text, bool(paths), exits_early)
 
 
 def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
@@ -313,18 +315,23 @@ def _exit_if_failed(text: str) -> str:
     if not isinstance(last, ast.Exit | ast.Return | ast.Throw):
         end = tree.find_end(last)  # no code may follow a signature block
         rest = text[end:].partition("\n")[0]
-        end += 0 if "<#" in rest else len(rest)  # a block comment may continue on the next line
+        # A block comment may continue on the next line, and no statement may follow a named block's brace.
+        end += 0 if "<#" in rest or rest.lstrip(" \t;").startswith("}") else len(rest)
         text = f"{text[:end]}\n{test}{text[end:]}"
     in_order = sorted(tree.nodes, key=lambda node: node.at)
     for node in reversed(in_order):
         is_local = any(isinstance(outer, ast.Function | ast.ScriptBlock) for outer in tree.climb(node))
         ends = isinstance(node, ast.Exit) or (isinstance(node, ast.Return) and not is_local)
-        code = re.match(r"(?i)exit\s+(-?\d+)", text[node.at :])
-        if ends and not tree.is_in_session(node) and (code is None or int(code[1]) in SUCCESS_CODES):
+        if ends and not tree.is_in_session(node) and _may_succeed(tree, node):
             head = text[: node.at].rpartition("\n")[2]
             separator = "; " if 0 < len(head.strip()) < MAX_WIDTH / 2 else "\n" + get_indent(head)
             text = text[: node.at] + test + separator + text[node.at :]
     return text
+
+
+def _may_succeed(tree: ScriptTree, ending: ast.Node) -> bool:
+    code = re.match(r"(?i)exit\s+(-?\d+)", tree.text[ending.at :])
+    return code is None or int(code[1]) in SUCCESS_CODES
 
 
 def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> Enclosed | None:

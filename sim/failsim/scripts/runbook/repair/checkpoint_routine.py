@@ -208,5 +208,6 @@ def has_name_clash(text: str) -> bool:
 def insert_routine(text: str, at: int, template: str, features: Collection[str]) -> str:
     """The text with the routine at an offset, or with further features in the one that it has."""
     old = "".join(each for each in _INSERTED.findall(text) if each.split("\n")[1] in template)
+    old = old[max(0, old.find(template.partition("\n")[0])) :]  # its line may begin with `begin {`
     routine = _OPTIONAL.sub(lambda part: part[2] if part[1] in features or part[2] in old else "", template)
     return text.replace(old, routine) if old else f"{text[:at]}{routine}\n{text[at:]}"
