@@ -560,3 +560,21 @@ def test_how_the_effects_of_a_fix_may_differ(old, new, reason):
         return TracedRun("", verdict(), tuple(effects), branches=True)
 
     assert find_difference(run(old), run(new)) == reason
+
+
+THROWS = "$key.SetValue('Port', 1)"
+
+
+@pytest.mark.parametrize(
+    ("text", "is_enclosed_at_once"),
+    [
+        (THROWS, True),
+        (f"{THROWS}\n{THROWS}", False),
+        (f"function Log {{ [IO.File]::Delete('a') }}\n{EDIT}\nLog\n{EDIT}", False),
+        (f"$ErrorActionPreference = 'Stop'\n{THROWS}\n{THROWS}", True),
+        (f"try {{\n{THROWS}\n{THROWS}\n}} catch {{ exit 1 }}", True),
+        (f"try {{ Get-Date }} catch {{\n{THROWS}\n{THROWS}\n}}", False),
+    ],
+)
+def test_an_exception_skips_no_statement_that_the_original_runs(text, is_enclosed_at_once):
+    assert (enclose(text) is not None) is is_enclosed_at_once

@@ -13,6 +13,7 @@ from failsim.history.events import Write
 from failsim.registry import KeyPath, as_typed, physical
 from failsim.registry.placeholders import UNKNOWN_TEXT
 from failsim.scenario.script_protocol import SUCCESS_CODES
+from failsim.scripts.powershell.runtime.command_sites import list_statements
 from failsim.scripts.runbook.repair import batch_exits
 from failsim.scripts.runbook.repair.checkpoint_routine import (
     BATCH_COPY,
@@ -56,6 +57,8 @@ _SETS_SCOPE = re.compile_nocase(
     r"-(?:\w*Variable|[eow]v|PSDrive|Alias|StrictMode)\b|(?:^|[;{])\s*(?:\.|function)\s", re.M
 )
 """Code, other than an assignment, that defines something in the current scope."""
+
+_STOPS_ON_ERROR = re.compile_nocase(r"^\$ErrorActionPreference\s*=\s*\W?Stop", re.M)
 
 _REMOTE_KEY = re.compile_nocase(r"\\\\([$\w:.-]+)\\HK")
 r"""The computer in a key of reg.exe: `\\$node\HKLM`."""
@@ -144,6 +147,8 @@ def _enclose(
         may_move = barriers.may_change_cluster if len(set(part)) > 1 else barriers.has_skipped_move
         if may_move(lines) or any(_needs_own_block(tree, node, start) for node in nodes):
             return None
+        if _may_be_abandoned(tree, statements, nodes):
+            return None
 
         exits_early |= any(isinstance(node, ast.Exit) and _may_succeed(tree, node) for node in nodes)
         dot = ". " if assigned or _SETS_SCOPE.search(code) else ""  # the call then has no scope of its own
@@ -209,6 +214,24 @@ def _needs_own_block(tree: ScriptTree, node: ast.Node, start: int) -> bool:
     """Whether a node would have another meaning in a script block that begins at this offset."""
     around = takewhile(lambda outer: outer.at >= start, tree.climb(node))
     return bool(_OF_OWN_BLOCK.fullmatch(get_name(node))) and ast.ScriptBlock not in map(type, around)
+
+
+def _may_be_abandoned(tree: ScriptTree, statements: Sequence[ast.Node], nodes: Sequence[ast.Node]) -> bool:
+    """Whether a method's exception would skip enclosed statements that now run after it.
+
+    PowerShell continues after such an exception, but not within a `try`, which the function has.
+    """
+    is_single = len(statements) == 1 and not any(block for node in nodes for block in list_statements(node))
+    if is_single or _is_in_try(tree, statements[0]) or _STOPS_ON_ERROR.search(tree.text[: statements[0].at]):
+        return False
+    called = (node for each in tree.nodes if any(use in nodes for use in tree.list_uses(each)) for node in each.walk())
+    methods = (node for node in (*nodes, *called) if isinstance(node, ast.MethodCall))
+    return not all(_is_in_try(tree, node) or any(map(is_remote_call, tree.climb(node))) for node in methods)
+
+
+def _is_in_try(tree: ScriptTree, node: ast.Node) -> bool:
+    """Whether a node is in the body of a `try`. Its handlers are not protected."""
+    return any(isinstance(outer, ast.Try) and inner in outer.body for inner, outer in pairwise(tree.climb(node)))
 
 
 def _find_edits(tree: ScriptTree, group: Sequence[int]) -> list[ast.Node]:
