@@ -355,7 +355,8 @@ class BatchState:
             return
         questions.report_result_check()
         if self.status or isinstance(self.status, UnknownStatus):
-            questions.report_handler(at=self.command[1])
+            if self.source_line(self.line) != _PASSES_STATUS_ON:
+                questions.report_handler(at=self.command[1])
             if isinstance(self.status, FailedStatus | FailedStartStatus):
                 questions.report_handled()
 
@@ -834,6 +835,9 @@ class BatchState:
         node = None if status else self.node
         return Skipped(line, text.strip(), why, self.location(line), node=node, callers=self.callers)
 
+
+_PASSES_STATUS_ON = 'if %1==add (set "EDIT_ERRORLEVEL=%ERRORLEVEL%") else (set "EDIT_ERRORLEVEL=0")'
+"""The line of `--fix`'s subroutine that keeps an edit's error level for the caller. It handles no error itself."""
 
 # A line that only prints. Showing `%errorlevel%` does not handle the error.
 _ECHO = re.compile_nocase(r"@?echo\b[^&|]*\Z")
