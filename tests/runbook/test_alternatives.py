@@ -102,7 +102,7 @@ def test_stale_read_names_the_resource_that_reads() -> None:
     ("text", "fixed"),
     [
         (DISPUTED, f"{EDIT}\n{STOP_ENGINE}\n{START}\n"),
-        (AGENT, f"Invoke-Command -ComputerName A1, A2 {{ {AGENT} -WhatIf:$using:WhatIfPreference }}"),
+        (AGENT, f"Invoke-Command -ComputerName A1, A2 {{ $WhatIfPreference = $using:WhatIfPreference\n    {AGENT}\n}}"),
         (f"{STOP_ROLE}\n{COMPUTER}\n{PIPES}\n{START}", f"{COMPUTER}\n{PIPES}\n{STOP_ROLE}\n{START}"),
         (f"{COMPUTER} 'A2'\n{PIPES}", f"{COMPUTER} 'HRVS'\n{PIPES}"),
         (r"Enable-DbaHideInstance -SqlInstance A2\HR", r"Enable-DbaHideInstance -SqlInstance HRVS\HR"),
@@ -118,7 +118,11 @@ def test_fix_does_not_move_an_edit_above_a_backup() -> None:
     text = f"{STOP_ROLE}\nCopy-Item C:\\a C:\\b\n{COMPUTER}\n{PIPES}\n{START}"
     found = Procedure("a.ps1", cluster(), ProcedureOptions(), text=text.encode()).correct(text)
     assert found.verdict.passed
-    assert found.text.index("Copy-Item") < found.text.index("Get-ClusterCheckpoint") < found.text.index(".Alter()")
+    assert (
+        found.text.index("Copy-Item")
+        < found.text.index("Invoke-WithoutCheckpoint $null")
+        < found.text.index(".Alter()")
+    )
 
 
 @pytest.mark.parametrize("more", [(), ("--fix", "--check"), ("--format", "lines")])
