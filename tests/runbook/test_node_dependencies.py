@@ -60,7 +60,7 @@ LOGS = (
         ("a.ps1", f"{SET} ([guid]::NewGuid().ToString())", {}, EVERY),
         ("a.ps1", f"{SET} x\n{RESTART}", {}, EVERY),
         ("a.ps1", f"Suspend-ClusterNode ALDER -Drain -Wait\n{SET} x\nResume-ClusterNode ALDER", {}, f"{EVERY};"),
-        ("a.ps1", f"param($N)\n$p = @{{Cn=$N}}\nicm @p {{ {PORT} }}", {"arguments": ["birch"]}, "ALDER instead of"),
+        ("a.ps1", f"param($N)\n$p = @{{Cn=$N}}\nicm @p {{ {PORT} }}", {"arguments": ["birch"]}, OWNER),
         ("a.ps1", DOT_NET.format("Trace"), {}, "make the change on every node"),
     ],
 )
@@ -113,10 +113,7 @@ def test_another_argument_is_only_half_of_the_fix_if_the_owner_would_lose_the_ed
     text = f"param($N)\nStop-ClusterResource Quotes\nicm $N {{ {PORT} }}\nStart-ClusterResource Quotes\n{NO_COPY}"
     found = fix("a.ps1", text, arguments=["BIRCH"])
     assert found.text == text
-    assert (
-        found.refusal
-        == "move line 3 above line 2; then pass the node that owns the role as -N (ALDER instead of BIRCH)"
-    )
+    assert found.refusal == "move line 3 above line 2; then pass the node that owns the role as -N"
 
 
 @pytest.mark.slow
@@ -128,7 +125,7 @@ def test_the_owner_is_not_recommended_as_the_argument_of_a_script_that_drains_it
     assert found.refusal.endswith("owns the role at that point in the procedure")
 
 
-def test_another_argument_is_recommended_only_if_it_passes():
+def test_another_argument_is_not_recommended_if_it_may_lead_to_a_skipped_change():
     text = f"param($N)\nif ($N -eq 'ALDER') {{ Stop-ClusterResource Quotes }}\nicm $N {{\n{PORT}\n{RESTART}\n}}"
     found = fix("a.ps1", f"{text}\nStart-ClusterResource Quotes", arguments=["BIRCH"])
     assert found.refusal

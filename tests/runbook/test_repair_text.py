@@ -369,11 +369,9 @@ def on_b(code):
         ("powershell", True, "sp K V 1", on_b("sp K V 1") + " | Out-Null\nsp K V 1"),
         ("powershell", False, "$key = New-Item K", None),
         ("powershell", False, "$keys | sp -Name V -Value 1", None),
-        ("powershell", False, "icm -Session $s { sp K V 1 }", "icm -ComputerName B { sp K V 1 }"),
-        ("powershell", True, "icm -Session $s { sp K V 1 }", None),
-        ("powershell", True, "icm A { sp K V 1 }", "icm A, B { sp K V 1 }"),
-        ("powershell", True, "icm $n { sp K V 1 }", "icm (@($n) + 'B' | Select-Object -Unique) { sp K V 1 }"),
-        ("powershell", True, "icm $n[0] { sp K V 1 }", None),
+        ("powershell", False, "icm A { sp K V 1 }", "icm B { sp K V 1 }"),
+        ("powershell", False, "icm -Session $s { sp K V 1 }", None),
+        ("powershell", True, "icm A { sp K V 1 }", None),
     ],
 )
 def test_an_edit_is_sent_to_another_node(shell, keep, text, expected):

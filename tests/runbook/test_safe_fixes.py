@@ -234,14 +234,8 @@ def test_messages_keep_their_order():
     assert f"\nDown\nEdit\n{START}\n" in found.text
 
 
-@pytest.mark.parametrize(
-    "lines",
-    [
-        ("# the spare", "Invoke-Command -ComputerName SCAN3 {", f"    {DEPTH} 8", "}"),
-        ("$block = {", f"    {DEPTH} 8", "}", "Invoke-Command SCAN3 $block"),
-    ],
-)
-def test_no_remote_call_is_nested_in_another(lines):
+def test_no_remote_call_is_nested_in_another():
+    lines = "# the spare", "Invoke-Command -ComputerName SCAN3 {", f"    {DEPTH} 8", "}"
     lines = *lines, "$EditBlock = 1"  # this name rules out the routine that copies the edit
     found = fix("a.ps1", *lines, "Restart-Computer SCAN3 -Force -Wait", cluster=SCAN)
     assert found.text == "\n".join((*lines, "Restart-Computer SCAN3 -Force -Wait")).replace("SCAN3", "SCAN2", 1)

@@ -50,7 +50,7 @@ from failsim.judge.wording import MAX_LISTED, format_line_ranges, join_with_and
 from failsim.registry import KeyPath, overlap
 from failsim.registry.placeholders import PROGRAM_VALUE
 from failsim.scenario.cases import OWNER, without_holders
-from failsim.scenario.model import Scenario, Script, Step
+from failsim.scenario.model import Scenario, Script
 from failsim.scripts.detect import is_powershell_script
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase, to_action
 from failsim.scripts.runbook.failover import list_written_resources
@@ -69,7 +69,6 @@ from failsim.scripts.runbook.repair.equivalence import (
 from failsim.scripts.runbook.repair.error_checks import find_broken_check
 from failsim.scripts.runbook.repair.fix_candidates import EDITABLE, ON_PASSIVE_NODE, FixCandidate, FixCandidates
 from failsim.scripts.runbook.repair.node_dependencies import (
-    PASS_OWNER,
     WAIT_FOR_MOVE,
     explain_identity,
     find_node_argument,
@@ -253,11 +252,10 @@ def search_fix(
 def _make_correction(search: _Search, best: _Version, result: Decision, refusal: str, *, manual: bool) -> Correction:
     # The result states a goal only if the refusal names a change that was rejected as unsafe.
     is_obstructed = best.lost and not manual and refusal.startswith(tuple(search.rejected))
-    simulated = refusal.endswith(tuple(search.simulated))
     has_recipe = refusal and not manual and not fix_candidates.find_key_wiping_lines(best.run)
     recipe = _offer_recipe([best.run.verdict]) if has_recipe else ""
     refusal, goal = refusal + recipe, _state_goal(best, recipe) if is_obstructed else ""
-    return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, simulated, best.untested)
+    return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, best.untested)
 
 
 def _find_mistake(verdict: Verdict, lost: Sequence[WriteVerdict]) -> str:
@@ -396,7 +394,7 @@ class _Search:
     with each other owner of a role): those in which a candidate that helps must do no harm.
     `required_owners`: each other role and owner for which the procedure is written, so that the fix must work there.
     `rejected`: why the changes that would have helped the latest version are unsafe. `remedies`: manual fixes.
-    `simulated`: the manual fixes that were tried. `effort`: how many events the trial runs may still have.
+    `effort`: how many events the trial runs may still have.
     `searches`: builds the cases of each text that was loaded. `seen`: the texts that need no further trial.
     `rollbacks`: the writes of each rollback, by original line.
     `trials`: how many texts a quick search may still load; None for a full search.
@@ -413,7 +411,6 @@ class _Search:
         self.seen, self.effort = {text}, EFFORT
         self.rejected: list[str] = []
         self.remedies: list[str] = []
-        self.simulated: list[str] = []
 
     def select_cases(self, text: str, result: Decision) -> list[TracedRun]:
         """Use the cases of this text's result from now on, and return its runs in those that show the losses."""
@@ -540,17 +537,14 @@ class _Search:
             if all_unprotected and get_argument(advice, "runs_whole"):
                 return advice
 
-        # An argument may choose the node. `verified` is None unless the script could be run with another node there.
-        argument = find_node_argument(best.lost, candidates.barriers, all_unprotected)
-        verified = self._try_other_argument(best, argument or PASS_OWNER) if on_passive else None
         # The advice below is for one kind of loss, so it does not fit a mixture.
-        if verified or not (all_unprotected or len(on_passive) == len(lost)):
-            return verified or ""
+        if not (all_unprotected or len(on_passive) == len(lost)):
+            return ""
 
         # From here on, either no checkpoint covers any lost change, or all of them are made on a passive node.
         if all_unprotected and (advice := self._explain_repeating(best.lost, candidates)):
             return advice
-        if argument and verified is None:  # no trial has shown that another argument does not help
+        if argument := find_node_argument(best.lost, candidates.barriers, all_unprotected):
             return argument
         if set(self.rejected) - {ON_PASSIVE_NODE}:  # `explain_rest` names these obstacles instead
             return ""
@@ -562,29 +556,6 @@ class _Search:
             return "make the change on every replica; connect to each one by its own name, not through the listener"
         if self.shell not in EDITABLE or any(map(candidates.barriers.uses_tool, lines)):
             return "if the key has no checkpoint, move the role to each other node in turn, and repeat the change there"
-        return ""
-
-    def _try_other_argument(self, version: _Version, advice: str) -> str | None:
-        """Run the script with each other node in place of the passive node that its arguments name.
-
-        Return the advice with the node that loses nothing, or an empty text if there is no such node.
-        Return None if nothing could be tried, because no argument names a passive node that is edited.
-        """
-        scenario, verdict = self.searches[version.run.text].scenario, version.run.verdict
-        passive_node = next((write.node for write in verdict.writes if write.cause is Cause.WRONG_NODE), "")
-        for node in scenario.cluster.nodes:
-            if node == passive_node:
-                continue
-            steps = tuple(_replace_argument(step, passive_node, node) for step in scenario.steps)
-            if not passive_node or steps == scenario.steps:
-                return None
-            result = decide(CaseSearch(replace(scenario, steps=steps, text=""), self.settings))
-            still_fails = result.certain or result.disputed
-            if result.verdict.writes and not still_fails and not Trial(verdict, result.verdict).worse:
-                named = "" if self._find_guessed_name(node) else f"{node} "
-                advice += f" ({named}instead of {passive_node})"
-                self.simulated.append(advice)
-                return advice
         return ""
 
     def _find_guessed_name(self, text: str) -> str:
@@ -634,10 +605,6 @@ class _Search:
         compared = list(zip(start.runs, runs, strict=True))  # each case before and after the change
         advice = _first(find_node_dependency(*pair, self.shell) for pair in compared)
         if advice and not version.lost:  # it works only on this node, so the user must make the change
-            verified = self._try_other_argument(start, advice) if get_argument(advice, "passes_owner") else None
-            # If another argument was tried in vain, only the general advice is left.
-            if verified is not None:
-                advice = verified or ON_PASSIVE_NODE
             self.remedies.append(f"{start.summary[-1]}; then {advice}" if start.unconfirmed else advice)
 
         # Any harm in the losing cases rules the change out.
@@ -705,14 +672,11 @@ class _Search:
     def _harm_with_other_owners(self, steps: Sequence[_Step]) -> str:
         """The original may lose changes with another owner, too. The fix need not help there, but must do no harm."""
         for answers, (old, new, candidate) in product(self.other_owners, steps):
-            # Find the nodes that are edited before the first of the changes, and after the last.
-            writes_before_and_after = (
-                self._run_case(text, answers).verdict.writes for text in (steps[0].old, steps[-1].new)
-            )
-            nodes_before, nodes_after = ({write.node for write in writes} for writes in writes_before_and_after)
-            if _adds_outdating(self._run_case(steps[0].old, answers), self._run_case(steps[-1].new, answers)):
+            first, last = self._run_case(steps[0].old, answers), self._run_case(steps[-1].new, answers)
+            if len(last.outdating_lines) > len(first.outdating_lines):
                 return f"with another owner node, {OUTDATED}"
-            if not nodes_before <= nodes_after:  # the edit now goes only to the stated owner, and the result says so
+            # If the edit now goes only to the stated owner, the result says so.
+            if {write.node for write in first.verdict.writes} - {write.node for write in last.verdict.writes}:
                 continue
             before, after = self._run_case(old, answers), self._run_case(new, answers)
             harm = _find_harm(before, after, candidate, excused=_only_adds_symptoms(before, after))
@@ -823,10 +787,6 @@ def _list_losing_cases(decision: Decision) -> list[CheckedCase]:
 
 def _list_outdating_cases(decision: Decision) -> list[CheckedCase]:
     return [case for case in decision.cases if list_outdating_lines(case.verdict)]
-
-
-def _adds_outdating(old: TracedRun, new: TracedRun) -> bool:
-    return len(new.outdating_lines) > len(old.outdating_lines)
 
 
 def _edits_passive_subkey(verdict: Verdict) -> bool:
@@ -967,16 +927,6 @@ def _replace_script(scenario: Scenario, old: str, new: str) -> Scenario | None:
     if not isinstance(step.act, Script) or step.act.text != old:
         return None
     return replace(scenario, steps=(replace(step, act=replace(step.act, text=new)),), text="")
-
-
-def _replace_argument(step: Step, old: str, new: str) -> Step:
-    """The step with another node's name in its script's arguments."""
-    if not isinstance(act := step.act, Script):
-        return step
-    # Only the whole name: NODE1, but not NODE10 or NODE1-DR.
-    name = re.compile(rf"(?<![\w-]){re.escape(old)}(?![\w-])", re.IGNORECASE)
-    call, *words = (name.sub(new, word) for word in (act.inputs.call, *act.inputs.arguments))
-    return replace(step, act=replace(act, inputs=replace(act.inputs, call=call, arguments=tuple(words))))
 
 
 def _match_lines(old: Sequence[str], new: Sequence[str], changed: int) -> list[int]:

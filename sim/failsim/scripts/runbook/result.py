@@ -56,7 +56,6 @@ class Correction(Frozen):
     empty if the text is unchanged. `refusal`: why no safe fix exists for what is still lost; empty if nothing is.
     `manual`: `refusal` is an instruction that fixes the loss, such as passing another argument.
     `goal`: what a correction by hand must achieve, if there is no safe fix.
-    `simulated`: failsim has run the procedure as that instruction says.
     `untested`: the original lines, from 1, whose added checkpoint commands can fail without changing the exit code.
     """
 
@@ -66,13 +65,12 @@ class Correction(Frozen):
     refusal: str = ""
     manual: bool = False
     goal: str = ""
-    simulated: bool = False
     untested: tuple[int, ...] = ()
 
     @property
     def advice(self) -> str:
         """`refusal`, with a mark if it is an instruction that failsim has not tried."""
-        return f"{self.refusal} (not simulated)" if self.manual and not self.simulated else self.refusal
+        return f"{self.refusal} (not simulated)" if self.manual else self.refusal
 
     @property
     def keeps_everything(self) -> bool:

@@ -282,8 +282,10 @@ def _describe_choice(target: str, barriers: FixBarriers, everywhere: bool) -> st
             return f"make sure that {target} is set to each node in turn, and that no condition skips the change"
         return f"change the lookup that sets {target}, so that it returns {_EVERY_NODE if everywhere else _OWNER_NODE}"
     if parameters or _ARGUMENT.search(text):
+        if barriers.run.verdict.not_reached and not everywhere:  # the owner's name may lead to a skipped change
+            return EDIT_OWNER
         how = "run the script for every node, with its name" if everywhere else PASS_OWNER
-        return with_arguments(f"{how} as {parameters[0] if parameters else target}", passes_owner=not everywhere)
+        return f"{how} as {parameters[0] if parameters else target}"
     return ""
 
 

@@ -17,6 +17,7 @@ from failsim.commands import certutil_exe
 from failsim.commands.transcript import SESSION, SESSION_END
 from failsim.scripts.batch import parser as batch
 from failsim.scripts.batch.command_sites import classify_site, index_sites
+from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.scripts.runbook.repair.batch_exits import Ending, get_ending, get_exit_code
 from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.repair.equivalence import COMPUTING, TracedRun, is_cluster_change
@@ -491,7 +492,7 @@ class FixBarriers:
     def _routines(self) -> dict[str, set[int]]:
         """The lines of each function, named script block or batch routine, by the name that calls it."""
         functions = (node for node in self.tree.nodes if isinstance(node, ast.Function))
-        routines = {node.name.lower().rpartition(":")[2]: set(self.tree.lines_of(node)) for node in functions}
+        routines = {strip_scope_prefix(node.name): set(self.tree.lines_of(node)) for node in functions}
         for node in self.tree.nodes:
             for name in dict.fromkeys(map(get_name, self.tree.list_uses(node))):
                 routines.setdefault(name, set()).update(self.tree.lines_of(node))

@@ -51,8 +51,6 @@ _REMOTE_REG = re.compile_nocase(rf"{REMOTING_COMMAND.pattern}[^{{]*\{{[^}}]*\bre
 _LONE_REG = re.compile_nocase(r"\s*@?reg\b(?:[^&|^]|(?<=>)&)*")
 """A batch line that is one `reg` command. The `&` of a redirection such as `2>&1` separates nothing."""
 
-_NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")  # `$edit = {`
-_SESSION = re.compile_nocase(r"-Session\s+")
 _PASS_WHAT_IF = " -WhatIf:$using:WhatIfPreference"
 _BREAK = re.compile(r""" (?=-Value (?:[^'"]|'[^']*'|"[^"]*")*\Z)""")
 """A space outside quotes at which a long edit continues on the next line."""
@@ -105,7 +103,7 @@ def run_on_nodes(
         return {line: rewritten}
 
     if REMOTING_COMMAND.search(code) or remote:
-        return _retarget_call(procedure, line, nodes, keep=keep)
+        return None if keep else _retarget_call(procedure, line, nodes)  # the routine that copies an edit keeps it
     if procedure.shell == "powershell":
         changed = _wrap_in_invoke_command("\n".join(procedure.lines), line, nodes, keep=keep, script=True)
         return None if changed is None else _to_replacements(procedure.lines, changed, line)
@@ -131,35 +129,13 @@ def _is_status_tested(procedure: ProcedureEditor, line: int) -> bool:
     return reads_earlier_status(below[:1])
 
 
-def _retarget_call(procedure: ProcedureEditor, line: int, nodes: Sequence[str], *, keep: bool) -> dict[int, str] | None:
+def _retarget_call(procedure: ProcedureEditor, line: int, nodes: Sequence[str]) -> dict[int, str] | None:
     """The `Invoke-Command` around a line with other computer names. A remote block cannot reach a third machine."""
-    # The call is on the line, opens a statement around it, or uses a variable that holds its block (`$edit = {`).
-    enclosing = [line, *procedure.openings(line)]
-    uses = []
-    for at in enclosing:
-        if block := _NAMED_BLOCK.match(procedure.lines[at]):
-            uses += [n for n, text in enumerate(procedure.code) if re.search(rf"\${block[1]}\b", text, re.IGNORECASE)]
-
-    # A computer name can replace a session, unless the script gives credentials or other options for connections.
-    replaces_session = not keep and not re.search(r"-(?:Cred|Config|Auth)", "\n".join(procedure.code), re.IGNORECASE)
-    for at in enclosing + uses:
+    for at in (line, *procedure.openings(line)):
         text = procedure.lines[at]
-        if replaces_session:
-            text = _SESSION.sub("-ComputerName ", text)
         if call := _COMPUTERS.search(text):
-            break
-    else:
-        return None
-
-    old_names, names = call[1], _format_nodes(nodes)
-    if keep:
-        if re.fullmatch(r"[\w\s,'-]+", old_names):  # plain names
-            names = f"{old_names}, {names}"
-        elif re.fullmatch(r"\$\w+(?:\.\w+)?", old_names):  # one variable, which may already contain these nodes
-            names = f"(@({old_names}) + {', '.join(map(quote_powershell, nodes))} | Select-Object -Unique)"
-        else:
-            return None
-    return {at: text[: call.start(1)] + names + text[call.end(1) :]}
+            return {at: text[: call.start(1)] + _format_nodes(nodes) + text[call.end(1) :]}
+    return None
 
 
 def _format_nodes(nodes: Sequence[str]) -> str:
@@ -175,16 +151,10 @@ def _without_step_number(lines: str) -> str:
 
 def _to_replacements(lines: Sequence[str], changed: str, line: int) -> dict[int, str]:
     """A changed text, from `line` on, as replacements that leave every other line at its index."""
-    # Leave out the lines at the end that are unchanged.
-    new, end = changed.split("\n"), len(lines)
-    while end > line + 1 and lines[end - 1] == new[-1]:
-        end -= 1
-        new.pop()
-
-    # The added lines all become part of the replacement for `line`.
-    after_added = line + 1 + len(new) - end
-    replacements = ["\n".join(new[line:after_added]), *new[after_added:]]
-    return dict(enumerate(replacements, line))
+    new = changed.split("\n")
+    end = line + 1 + len(new) - len(lines)
+    new[line:end] = ["\n".join(new[line:end])]  # the added lines all become part of the replacement for `line`
+    return {at: text for at, text in enumerate(new) if text != lines[at]}
 
 
 def _wrap_in_invoke_command(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: bool) -> str | None:

@@ -1,11 +1,15 @@
 """Finds the statements of a PowerShell script that a fix must enclose, and the computer on which they edit."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import pairwise
+from collections.abc import Callable, Iterator, Sequence
+from itertools import chain, pairwise
 
 from failsim.commands.cmdlet_specs import ALIASES
+from failsim.scripts.powershell.runtime.command_sites import list_statements, strip_scope_prefix
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import Parser, parse_script
+
+_EXPRESSIONS = ast.Subexpression, ast.ArrayExpression, ast.Unsupported
+"""The nodes whose statements are only enclosed together with the statement around them."""
 
 
 class ScriptTree:
@@ -47,7 +51,7 @@ class ScriptTree:
         """The uses of a function or a named script block; nothing for any other node."""
         match node:
             case ast.Function(name=name):
-                names = name.lower().rpartition(":")[2], f"$function:{name.lower()}"
+                names = strip_scope_prefix(name), f"$function:{name.lower()}"
             case ast.Assignment(
                 target=ast.Variable(name=name), value=ast.ScriptBlock() | ast.Pipeline(elements=[ast.ScriptBlock()])
             ):
@@ -55,11 +59,6 @@ class ScriptTree:
             case _:
                 return []
         return [use for use in self.nodes if get_name(use) in names and use.at != node.at]
-
-    def is_handler(self, node: ast.Node) -> bool:
-        """Whether a node is a statement of a `catch`, `finally` or `trap` block."""
-        parent = self._parents.get(id(node))
-        return isinstance(parent, ast.Trap) or (isinstance(parent, ast.Try) and node not in parent.body)
 
     def is_in_session(self, node: ast.Node) -> bool:
         """Whether a pasted command follows `Enter-PSSession`. Its functions and its `exit` belong to that session."""
@@ -70,7 +69,8 @@ class ScriptTree:
     def find_statements(self, nodes: Sequence[ast.Node]) -> tuple[ast.Nodes, ast.Nodes]:
         """The consecutive statements that hold these nodes in their smallest common block, and the rest of it."""
         paths = [set(map(id, self.climb(node))) for node in nodes]
-        for block in (block for outer in self.climb(nodes[0]) for block in _list_blocks(outer)):
+        around = (outer for outer in self.climb(nodes[0]) if not isinstance(outer, _EXPRESSIONS))
+        for block in chain.from_iterable(map(list_statements, around)):
             places = [at for at, statement in enumerate(block) for path in paths if id(statement) in path]
             if len(places) == len(nodes):
                 return block[places[0] : places[-1] + 1], block[places[-1] + 1 :]
@@ -87,21 +87,6 @@ class ScriptTree:
 def find_start(statement: ast.Node) -> int:
     """The offset of a statement. That of an expression's own node may be the offset of its operator."""
     return min(node.at for node in statement.walk())
-
-
-def _list_blocks(node: ast.Node) -> Iterable[ast.Nodes]:
-    match node:
-        case ast.Script():
-            return node.body, *node.blocks
-        case ast.If():
-            return *(body for _, body in node.branches), node.otherwise or ()
-        case ast.Try():
-            return node.body, *(body for _, body in node.catches), node.final or ()
-        case ast.Switch():
-            return (body for _, body in node.clauses)
-        case ast.While() | ast.Do() | ast.For() | ast.ForEach() | ast.Trap():
-            return (node.body,)
-    return ()
 
 
 def get_name(node: ast.Node) -> str:
@@ -134,7 +119,7 @@ def list_assigned(node: ast.Node) -> list[str]:
             names = [part.name for part in target.walk() if isinstance(part, ast.Variable)]
         case _:
             names = []
-    return [name.lower().rpartition(":")[2] for name in names if name.lower() != "null"]
+    return [strip_scope_prefix(name) for name in names if name.lower() != "null"]
 
 
 def split_words(text: str, command: ast.Command) -> list[str]:
