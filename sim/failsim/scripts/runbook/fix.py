@@ -255,7 +255,7 @@ def _make_correction(search: _Search, best: _Version, result: Decision, refusal:
     has_recipe = refusal and not manual and not fix_candidates.find_key_wiping_lines(best.run)
     recipe = _offer_recipe([best.run.verdict]) if has_recipe else ""
     refusal, goal = refusal + recipe, _state_goal(best, recipe) if is_obstructed else ""
-    return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, best.untested)
+    return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, untested=best.untested)
 
 
 def _find_mistake(verdict: Verdict, lost: Sequence[WriteVerdict]) -> str:

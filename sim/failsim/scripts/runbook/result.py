@@ -56,6 +56,7 @@ class Correction(Frozen):
     empty if the text is unchanged. `refusal`: why no safe fix exists for what is still lost; empty if nothing is.
     `manual`: `refusal` is an instruction that fixes the loss, such as passing another argument.
     `goal`: what a correction by hand must achieve, if there is no safe fix.
+    `simulated`: whether failsim has run the procedure as that instruction says. It no longer does that.
     `untested`: the original lines, from 1, whose added checkpoint commands can fail without changing the exit code.
     """
 
@@ -65,6 +66,7 @@ class Correction(Frozen):
     refusal: str = ""
     manual: bool = False
     goal: str = ""
+    simulated: bool = False
     untested: tuple[int, ...] = ()
 
     @property
