@@ -8,7 +8,7 @@ from 1 in a `TracedEffect` or a `Location`.
 """
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import product, takewhile
 from typing import NamedTuple
 
@@ -67,7 +67,7 @@ class FixCandidate(Frozen):
 
     text: str
     summary: str
-    lines: tuple[int, ...]
+    lines: Sequence[int]
     other: tuple[int, ...] = ()
     barrier: str = ""
     repair: bool = False
@@ -121,12 +121,13 @@ def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
             is_handled = has_failed and case in searched.cases
             late = [write for write in verdict.writes if write.at > start]
             for write in late:
+                line = find_write_line(write)
                 at, event = verdict.reading.writes[write.id]
-                by_line.setdefault(find_write_line(write), []).append(event)
+                by_line.setdefault(line, []).append(event)
                 if any(verdict.reading.state_at(name, at) in _RETRYING for name in verdict.begin.resources):
-                    racing.add(find_write_line(write))
+                    racing.add(line)
                 if write.needs_fix and is_handled:
-                    optional.add(find_write_line(write))
+                    optional.add(line)
             counts[case] = Counter(map(find_write_line, late))
     usual = [count for case, count in counts.items() if not case.forced_failures]
     optional |= {line for count, normal in product(counts.values(), usual) for line in count - normal}
@@ -145,6 +146,7 @@ class FixCandidates:
         self.lines = self.procedure.lines
         self.barriers = FixBarriers(self.procedure, run)
         self.lost = run.lost
+        self.reading = run.verdict.reading
 
     def __iter__(self) -> Iterator[FixCandidate | None]:
         """For all lost lines, for each run of them, and for each by itself; None follows each of these groups."""
@@ -168,13 +170,14 @@ class FixCandidates:
             return
         adjacent = list(self._group_adjacent(lost_lines))
         singles = [(line,) for line in lost_lines if (line,) not in adjacent]
+        all_groups = [*adjacent, *singles]
         # A procedure that stages its edit for a move keeps its own nodes, so that it works with every owner.
         if (
             self.barriers.changes_cluster(range(lost_lines[0], len(self.lines)))
             and self.lost[0].cause is Cause.WRONG_NODE
         ):
-            yield from self._propose_copies((*adjacent, *singles))
-        for group in (*adjacent, *singles):
+            yield from self._propose_copies(all_groups)
+        for group in all_groups:
             if copied := [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]:
                 yield from self._propose_removal(group, copied)
                 yield None
@@ -189,16 +192,25 @@ class FixCandidates:
             for group in groups:
                 yield from self._propose_removal(group)
                 yield None
-        yield from self._propose_copies((*adjacent, *singles))
+        yield from self._propose_copies(all_groups)
 
     def _list_lost_on(self, lines: Sequence[int]) -> list[WriteVerdict]:
         return [write for write in self.lost if find_write_line(write) in lines]
 
-    def _list_holders(self, write: WriteVerdict) -> list[str]:
-        """The resources that checkpoint the write's key at some time."""
-        reading = self.verdict.reading
-        _, event = reading.writes[write.id]
-        return [span.resource for span in reading.covering(event.key)]
+    def _list_events(self, writes: Iterable[WriteVerdict]) -> list[Write]:
+        return [self.reading.writes[write.id][1] for write in writes]
+
+    def _list_holders(self, writes: Iterable[WriteVerdict]) -> set[str]:
+        """The resources that checkpoint the keys of these writes at some time."""
+        return {span.resource for event in self._list_events(writes) for span in self.reading.covering(event.key)}
+
+    def _find_owners(self, holders: Collection[str]) -> dict[str, int]:
+        """Each node that owns one of these resources during the run, with the time at which it first does."""
+        owners = {resource.node: 0 for name, resource in self.verdict.begin.resources.items() if name in holders}
+        for event in self.verdict.history:
+            if isinstance(event, ResourceState) and event.resource in holders and event.node:
+                owners.setdefault(event.node, event.at)
+        return owners
 
     def _propose_guards(self, lines: Sequence[int]) -> Iterator[FixCandidate]:
         for line in dict.fromkeys(lines):
@@ -288,8 +300,7 @@ class FixCandidates:
         """The name that leads to the owner node, if a product's tool makes these lines' edits on another node."""
         plan = self.scenario.cluster
         lost = [write for write in self._list_lost_on(gone) if write.fate is not Fate.UNPROTECTED]
-        holders = (name for write in lost for name in self._list_holders(write))
-        roles = {plan.resources[name].group for name in holders if name in plan.resources}
+        roles = {plan.resources[name].group for name in self._list_holders(lost) if name in plan.resources}
         names = [name for name, resource in plan.network_names.items() if {plan.resources[resource].group} == roles]
         return names[0] if names and any(map(self.barriers.uses_tool, gone)) else None
 
@@ -339,7 +350,7 @@ class FixCandidates:
                 summary = f"{verb} {{lines}} on {join_with_and(nodes)}"
                 remoting = [at for at in replacements if retarget.REMOTING_COMMAND.search(self.procedure.code[at])]
                 barrier = self.barriers.to_rename(remoting, follow=False)
-                yield FixCandidate(self.procedure.replace_lines(replacements), summary, tuple(group), barrier=barrier)
+                yield FixCandidate(self.procedure.replace_lines(replacements), summary, group, barrier=barrier)
 
     def _rename_session(self, session: Sequence[int]) -> Iterator[FixCandidate]:
         """All lines of a remote session in a transcript, with each other node."""
@@ -351,7 +362,7 @@ class FixCandidates:
                         replacements.setdefault(at, variant)
             if len(replacements) == len(session):
                 text = self.procedure.replace_lines(replacements)
-                yield FixCandidate(text, f"change the node on {{lines}} to {node}", tuple(session))
+                yield FixCandidate(text, f"change the node on {{lines}} to {node}", session)
 
     def _rename_nearby(self, near: range, group: Sequence[int]) -> Iterator[FixCandidate]:
         """Each of the `near` lines that may choose the node of the edits, with another node. The last comes first."""
@@ -377,7 +388,7 @@ class FixCandidates:
             for effect in self.run.effects
         )
         return stays and all(
-            {resources[name].node for name in self._list_holders(write) if name in resources} == {write.node}
+            {resources[name].node for name in self._list_holders([write]) if name in resources} == {write.node}
             and write.fate is not Fate.UNPROTECTED
             for write in self._list_lost_on(group)
         )
@@ -385,11 +396,7 @@ class FixCandidates:
     def _list_destinations(self, group: Sequence[int]) -> list[tuple[str, ...]]:
         """Each node that owns a checkpoint of these lines at some time; all nodes for a key without a checkpoint."""
         lost = self._list_lost_on(group)
-        holders = {name for write in lost for name in self._list_holders(write)}
-        owners = [resource.node for name, resource in self.verdict.begin.resources.items() if name in holders]
-        states = (event for event in self.verdict.history if isinstance(event, ResourceState))
-        owners += [event.node for event in states if event.resource in holders and event.node]
-        single = [(node,) for node in dict.fromkeys(owners)]
+        single = [(node,) for node in self._find_owners(self._list_holders(lost))]
         return [self.nodes, *single] if any(write.fate is Fate.UNPROTECTED for write in lost) else [*single, self.nodes]
 
     def _propose_copies(self, groups: Sequence[Sequence[int]]) -> Iterator[FixCandidate | None]:
@@ -399,15 +406,13 @@ class FixCandidates:
             lost = self._list_lost_on(group)
             writes = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
             is_online = not writes and all(write.cause is Cause.WRONG_NODE for write in lost)
-            writes += (self.verdict.reading.writes[write.id][1] for write in lost)
+            writes += self._list_events(lost)
             for removal in self._list_removals(group, [write for write in writes if write.value]):
                 if removal.copied and (is_online or enclose is enclose_statements) and self._may_copy(group, removal):
                     features = frozenset() if is_online else removal.features
                     if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
                         how = "" if is_online else ", without the checkpoint where the role may be offline"
-                        yield FixCandidate(
-                            copy.text, f"copy the edit on {{lines}} to the owner node{how}", tuple(group)
-                        )
+                        yield FixCandidate(copy.text, f"copy the edit on {{lines}} to the owner node{how}", group)
             yield None
 
     def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
@@ -430,9 +435,9 @@ class FixCandidates:
 
     def _propose_adding_back(self, lost_lines: Sequence[int]) -> Iterator[FixCandidate]:
         """The checkpoint added after the edits, where the procedure removes it for good."""
-        writes = self.verdict.reading.writes
+        writes = self.reading.writes
         forgotten = {(removal.resource, removal.key) for removal in list_forgotten_removals(self.verdict)}
-        for span in self.verdict.reading.spans:
+        for span in self.reading.spans:
             uncovered = [
                 write
                 for write in self.verdict.writes
@@ -452,7 +457,7 @@ class FixCandidates:
                 if text is not None:
                     summary = "add the checkpoint again after {lines}"
                     barrier, is_script = _explain_machine_wide([span.key]), not self.procedure.prose
-                    yield FixCandidate(text, summary, tuple(group), barrier=barrier, is_untested=is_script)
+                    yield FixCandidate(text, summary, group, barrier=barrier, is_untested=is_script)
 
     def _group_adjacent(self, lost_lines: Sequence[int]) -> Iterator[tuple[int, ...]]:
         """The lost lines in groups with only edits between them.
@@ -481,12 +486,12 @@ class FixCandidates:
     def _propose_removal(self, group: Sequence[int], copied: Sequence[Write] = ()) -> Iterator[FixCandidate]:
         """The checkpoint removed before the lines and added after them."""
         if barrier := NAME_CLASH if has_name_clash(self.run.text) else self.barriers.to_enclose(group):
-            yield FixCandidate("", "", tuple(group), barrier=barrier)
+            yield FixCandidate("", "", group, barrier=barrier)
             return
         if not (copied or self.procedure.prose) and self._follows_lost_edit(group):
             return
 
-        lost, lines = self._list_lost_on(group), tuple(range(group[0], group[-1] + 1))
+        lost, lines = self._list_lost_on(group), range(group[0], group[-1] + 1)
         is_passive = all(write.cause is Cause.WRONG_NODE for write in lost)
         for removal in self._list_removals(group, copied):
             resource, key = removal.resource, removal.key
@@ -534,30 +539,28 @@ class FixCandidates:
             features |= {"pause"}
         if copied and self._is_on_owner(group):
             features |= {"owner"}
-        placed = [self.verdict.reading.writes[write.id] for write in self._list_lost_on(group)]
-        for resource, key in dict.fromkeys(self._list_obstacles(placed)):
+        for resource, key in dict.fromkeys(self._list_obstacles(group)):
             yield Removal(resource, key, features, [write for write in copied if physical(key).covers(write.key)])
 
     def _list_checkpoints(self, line: int) -> list[KeyPath]:
         """The checkpointed keys that a line edits."""
-        reading = self.verdict.reading
-        writes = (reading.writes[write.id][1] for write in self.verdict.writes if find_write_line(write) == line)
-        return list(dict.fromkeys(span.key for write in writes for span in reading.covering(write.key)))
+        writes = self._list_events(write for write in self.verdict.writes if find_write_line(write) == line)
+        return list(dict.fromkeys(span.key for write in writes for span in self.reading.covering(write.key)))
 
-    def _list_obstacles(self, placed: Sequence[tuple[int, Write]]) -> Iterator[tuple[str, KeyPath]]:
-        """The checkpoints of these writes' keys, unless the procedure already removes them around the write."""
-        for at, write in placed:
-            covering = list(self.verdict.reading.covering(write.key))
+    def _list_obstacles(self, group: Sequence[int]) -> Iterator[tuple[str, KeyPath]]:
+        """The checkpoints of these lines' lost writes, unless the procedure already removes them around the write."""
+        for lost in self._list_lost_on(group):
+            at, write = self.reading.writes[lost.id]
+            covering = list(self.reading.covering(write.key))
             is_enclosed = not any(span.at(at) for span in covering) and any(span.first > at for span in covering)
             if not is_enclosed:
                 yield from ((span.resource, span.key) for span in covering)
 
     def _find_new_names(self, lost: Sequence[Write]) -> list[KeyPath]:
         """A rename deletes the checkpointed key. Its new name is an uncovered key that the same command writes."""
-        reading = self.verdict.reading
         lost_commands = {write.command for write in lost}
-        written = {write.key for _, write in reading.writes.values() if write.command in lost_commands}
-        uncovered = {key for key in written if not reading.covering(key)}
+        written = {write.key for _, write in self.reading.writes.values() if write.command in lost_commands}
+        uncovered = {key for key in written if not self.reading.covering(key)}
         return sorted(
             (key for key in uncovered if not any(key is not top and top.covers(key) for top in uncovered)), key=str
         )
@@ -568,13 +571,9 @@ class FixCandidates:
             effect for effect in self.run.effects if effect.target and physical(key).covers(physical(effect.target.key))
         ]
         reads = [use for use in uses if use.kind is not EffectKind.EDIT and not use.is_test]
-        states = [
-            event for event in self.verdict.history if isinstance(event, ResourceState) and event.resource == resource
-        ]
-        first = [each.node for name, each in self.verdict.begin.resources.items() if name == resource]
+        owners = self._find_owners([resource])
         for use in (*reads[:1], *(edit for edit in self.run.edits if edit.line - 1 in group)):
-            owners = (*first, *(state.node for state in states if state.at <= use.at))
-            if use.node not in {owner.lower() for owner in owners if owner}:
+            if use.node not in {owner.lower() for owner, since in owners.items() if since <= use.at}:
                 return True
         return False
 
@@ -595,7 +594,7 @@ class FixCandidates:
             enclose = enclose_batch_lines if procedure.shell == "cmd" else enclose_statements
             yield from filter(None, [enclose(self.barriers, group, removal)])
         elif not (removal.copied or removal.per_edit):
-            lost = [self.verdict.reading.writes[write.id][1] for write in self._list_lost_on(group)]
+            lost = self._list_events(self._list_lost_on(group))
             is_deleted = any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost)
             renamed = self._find_new_names(lost) if is_deleted else []
             for keys in ([key], renamed, [key, *renamed]) if renamed else ([key],):
@@ -605,6 +604,8 @@ class FixCandidates:
 
 
 def _explain_machine_wide(keys: Sequence[KeyPath]) -> str:
-    wide = next((key for key in keys if is_machine_wide(key)), None)
-    why = "would copy settings that belong to one node to the others"
-    return "" if wide is None else f"adding the checkpoint on {as_typed(wide)} again {why}"
+    for key in keys:
+        if is_machine_wide(key):
+            why = "would copy settings that belong to one node to the others"
+            return f"adding the checkpoint on {as_typed(key)} again {why}"
+    return ""
