@@ -651,7 +651,7 @@ class _Search:
         effects = (
             effect
             for effect in trace_effects(scenario, verdict, result.trace)
-            if effect.line - 1 not in added
+            if effect.line_index not in added
             or effect.kind is EffectKind.CHECKPOINT
             or effect.text.startswith("exit code")
         )

@@ -108,7 +108,7 @@ def enclose_statements(barriers: FixBarriers, group: Sequence[int], removal: Rem
     loops = sites
     if barriers.is_repeated(group) and not (removal.per_edit or removal.is_passive):
         loops = [loop for site in sites for loop in _find_whole_loops(barriers, site)]
-        if len({edit.node for edit in barriers.run.edits if edit.line - 1 in group}) == len(barriers.nodes):
+        if len({edit.node for edit in barriers.run.edits if edit.line_index in group}) == len(barriers.nodes):
             removal = removal._replace(copied=())  # the script edits every node itself
     if not sites:
         return None

@@ -123,6 +123,11 @@ class TracedEffect(Frozen):
     remote: bool = False
     is_test: bool = False
 
+    @property
+    def line_index(self) -> int:
+        """The line, counted from 0."""
+        return self.line - 1
+
 
 class TracedRun(Frozen):
     """A procedure, its verdict and its effects. `branches`: it is a script, so what it reads decides what it does.

@@ -80,7 +80,7 @@ def _messages(run: TracedRun) -> set[str]:
     """The lines that print something. The text of an error may name its node or command, so it is not compared."""
     lines = run.text.split("\n")
     printing = (effect for effect in run.effects if effect.kind is EffectKind.PRINT and isinstance(effect.what, tuple))
-    return {f"{effect.text} {_printed_source(lines[effect.line - 1 : effect.line])}" for effect in printing}
+    return {f"{effect.text} {_printed_source(lines[effect.line_index : effect.line])}" for effect in printing}
 
 
 def _printed_source(lines: list[str]) -> str:

@@ -94,8 +94,8 @@ def find_lost_lines(verdict: Verdict) -> list[int]:
 
 def find_key_wiping_lines(run: TracedRun) -> list[int]:
     """The lines that delete something only by creating a key again (`New-Item -Force`), and lose that deletion."""
-    creating = {edit.line - 1 for edit in run.edits if type(edit.what) is CreateKey}
-    deleting = {edit.line - 1 for edit in run.edits if type(edit.what) in _DELETES}
+    creating = {edit.line_index for edit in run.edits if type(edit.what) is CreateKey}
+    deleting = {edit.line_index for edit in run.edits if type(edit.what) in _DELETES}
     lost = {
         find_write_line(write) for write in run.verdict.writes if write.change == Change.DELETE and not write.survives
     }
@@ -251,10 +251,10 @@ class FixCandidates:
         """The lines that stop or move something before the group's first edit, and their callers, the latest first."""
         stops: list[int] = []
         for effect in self.run.effects:
-            if effect.kind is EffectKind.EDIT and effect.line - 1 in group:
+            if effect.kind is EffectKind.EDIT and effect.line_index in group:
                 break
             if effect.kind in (EffectKind.STOP, EffectKind.MOVE) and 0 < effect.line <= len(self.lines):
-                stops += [effect.line - 1, *self.procedure.callers(effect.line - 1)]
+                stops += [effect.line_index, *self.procedure.callers(effect.line_index)]
         return [line for line in dict.fromkeys(reversed(stops)) if line not in group]
 
     def _propose_safe_order(self) -> Iterator[FixCandidate]:
@@ -265,7 +265,7 @@ class FixCandidates:
         """
         earlier: list[TracedEffect] = []
         for effect in self.run.effects:
-            if isinstance(effect.what, AddCheckpoints) and effect.line - 1 in self.run.outdating_lines:
+            if isinstance(effect.what, AddCheckpoints) and effect.line_index in self.run.outdating_lines:
                 moves = [each for each in earlier if each.kind is EffectKind.MOVE]
                 for move in reversed(moves):
                     yield from self._move_command(effect, move, "to add the checkpoint back before the role moves")
@@ -276,10 +276,12 @@ class FixCandidates:
 
     def _move_command(self, command: TracedEffect, above: TracedEffect, purpose: str) -> Iterator[FixCandidate]:
         """The text with a cluster command above an earlier one, if its layout allows that."""
-        if 0 < above.line < command.line and (move := self.procedure.move_above([command.line - 1], above.line - 1)):
+        if 0 < above.line < command.line and (
+            move := self.procedure.move_above([command.line_index], above.line_index)
+        ):
             barrier = self.barriers.to_move(move.moved, move.passed, is_edit=False)
             summary = f"move {{lines}} above {{other}}, {purpose}"
-            yield FixCandidate(move.text, summary, move.moved, (above.line - 1,), barrier, reordered=command.kind)
+            yield FixCandidate(move.text, summary, move.moved, (above.line_index,), barrier, reordered=command.kind)
 
     # --- another node
 
@@ -287,7 +289,7 @@ class FixCandidates:
         self, lines: Sequence[int], nodes: Sequence[str], *, keep: bool = False
     ) -> dict[int, str] | None:
         """The replacements that make these lines run on these nodes; None if one of them cannot."""
-        remote = {effect.line - 1 for effect in self.run.effects if effect.remote and not self.procedure.prose}
+        remote = {effect.line_index for effect in self.run.effects if effect.remote and not self.procedure.prose}
         replacements = {}
         for line in lines:
             changed = rewrites.run_on_nodes(self.procedure, line, nodes, keep=keep, remote=line in remote)
@@ -367,7 +369,7 @@ class FixCandidates:
     def _rename_nearby(self, near: range, group: Sequence[int]) -> Iterator[FixCandidate]:
         """Each of the `near` lines that may choose the node of the edits, with another node. The last comes first."""
         lines, nodes, is_ticket = self.lines, self.nodes, self.procedure.prose
-        stops = {effect.line - 1 for effect in self.run.effects if effect.kind in (EffectKind.STOP, EffectKind.MOVE)}
+        stops = {effect.line_index for effect in self.run.effects if effect.kind in (EffectKind.STOP, EffectKind.MOVE)}
         for number in reversed(near):
             line = lines[number]
             is_inert = (not is_ticket and is_comment(line)) or retarget.is_command_output(lines, number)
@@ -472,7 +474,7 @@ class FixCandidates:
             else:
                 ends_group = effect.kind not in (EffectKind.EDIT, EffectKind.READ, EffectKind.PRINT)
             if ends_group:
-                boundaries.add(effect.line - 1)
+                boundaries.add(effect.line_index)
 
         group: list[int] = []
         for line in lost_lines:
@@ -572,14 +574,14 @@ class FixCandidates:
         ]
         reads = [use for use in uses if use.kind is not EffectKind.EDIT and not use.is_test]
         owners = self._find_owners([resource])
-        for use in (*reads[:1], *(edit for edit in self.run.edits if edit.line - 1 in group)):
+        for use in (*reads[:1], *(edit for edit in self.run.edits if edit.line_index in group)):
             if use.node not in {owner.lower() for owner, since in owners.items() if since <= use.at}:
                 return True
         return False
 
     def _has_own_data(self, group: Sequence[int], key: KeyPath) -> bool:
         """Whether these lines write a passive node's own data. The owner's reaches each node through the checkpoint."""
-        edits = (edit for edit in self.run.edits if edit.line - 1 in group)
+        edits = (edit for edit in self.run.edits if edit.line_index in group)
         return not self._is_on_owner(group) and any(writes_node_data(edit, self.barriers, key) for edit in edits)
 
     def _is_typed(self, group: Sequence[int]) -> bool:

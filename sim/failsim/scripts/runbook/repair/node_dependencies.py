@@ -124,7 +124,7 @@ def find_node_dependency(old: TracedRun, new: TracedRun, shell: str) -> str:
     has_copy = any(new.text.count(separator) > old.text.count(separator) for separator in ("\n", "&&"))
     if has_copy:  # the copy of a command has a fixed name where the original has the variable
         for edit, _ in sent:
-            replaced += _TARGET.findall("".join(barriers.code[edit.line - 1 : edit.line]))
+            replaced += _TARGET.findall("".join(barriers.code[edit.line_index : edit.line]))
     return _choose_manual_fix(sent, replaced, barriers)
 
 
@@ -241,7 +241,7 @@ def _find_related_step(edit: TracedEffect, destination: str, barriers: FixBarrie
     kinds = (str, OnService, OnNode) if everywhere else (str, OnService)  # a checkpointed edit needs no drained node
     here, there = (_find_steps_on(node, barriers.run, kinds) for node in (edit.node, destination))
     # Steps are compared by their first word, which is the name of the command.
-    lines = [step.line - 1 for step in here if step.text.split()[0] not in {other.text.split()[0] for other in there}]
+    lines = [step.line_index for step in here if step.text.split()[0] not in {other.text.split()[0] for other in there}]
 
     for at, text in enumerate(barriers.code):  # a ticket's step, or a copy to the node's share
         named = set(re.findall(r"[\w-]+", text.lower())) & {edit.node, destination}
@@ -255,7 +255,7 @@ def _belongs_to_replica(edit: TracedEffect, barriers: FixBarriers) -> bool:
     types = {resource.type for resource in barriers.run.verdict.begin.resources.values()}
     if ResourceType.SQL_SERVER_AVAILABILITY_GROUP not in types or not isinstance(edit.what, SetValue):
         return False
-    is_flag = barriers.uses_tool(edit.line - 1) and edit.what.value.decoded().startswith("-T")  # the tool numbers it
+    is_flag = barriers.uses_tool(edit.line_index) and edit.what.value.decoded().startswith("-T")  # the tool numbers it
     return not is_flag and _OF_REPLICA.search(edit.what.name) is not None
 
 
@@ -299,7 +299,7 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) ->
     earlier = run.effects[: run.effects.index(edit)]
     exports = [effect for effect in earlier if effect.kind is EffectKind.FIXED and is_export(effect, edit)]
     exported_on = {export.node for export in exports}
-    lines = [export.line - 1 for export in exports if export.node == edit.node and destination not in exported_on]
+    lines = [export.line_index for export in exports if export.node == edit.node and destination not in exported_on]
 
     # A script may decide or save something by what it reads, and the destination may contain other values.
     keys = [span.physical for span in run.verdict.reading.spans]
@@ -310,10 +310,10 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) ->
             read_key, is_deep = physical(read.target.key), getattr(read.what, "recurse", False)
             overlaps = any(key.covers(read_key) or (is_deep and read_key.covers(key)) for key in keys)
             if overlaps and not (read.is_test and isinstance(edit.what, SetValue)):
-                lines.append(read.line - 1)
+                lines.append(read.line_index)
 
     # A backup that the simulation does not follow, such as a ticket's "export the key", shows only in the text.
-    traced = {effect.line - 1 for effect in run.effects if effect.target}
+    traced = {effect.line_index for effect in run.effects if effect.target}
     pattern = _BACKUP_STEP if barriers.procedure.prose else _BACKUP
     lines += [at for at, text in enumerate(barriers.code[: edit.line]) if at not in traced and pattern.search(text)]
     return _quote(barriers.lines, lines, "would still read the original node's registry, which may differ")
@@ -325,12 +325,12 @@ def _find_node_data(edit: TracedEffect, barriers: FixBarriers) -> str:
         return "it contains the name of its node"
     if name := _find_own_value(edit, barriers.run, Identity.CERTAIN):
         return f"{name} belongs to its node"
-    if not 0 < edit.line <= len(barriers.lines) or barriers.uses_tool(edit.line - 1):  # a tool has one connection
+    if not 0 < edit.line <= len(barriers.lines) or barriers.uses_tool(edit.line_index):  # a tool has one connection
         return ""
 
     dependent_lines = (
         line
-        for line in barriers.find_inputs(edit.line - 1)
+        for line in barriers.find_inputs(edit.line_index)
         if _queries_node(barriers.code[line], edit, barriers) or barriers.assigns_output(line)
     )
     return _quote(barriers.lines, dependent_lines, "may give a different result on each node")
@@ -347,7 +347,7 @@ def may_copy_to_owner(lines: Sequence[int], barriers: FixBarriers, checkpoint: K
         or writes_node_data(edit, barriers, checkpoint, owner)
         or _find_related_step(edit, owner, barriers, False)
         for edit in edits
-        if edit.line - 1 in lines
+        if edit.line_index in lines
     )
 
 
@@ -361,15 +361,15 @@ def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyP
     if has_backup and not isinstance(edit.what, SetValue):  # the import of that backup
         return False
 
-    inputs = barriers.find_data_inputs(edit.line - 1)
+    inputs = barriers.find_data_inputs(edit.line_index)
     conditions = (_OTHER_NODES.sub("", barriers.code[at]) for at in barriers.find_conditions(inputs))
     is_own = _names_own_node(edit) or _find_own_value(edit, barriers.run, Identity.CERTAIN)
     if is_own or any(map(_NODE_NAME.search, conditions)):
         return True
 
     reads = [(read, read.target.key) for read in effects if read.kind is EffectKind.READ and read.target]
-    shared = {read.line - 1 for read, _ in reads} - {
-        read.line - 1
+    shared = {read.line_index for read, _ in reads} - {
+        read.line_index
         for read, key in reads
         if not physical(checkpoint).covers(physical(key)) or owner not in ("", read.node)
     }
@@ -389,7 +389,7 @@ def _names_own_node(edit: TracedEffect) -> bool:
 
 
 def _looks_up_node_name(edit: TracedEffect, barriers: FixBarriers) -> bool:
-    inputs = barriers.find_data_inputs(edit.line - 1) if 0 < edit.line <= len(barriers.lines) else ()
+    inputs = barriers.find_data_inputs(edit.line_index) if 0 < edit.line <= len(barriers.lines) else ()
     return any(_NODE_NAME.search(barriers.code[line]) for line in inputs)
 
 

@@ -146,7 +146,7 @@ class FixBarriers:
 
     def __init__(self, procedure: ProcedureEditor, run: TracedRun) -> None:
         self.procedure, self.lines, self.run = procedure, procedure.lines, run
-        self.edits = {edit.line - 1 for edit in run.edits}
+        self.edits = {edit.line_index for edit in run.edits}
         self.code, self.tree, self.nodes = procedure.code, procedure.tree, run.verdict.begin.nodes
         self.inserted = find_inserted_lines(run.text)
 
@@ -217,13 +217,13 @@ class FixBarriers:
 
     def is_repeated(self, lines: Collection[int]) -> bool:
         """Whether one of these lines makes more than one edit in the run."""
-        edited = [edit.line - 1 for edit in self.run.edits if edit.line - 1 in lines]
+        edited = [edit.line_index for edit in self.run.edits if edit.line_index in lines]
         return len(edited) > len(set(edited))
 
     def changes_cluster(self, lines: Collection[int]) -> bool:
         """Whether these lines, or the routines that they call, stop, start or move something in the run."""
         reached = self.with_routines(lines)
-        return any(is_cluster_change(effect) and effect.line - 1 in reached for effect in self.run.effects)
+        return any(is_cluster_change(effect) and effect.line_index in reached for effect in self.run.effects)
 
     def may_change_cluster(self, lines: Collection[int]) -> bool:
         """As `changes_cluster`, but a cluster command that this run skips counts too."""
@@ -349,7 +349,7 @@ class FixBarriers:
 
     @cached_property
     def _traced(self) -> set[int]:
-        return {effect.line - 1 for effect in self.run.effects}
+        return {effect.line_index for effect in self.run.effects}
 
     def _is_unknown_step(self, line: int) -> bool:
         """Whether a step begins here in which failsim has seen no effect, such as "Storage switches the LUN"."""
