@@ -56,7 +56,6 @@ from failsim.scripts.runbook.case import SKIPPED, CheckedCase, to_action
 from failsim.scripts.runbook.failover import list_written_resources
 from failsim.scripts.runbook.loading.load import get_procedure_shell
 from failsim.scripts.runbook.owners import decide, list_other_owners
-from failsim.scripts.runbook.repair import fix_candidates
 from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.repair.equivalence import (
     EffectKind,
@@ -67,7 +66,16 @@ from failsim.scripts.runbook.repair.equivalence import (
     trace_effects,
 )
 from failsim.scripts.runbook.repair.error_checks import find_broken_check
-from failsim.scripts.runbook.repair.fix_candidates import EDITABLE, ON_PASSIVE_NODE, FixCandidate, FixCandidates
+from failsim.scripts.runbook.repair.fix_candidates import (
+    EDITABLE,
+    ON_PASSIVE_NODE,
+    FixCandidate,
+    FixCandidates,
+    find_key_wiping_lines,
+    find_lost_lines,
+    find_rollback_writes,
+    find_write_line,
+)
 from failsim.scripts.runbook.repair.node_dependencies import (
     WAIT_FOR_MOVE,
     explain_identity,
@@ -151,7 +159,7 @@ class _Version(Frozen):
 
         A line that wipes a key with `New-Item -Force` counts first, because nothing else is tried until it is gone.
         """
-        wiping = len({line for run in self.runs for line in fix_candidates.find_key_wiping_lines(run)})
+        wiping = len({line for run in self.runs for line in find_key_wiping_lines(run)})
         lines = sum(len({self.origins[at] for at in self._lost_in(run)}) for run in self.runs)
         writes = sum(len(run.lost) for run in self.runs) + len(self.outdating)
         return (wiping, lines), (wiping, writes)
@@ -184,7 +192,7 @@ class _Version(Frozen):
         return list(by_fates.values())
 
     def _lost_in(self, run: TracedRun) -> list[int]:
-        lines = (*fix_candidates.find_lost_lines(run.verdict), *run.outdating_lines)
+        lines = (*find_lost_lines(run.verdict), *run.outdating_lines)
         return [line for line in lines if line < len(self.origins)]
 
 
@@ -252,7 +260,7 @@ def search_fix(
 def _make_correction(search: _Search, best: _Version, result: Decision, refusal: str, *, manual: bool) -> Correction:
     # The result states a goal only if the refusal names a change that was rejected as unsafe.
     is_obstructed = best.lost and not manual and refusal.startswith(tuple(search.rejected))
-    has_recipe = refusal and not manual and not fix_candidates.find_key_wiping_lines(best.run)
+    has_recipe = refusal and not manual and not find_key_wiping_lines(best.run)
     recipe = _offer_recipe([best.run.verdict]) if has_recipe else ""
     refusal, goal = refusal + recipe, _state_goal(best, recipe) if is_obstructed else ""
     return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, untested=best.untested)
@@ -382,7 +390,7 @@ def _state_goal(best: _Version, recipe: str) -> str:
     lost = [write for run in best.runs for write in run.lost]
     goals = {None if write.doubt else _GOALS.get(write.cause or write.fate) for write in lost}
     lines = format_line_ranges(best.origins[at] + 1 for at in best.lost)
-    if recipe or len(goals) != 1 or None in goals or best.outdating or fix_candidates.find_key_wiping_lines(best.run):
+    if recipe or len(goals) != 1 or None in goals or best.outdating or find_key_wiping_lines(best.run):
         return f"correct {lines} by hand{recipe}"
     return f"rework the procedure by hand, so that each change on {lines} is made {goals.pop()}"
 
@@ -406,7 +414,7 @@ class _Search:
         self.searches = {text: original.searched.search}
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.required_owners: list[tuple[str, str]] = []
-        self.rollbacks = fix_candidates.find_rollback_writes(original.searched)
+        self.rollbacks = find_rollback_writes(original.searched)
         self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
         self.rejected: list[str] = []
@@ -437,7 +445,7 @@ class _Search:
     def find_rollbacks(self, text: str, result: Decision, origins: Sequence[int]) -> set[int]:
         """Record the rollbacks in a version's cases. Return the original lines of those that need another fix now."""
         new, inserted = set(), find_inserted_lines(text)
-        for line, rollback in fix_candidates.find_rollback_writes(result.searched).items():
+        for line, rollback in find_rollback_writes(result.searched).items():
             if 0 <= line < len(origins) and line not in inserted:
                 known = self.rollbacks.get(origins[line])
                 if known is None or (rollback.meets_restarts and not known.meets_restarts):
@@ -491,7 +499,7 @@ class _Search:
             causes = {setting.cause for run in best.runs for setting in run.verdict.lost_settings}
             is_only_start = causes == {MANUAL_START} and not any(run.verdict.unverified_copies for run in best.runs)
             return (START_IN_CLUSTER, True) if is_only_start else ("", False)
-        if fix_candidates.find_key_wiping_lines(best.run):
+        if find_key_wiping_lines(best.run):
             reason = "New-Item -Force deletes the contents of the existing key, and a fix would make that permanent"
         elif all(write.fate is Fate.REJECTED for write in lost):
             if _needs_earlier_error(result):
@@ -528,7 +536,7 @@ class _Search:
         if on_passive and (name := candidates.network_name(best.lost)):
             named = "" if self._find_guessed_name(name) else f" {name}"
             return f"the script connects to a passive node; give it the network name{named} instead"
-        if advice := explain_identity(candidates.barriers) or next(iter(self.remedies), ""):
+        if advice := explain_identity(candidates.barriers) or _first(self.remedies):
             return advice
 
         all_unprotected = all(write.fate is Fate.UNPROTECTED and not write.doubt for write in lost)
@@ -592,7 +600,7 @@ class _Search:
                 self.rejected.append(barrier)
             return None
         self.seen.add(candidate.text)
-        if self._load(candidate.text) is None:
+        if not self._load(candidate.text):
             return None
 
         runs = self._run_cases(candidate.text)
@@ -621,8 +629,8 @@ class _Search:
             return None
         return replace(version, unconfirmed=())
 
-    def _load(self, text: str) -> CaseSearch | None:
-        """Count a trial, and return the search over a text's cases; None if the text is invalid."""
+    def _load(self, text: str) -> bool:
+        """Count a trial, and add a text to `searches`. Return False if the text is invalid."""
         self.effort -= len(self.base.verdict.history)  # each trial is charged the length of the original run
         if self.trials is not None:
             self.trials -= 1
@@ -633,8 +641,8 @@ class _Search:
         try:
             self.searches[text] = self.searches.get(text) or CaseSearch(self.build(text), self.settings)
         except ScenarioError:
-            return None
-        return self.searches[text]
+            return False
+        return True
 
     def _run_cases(self, text: str) -> list[TracedRun]:
         return [self._run_case(text, answers) for answers in self.cases]
@@ -759,7 +767,7 @@ def _find_wrong_copies(verdict: Verdict, copies: set[int]) -> set[int]:
     """The lines among `copies` that replace the script's latest data for a value."""
     latest, wrong = {}, set()
     for write in verdict.writes:
-        line, (_, event) = fix_candidates.find_write_line(write), verdict.reading.writes[write.id]
+        line, (_, event) = find_write_line(write), verdict.reading.writes[write.id]
         if line not in copies:
             latest[place(write)] = event.data
         elif latest.get(place(write), event.data) != event.data:

@@ -429,8 +429,10 @@ def _find_unsafe_move(before: Sequence[TracedEffect], after: Sequence[TracedEffe
 
 
 def is_export(effect: TracedEffect, edit: TracedEffect) -> bool:
-    """Whether a fixed effect copies the edited key to a file: only `reg export` and `reg save` have a target."""
-    return effect.target is not None and (edit.target is None or effect.target.key.covers(edit.target.key))
+    """Whether an effect copies the edited key to a file: only `reg export` and `reg save` are fixed with a target."""
+    if effect.kind is not EffectKind.FIXED or effect.target is None:
+        return False
+    return edit.target is None or effect.target.key.covers(edit.target.key)
 
 
 def _find_early_overwrite(before: Sequence[TracedEffect], after: Sequence[TracedEffect]) -> str:

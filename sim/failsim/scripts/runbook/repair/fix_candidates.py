@@ -142,6 +142,7 @@ class FixCandidates:
     ) -> None:
         self.scenario, self.rollbacks = scenario, rollbacks or {}
         self.run, self.verdict, self.nodes = run, run.verdict, run.verdict.begin.nodes
+        self.shell = shell
         self.procedure = ProcedureEditor(run.text, shell)
         self.lines = self.procedure.lines
         self.barriers = FixBarriers(self.procedure, run)
@@ -150,7 +151,7 @@ class FixCandidates:
 
     def __iter__(self) -> Iterator[FixCandidate | None]:
         """For all lost lines, for each run of them, and for each by itself; None follows each of these groups."""
-        if self.procedure.shell not in EDITABLE:
+        if self.shell not in EDITABLE:
             return
 
         # A line that may edit the wrong key is left to the user.
@@ -240,7 +241,7 @@ class FixCandidates:
                 editor = procedure
                 if node := procedure.find_passed_node(edits, stop, self.nodes):
                     editor = ProcedureEditor(
-                        procedure.replace_lines(self._send_to_nodes(edits, (node,)) or {}), procedure.shell
+                        procedure.replace_lines(self._send_to_nodes(edits, (node,)) or {}), self.shell
                     )
                 move = editor.move_above([*edits, *clicks], stop)
                 if move is not None:
@@ -403,7 +404,7 @@ class FixCandidates:
 
     def _propose_copies(self, groups: Sequence[Sequence[int]]) -> Iterator[FixCandidate | None]:
         """The values of each group copied from a passive node to the owner. An offline role also needs a removal."""
-        enclose = copy_batch_edits if self.procedure.shell == "cmd" else enclose_statements
+        enclose = copy_batch_edits if self.shell == "cmd" else enclose_statements
         for group in groups:
             lost = self._list_lost_on(group)
             writes = [write for line in group if line in self.rollbacks for write in self.rollbacks[line].writes]
@@ -430,10 +431,9 @@ class FixCandidates:
 
     @property
     def _tool(self) -> CommandWriter:
-        shell = self.procedure.shell
-        text = "" if shell == "powershell" else "\n".join(self.procedure.code)  # cmdlets leave $LASTEXITCODE alone
+        text = "" if self.shell == "powershell" else "\n".join(self.procedure.code)  # cmdlets leave $LASTEXITCODE alone
         profile = self.verdict.begin.profile
-        return CommandWriter.of(text, profile, batch=shell == "cmd", powershell=shell == "powershell")
+        return CommandWriter.of(text, profile, batch=self.shell == "cmd", powershell=self.shell == "powershell")
 
     def _propose_adding_back(self, lost_lines: Sequence[int]) -> Iterator[FixCandidate]:
         """The checkpoint added after the edits, where the procedure removes it for good."""
@@ -453,7 +453,7 @@ class FixCandidates:
                 group = lost_lines if any(write.fate is Fate.UNPROTECTED for write in uncovered) else ()
             if group:
                 add = self._tool.add(span.resource, span.key)
-                if self.procedure.shell == "powershell":
+                if self.shell == "powershell":
                     add = rewrites.skip_in_dry_run(add, get_indent(self.lines[group[-1]]))
                 text = self.procedure.insert_around(group, None, add)
                 if text is not None:
@@ -466,7 +466,7 @@ class FixCandidates:
 
         In PowerShell, `finally` covers every way out, so only cluster commands end a group.
         """
-        is_powershell = self.procedure.shell == "powershell"
+        is_powershell = self.shell == "powershell"
         boundaries = set()
         for effect in self.run.effects:
             if is_powershell:
@@ -507,7 +507,7 @@ class FixCandidates:
 
             for text, has_copy, untested in self._enclose(group, resource, removal):
                 # A batch file repeats its `reg add`, which takes no data from the edited node.
-                repeats = self.procedure.shell == "cmd" and "reg copy" not in text and self._may_copy(group, removal)
+                repeats = self.shell == "cmd" and "reg copy" not in text and self._may_copy(group, removal)
                 if (
                     has_copy
                     and not repeats
@@ -530,7 +530,7 @@ class FixCandidates:
 
     def _list_removals(self, group: Sequence[int], copied: Sequence[Write]) -> Iterator[Removal]:
         """Each checkpoint that reverts an edit of these lines."""
-        has_cmdlets, is_powershell = self._tool.profile == "wsfc", self.procedure.shell == "powershell"
+        has_cmdlets, is_powershell = self._tool.profile == "wsfc", self.shell == "powershell"
         features = frozenset(["cmdlets" if has_cmdlets else "program"])
         # A line may edit another role's key in each round of a loop. Only that round's checkpoint is removed.
         if is_powershell and not copied and len(keys := self._list_checkpoints(group[0])) > 1:
@@ -593,7 +593,7 @@ class FixCandidates:
         """The texts that remove a checkpoint around these lines. That of a renamed key may get the new name."""
         key, tool, procedure = removal.key, self._tool, self.procedure
         if not self._is_typed(group):
-            enclose = enclose_batch_lines if procedure.shell == "cmd" else enclose_statements
+            enclose = enclose_batch_lines if self.shell == "cmd" else enclose_statements
             yield from filter(None, [enclose(self.barriers, group, removal)])
         elif not (removal.copied or removal.per_edit):
             lost = self._list_events(self._list_lost_on(group))

@@ -170,7 +170,7 @@ def _choose_manual_fix(
 
 def _explain_no_copy(edit: TracedEffect, barriers: FixBarriers) -> str:
     """The manual fix if the same edit may be wrong on other nodes; otherwise empty."""
-    if edit.node not in map(str.lower, barriers.run.verdict.begin.nodes):
+    if edit.node not in map(str.lower, barriers.nodes):
         return "if the setting is meant for the nodes, and not for the computer that runs the script, set it on each"
     if _belongs_to_replica(edit, barriers):
         return "make the change on every replica, with that replica's own address, certificate, path or number"
@@ -297,7 +297,7 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) ->
     """Whether the key is first saved, or a script first reads it or a checkpointed key, away from the destination."""
     run = barriers.run
     earlier = run.effects[: run.effects.index(edit)]
-    exports = [effect for effect in earlier if effect.kind is EffectKind.FIXED and is_export(effect, edit)]
+    exports = [effect for effect in earlier if is_export(effect, edit)]
     exported_on = {export.node for export in exports}
     lines = [export.line_index for export in exports if export.node == edit.node and destination not in exported_on]
 
@@ -357,7 +357,7 @@ def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyP
     This is for a copy of the edit's result. The conditions still run on the original node, so most do not count.
     """
     effects = barriers.run.effects
-    has_backup = any(effect.kind is EffectKind.FIXED and is_export(effect, edit) for effect in effects)
+    has_backup = any(is_export(effect, edit) for effect in effects)
     if has_backup and not isinstance(edit.what, SetValue):  # the import of that backup
         return False
 

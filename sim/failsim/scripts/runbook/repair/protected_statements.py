@@ -9,6 +9,7 @@ command that `harmless_code` does not recognize.
 allow-list. A ticket has no such names, so its checks look for precautions and for steps without a known effect.
 """
 
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import pairwise, takewhile
@@ -23,9 +24,9 @@ from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_line
 from failsim.scripts.runbook.repair.equivalence import COMPUTING, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.harmless_code import is_harmless_node, is_harmless_program
 from failsim.scripts.runbook.repair.retarget import find_first_named_node
-from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
+from failsim.scripts.runbook.repair.rewrite import ProcedureEditor, strip_step_marker
 from failsim.scripts.runbook.repair.script_tree import ScriptTree, get_name, list_assigned
-from failsim.scripts.tickets.document.outline import NUMBER, STEP_MARKER, OutlineItem, enclosing_items, has_step_marker
+from failsim.scripts.tickets.document.outline import NUMBER, OutlineItem, enclosing_items, has_step_marker
 from failsim.sql_server import tools
 from failsim.sql_server.display_names import SqlTool
 from failsim.syntax import lazy_re as re
@@ -148,6 +149,7 @@ class FixBarriers:
         self.procedure, self.lines, self.run = procedure, procedure.lines, run
         self.edits = {edit.line_index for edit in run.edits}
         self.code, self.tree, self.nodes = procedure.code, procedure.tree, run.verdict.begin.nodes
+        self.shell = procedure.shell
         self.inserted = find_inserted_lines(run.text)
 
     def to_move(self, moved: Collection[int], passed: Collection[int], *, is_edit: bool = True) -> str:
@@ -201,7 +203,7 @@ class FixBarriers:
         text, code = self.lines[line], re.sub(r"""(["'])[\w ]*\1""", "", self.code[line])
         allowed = re.compile(rf"{_CLUSTER_COMMANDS.pattern}|{EDITS.pattern}")
         is_conditional = bool("&&" in code or _PRECAUTION.search(code) or _STATUS.search(code))
-        if self.procedure.shell == "powershell":
+        if self.shell == "powershell":
             passed = (node for node in self.tree.on_line(line) if _STOPS_OR_WAITS.fullmatch(get_name(node)))
             is_conditional = is_conditional or not all(is_harmless_node(node, self.tree, ()) for node in passed)
         if is_conditional or self._list_assigned(line) or self._reads_state(line) or not self._runs_only(line, allowed):
@@ -210,7 +212,7 @@ class FixBarriers:
 
     def to_enclose(self, group: Sequence[int]) -> str:
         """Why these lines of a batch file cannot run without the checkpoint: a line among them does more than edit."""
-        for line in range(group[0], group[-1]) if self.procedure.shell == "cmd" else ():
+        for line in range(group[0], group[-1]) if self.shell == "cmd" else ():
             if line not in group and not self._runs_only(line, EDITS, ("echo",)):
                 return f"the checkpoint would also be missing during {quote_line(self.lines[line])}"
         return ""
@@ -243,12 +245,12 @@ class FixBarriers:
 
     def uses_tool(self, line: int) -> bool:
         """Whether a line makes its edit through a product's tool, and not in the registry itself."""
-        names = (name for at in self.with_routines([line]) for name in self._commands.get(at, ()))
+        names = (name for at in self.with_routines([line]) for name in self._commands[at])
         return any(map(tools.EDITS.fullmatch, names))
 
     def list_used(self, lines: Iterable[int]) -> set[str]:
         """The variables on these lines, in lowercase and without their scope."""
-        if self.procedure.shell != "powershell":
+        if self.shell != "powershell":
             code = "\n".join(self.code[line] for line in lines).lower()
             operands = re.findall(r"[a-z_]\w*", " ".join(_ARITHMETIC.findall(code)))
             others = re.findall(r"(?:\bdefined\s+|[%!])(\w+)", code)  # `if defined NAME`, `%NAME:old=new%`
@@ -257,7 +259,7 @@ class FixBarriers:
         return {name[1:].rpartition(":")[2] for name in names if name.startswith("$")}
 
     def _list_assigned(self, line: int, by: tuple[type, ...] = (ast.Assignment, ast.Increment)) -> set[str]:
-        if self.procedure.shell != "powershell":
+        if self.shell != "powershell":
             code = self.code[line].lower()
             computed = re.findall(r"(\w+)\s*[-+*/]?=", " ".join(_ARITHMETIC.findall(code)))
             return {*map("".join, _ASSIGNS.findall(code)), *computed} - {"null"}
@@ -267,7 +269,7 @@ class FixBarriers:
         """The lines that set these variables, directly or through other variables and functions."""
         sources: set[int] = set()
         while names:
-            setters = {at for name in names for line in self._setters.get(name, ()) for at in self._statement(line)}
+            setters = {at for name in names for line in self._setters[name] for at in self._statement(line)}
             more = self.with_routines(setters) - sources
             sources |= more
             names = self.list_used(more)
@@ -292,7 +294,7 @@ class FixBarriers:
         own = self.with_routines(self._statement(line))
         own.update(at for caller in self.procedure.callers(line) for at in self._statement(caller))
         names = self.list_used(own)
-        if self.procedure.shell == "cmd":  # the name of a log file is no data
+        if self.shell == "cmd":  # the name of a log file is no data
             names &= list_variables(re.sub(r'>+\s*(?:"[^"]*"|\S+)', "", "\n".join(self.code[at] for at in own)))
         return sorted({*own, *self.find_sources(names)})
 
@@ -319,14 +321,14 @@ class FixBarriers:
     @cached_property
     def _setters(self) -> dict[str, list[int]]:
         """The lines that set each variable. A function's parameters are set by its callers."""
-        setters: dict[str, list[int]] = {}
+        setters: dict[str, list[int]] = defaultdict(list)
         for line, text in enumerate(self.code):
             for name in (*self._list_assigned(line, (ast.Node,)), *re.findall(r"%%(\w)\s+in\b", text, re.IGNORECASE)):
-                setters.setdefault(name.lower(), []).append(line)
-            if "foreach-object" in self._commands.get(line, ()):  # the pipeline up to here sets `$_`
+                setters[name.lower()].append(line)
+            if "foreach-object" in self._commands[line]:  # the pipeline up to here sets `$_`
                 part = self._find_part(line)
                 first = part.first if part else line
-                setters["psitem"] = setters["_"] = [*setters.get("_", ()), *range(first, line + 1)]
+                setters["psitem"] = setters["_"] = [*setters["_"], *range(first, line + 1)]
             for name in self._list_assigned(line, (ast.Parameter,)):
                 setters[name] += self.procedure.callers(line)
         return setters
@@ -343,7 +345,7 @@ class FixBarriers:
 
     def jumps(self, line: int) -> bool:
         """Whether a line may leave the routine or the file."""
-        return any(name in (*_JUMPS, "end", "label") for name in self._commands.get(line, ()))
+        return any(name in (*_JUMPS, "end", "label") for name in self._commands[line])
 
     # --- tickets
 
@@ -365,8 +367,7 @@ class FixBarriers:
             return False
         from failsim.scripts.tickets.sql.sql_words import is_dialog_step  # noqa: PLC0415 - only for a ticket
 
-        mark = STEP_MARKER.match(self.lines[line])
-        return is_dialog_step(self.lines[line][mark.end() if mark else 0 :])
+        return is_dialog_step(strip_step_marker(self.lines[line]))
 
     def find_clicks(self, after: int, last: int) -> list[int]:
         """The clicks that must move with the edits between two lines, including those that follow the last edit."""
@@ -379,7 +380,7 @@ class FixBarriers:
     def _untraced_below(self, start: int) -> Iterator[int]:
         """The steps without a known effect that take their node from a line."""
         for line in range(start + 1, len(self.lines)):
-            if find_first_named_node(self.lines[line], self.run.verdict.begin.nodes):
+            if find_first_named_node(self.lines[line], self.nodes):
                 return
             if self._is_unknown_step(line) and not self._is_click(line):
                 yield line
@@ -411,7 +412,7 @@ class FixBarriers:
         found: list[int] = []
         if any(_IMPORTS_FILE.search(self.code[at]) for at in edit):  # any other path may lead to the same file
             found += (at for at in lines if WRITES_FILE.search(self.code[at]))
-        if self.procedure.shell == "cmd":
+        if self.shell == "cmd":
             commands = ((at, text) for at, _, text in _batch_commands(self.code) if text and at in lines)
             return sorted([*found, *(at for at, text in commands if not is_harmless_program(text))])
 
@@ -426,7 +427,7 @@ class FixBarriers:
     def _list_file_changes(self, lines: Collection[int]) -> list[int]:
         """The lines with an item cmdlet that may delete or replace a file, because nothing shows that it has a key."""
         found = []
-        for at in sorted(self.with_routines(lines)) if self.procedure.shell == "powershell" else ():
+        for at in sorted(self.with_routines(lines)) if self.shell == "powershell" else ():
             changes = [node for node in self.tree.on_line(at) if _CHANGES_ITEM.fullmatch(get_name(node))]
             if at in self.edits and len(changes) == 1:
                 continue
@@ -469,7 +470,7 @@ class FixBarriers:
     def _runs_only(self, line: int, allowed: re.Pattern[str], also: Collection[str] = ()) -> bool:
         """Whether a line, with the routines that it calls, has only these commands and those that only compute."""
         for at in self.with_routines([line]):
-            for name in self._commands.get(at, ()):
+            for name in self._commands[at]:
                 is_listed = name in COMPUTING or name in also or name in self._routines or allowed.fullmatch(name)
                 # A routine's own end leads back to its caller. On the line itself, an end is an exit.
                 is_frame = name in ("function", "label", "end") and at != line
@@ -482,7 +483,7 @@ class FixBarriers:
         """These lines, and those of all routines that they call, directly or not."""
         reached, waiting = set(lines), list(lines)
         while waiting:
-            for name in self._commands.get(waiting.pop(), ()):
+            for name in self._commands[waiting.pop()]:
                 more = set(self._routines.get(name, ())) - reached
                 reached |= more
                 waiting += sorted(more)
@@ -496,10 +497,10 @@ class FixBarriers:
         for node in self.tree.nodes:
             for name in dict.fromkeys(map(get_name, self.tree.list_uses(node))):
                 routines.setdefault(name, set()).update(self.tree.lines_of(node))
-        for line, text in enumerate(self.code if self.procedure.shell == "cmd" else ()):
+        for line, text in enumerate(self.code if self.shell == "cmd" else ()):
             if label := re.match(r"\s*(:[\w-]+)", text):
                 stops = index_sites(tuple(self.lines)).stops  # the routine continues below `if ... goto :eof`
-                ends = (stop - 1 for stop in sorted(stops) if stop > line and "end" in self._commands.get(stop - 1, ()))
+                ends = (stop - 1 for stop in sorted(stops) if stop > line and "end" in self._commands[stop - 1])
                 routines[label[1].lower()] = set(range(line, next(ends, len(self.lines) - 1) + 1))
         # The routine of an earlier fix has no effect that the script depends on.
         return {name: lines.difference(self.inserted) for name, lines in routines.items()}
@@ -510,10 +511,10 @@ class FixBarriers:
 
         A batch file also has `label`, `end` (of a routine, such as `goto :eof`), and `?` for a syntax error.
         """
-        commands: dict[int, list[str]] = {}
+        commands: dict[int, list[str]] = defaultdict(list)
         in_batch = ((line, name) for line, name, _ in _batch_commands(self.code))
-        for line, name in in_batch if self.procedure.shell == "cmd" else _powershell_commands(self.tree):
-            commands.setdefault(line, []).append(name)
+        for line, name in in_batch if self.shell == "cmd" else _powershell_commands(self.tree):
+            commands[line].append(name)
         return commands
 
 

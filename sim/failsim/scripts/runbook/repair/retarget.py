@@ -134,8 +134,6 @@ def include_all_nodes(line: str, nodes: Sequence[str]) -> str | None:
     if node_list is None:
         return None
     quote, separator = node_list.groups()
-    missing = [
-        node for node in nodes if not re.search(rf"(?<![\w-]){re.escape(node)}(?![\w-])", node_list[0], re.IGNORECASE)
-    ]
+    missing = [node for node in nodes if find_first_named_node(node_list[0], [node]) is None]
     more = "".join(f"{separator}{quote}{node}{quote}" for node in missing)
     return line[: node_list.end()] + more + line[node_list.end() :] if missing else None

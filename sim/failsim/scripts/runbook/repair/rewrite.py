@@ -83,6 +83,7 @@ class ProcedureEditor:
 
     def __init__(self, text: str, shell: str) -> None:
         """`shell`: `cmd`, `powershell`, or `prose` for a ticket."""
+        self.text = text
         self.lines = text.split("\n")
         self.code = blank_prose(text, shell).split("\n")
         self.shell = shell
@@ -97,7 +98,7 @@ class ProcedureEditor:
     @cached_property
     def tree(self) -> ScriptTree:
         """The syntax tree; empty unless the text is a PowerShell script."""
-        return ScriptTree("\n".join(self.lines) if self.shell == "powershell" else "")
+        return ScriptTree(self.text if self.shell == "powershell" else "")
 
     def replace_lines(self, made: Mapping[int, str | None]) -> str:
         """Return the text with some lines replaced. None keeps a line."""
@@ -164,7 +165,7 @@ class ProcedureEditor:
             return None  # they choose their own node
 
         passed = [line for part in block[destination : parts[0]] for line in self._lines_of(part)]
-        selected = (find_instructed_node(line[_find_marker_end(line) :], nodes) for line in reversed(passed))
+        selected = (find_instructed_node(strip_step_marker(line), nodes) for line in reversed(passed))
         return next(filter(None, selected), None)
 
     def put_edits_first(self, line: int) -> str | None:
@@ -330,7 +331,7 @@ class ProcedureEditor:
             return re.sub(r"`[^`]* [^`]*`", lambda _: f"`{command}`", line)
         if not self.prose or not outline.has_step_marker(line):
             return get_indent(line) + command
-        return line[: _find_marker_end(line)] + command
+        return line.removesuffix(strip_step_marker(line)) + command
 
 
 def _sets_up(above: str, code: str) -> bool:
@@ -366,9 +367,9 @@ def _is_row(line: str) -> bool:
     return line.lstrip().startswith("|")
 
 
-def _find_marker_end(line: str) -> int:
+def strip_step_marker(line: str) -> str:
     mark = STEP_MARKER.match(line)
-    return 0 if mark is None else mark.end()
+    return line[mark.end() :] if mark else line
 
 
 def _find_place(block: OutlineBlock, line: int) -> int:

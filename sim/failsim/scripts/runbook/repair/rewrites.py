@@ -105,7 +105,7 @@ def run_on_nodes(
     if REMOTING_COMMAND.search(code) or remote:
         return None if keep else _retarget_call(procedure, line, nodes)  # the routine that copies an edit keeps it
     if procedure.shell == "powershell":
-        changed = _wrap_in_invoke_command("\n".join(procedure.lines), line, nodes, keep=keep, script=True)
+        changed = _wrap_in_invoke_command(procedure.text, line, nodes, keep=keep, script=True)
         return None if changed is None else _to_replacements(procedure.lines, changed, line)
 
     cmdlet = _CMDLET.search(text)
@@ -220,7 +220,7 @@ def _prepare_for_remoting(text: str, command: ast.Command, line: int) -> tuple[s
 def guard_new_item(procedure: ProcedureEditor, line: int) -> str | None:
     """The text with the `New-Item` of a line run only if its key is missing; None if there is no such command."""
     if procedure.shell == "powershell":
-        return _guard_in_script("\n".join(procedure.lines), line)
+        return _guard_in_script(procedure.text, line)
 
     # In other texts, the command reaches to the end of its line or `code span`.
     text = procedure.lines[line]
