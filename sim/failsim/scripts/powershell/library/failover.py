@@ -51,7 +51,7 @@ from failsim.scripts.powershell.library.external import report_stage
 from failsim.scripts.powershell.library.providers.registry_values import to_ps_data
 from failsim.scripts.powershell.library.requests import format_command, format_label, make_method_stage
 from failsim.scripts.powershell.runtime import members, operators, values
-from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
+from failsim.scripts.powershell.runtime.binding import cmdlet, missing_parameter
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
@@ -489,7 +489,7 @@ def _control_cluster(shell: PSState, stage: PipelineStage, given: dict[str, PSVa
 def _add_role(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Run `Add-ClusterGenericServiceRole`: create a group with the service as its resource, and bring it online."""
     if "ServiceName" not in given:
-        raise ScriptError("MissingMandatoryParameter", f"{stage.command_name} requires -ServiceName.", BINDING)
+        raise missing_parameter(f"{stage.command_name} requires -ServiceName.")
     service = to_ps_string(given["ServiceName"])
     group = to_ps_string(given.get("Name") or service)
     checkpoints = () if given.get("CheckpointKey") is None else unroll(given["CheckpointKey"])

@@ -13,7 +13,14 @@ from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.library.jobs import record_early_output, stretch_sleep
 from failsim.scripts.powershell.library.output import find_argument
 from failsim.scripts.powershell.runtime import dates, opaque_types, operators, values
-from failsim.scripts.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
+from failsim.scripts.powershell.runtime.binding import (
+    BINDING,
+    COMMON,
+    COMMON_SWITCHES,
+    cmdlet,
+    expand_arguments,
+    invalid_argument,
+)
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.members import get
 from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
@@ -155,7 +162,7 @@ def _sleep(shell: PSState, stage: PipelineStage, _: object) -> None:
         value = stage.get(name)  # $null converts to 0
         length += value.length if isinstance(value, values.TimeSpan) else expect(convert("double", value), float) * unit
     if not 0 <= length <= 2**52:
-        raise ScriptError("ParameterArgumentValidationError", "The Start-Sleep duration is out of range.", BINDING)
+        raise invalid_argument("The Start-Sleep duration is out of range.")
     record_early_output(shell)
     shell.send(Pause(stretch_sleep(shell, round(length)), endless_at=locate_endless_wait(shell)))
 

@@ -13,7 +13,13 @@ from failsim.commands.arguments import has_wildcards
 from failsim.scripts.powershell.library import conditions, jobs, methods
 from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.runtime import builtin_methods, members, operators, values
-from failsim.scripts.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
+from failsim.scripts.powershell.runtime.binding import (
+    COMMON,
+    COMMON_SWITCHES,
+    cmdlet,
+    expand_arguments,
+    missing_parameter,
+)
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import GuardBlock, StopSignal
@@ -136,7 +142,7 @@ def _begin_where(shell: PSState, stage: PipelineStage) -> None:
 
     if not operands:
         text = "Where-Object requires a script block or a property name."
-        raise ScriptError("MissingMandatoryParameter", text, BINDING)
+        raise missing_parameter(text)
     if len(operands) != (2 if test else 1) or (test and isinstance(operands[0], ScriptBlock)):
         raise unsupported_error("Where-Object", " with these arguments")
     if test.endswith("match"):

@@ -33,7 +33,7 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.requests import format_label, send_query
 from failsim.scripts.powershell.library.service_filters import NameFilter, find_piped_filter
 from failsim.scripts.powershell.runtime import operators, values
-from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
+from failsim.scripts.powershell.runtime.binding import cmdlet, invalid_argument
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState, Then
 from failsim.scripts.powershell.runtime.values import (
@@ -86,7 +86,7 @@ def _select_services(shell: PSState, stage: PipelineStage, item: PSValue) -> lis
 
     named = values.unroll(default if given is NOTHING else given)
     if not named or not all(map(to_ps_string, named)):
-        raise ScriptError("ParameterArgumentValidationError", f"{stage.command_name} requires a service name.", BINDING)
+        raise invalid_argument(f"{stage.command_name} requires a service name.")
     return [_resolve_service(shell, service, display=display) for service in named]
 
 

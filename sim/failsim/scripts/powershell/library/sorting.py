@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from failsim.scripts.powershell.library.declared import Phase, declare
 from failsim.scripts.powershell.runtime import members, operators, values
-from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
+from failsim.scripts.powershell.runtime.binding import cmdlet, invalid_argument
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
@@ -178,7 +178,7 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
     if "DifferenceObject" not in given and not difference:  # an empty pipeline
         return
     if None in values.as_list(reference) or None in values.as_list(given.get("DifferenceObject", [])):
-        raise ScriptError("ParameterArgumentValidationError", "Cannot bind argument because it is null.", BINDING)
+        raise invalid_argument("Cannot bind argument because it is null.")
 
     def list_compared(item: PSValue) -> list[tuple[str, PSValue]]:
         return [(name, members.get(item, name)) for name in names] or [("InputObject", item)]

@@ -6,7 +6,7 @@ Assumed:  unknown values pass validation.
 
 from failsim.scripts.powershell.library import modules
 from failsim.scripts.powershell.runtime import values
-from failsim.scripts.powershell.runtime.binding import BINDING
+from failsim.scripts.powershell.runtime.binding import invalid_argument
 from failsim.scripts.powershell.runtime.compiler import Parameter
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.parameters import binding_error
@@ -63,7 +63,7 @@ def _validated_then(_: PSState, name: str, results: list[PSValue], is_pattern: b
         raise values.UnknownValueError(unknown)
     if unknown is None and not (results and values.truth(results[-1])):
         text = f"Cannot validate argument on parameter '{name}'."
-        raise values.ScriptError("ParameterArgumentValidationError", text, BINDING)
+        raise invalid_argument(text)
 
 
 def assign_validated(shell: PSState, frame: CallFrame, name: str, kind: str | None) -> None:

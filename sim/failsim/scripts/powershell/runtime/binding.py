@@ -53,6 +53,14 @@ class BoundArguments(NamedTuple):
     value_text: str | None
 
 
+def missing_parameter(problem: str) -> ScriptError:
+    return ScriptError("MissingMandatoryParameter", problem, BINDING)
+
+
+def invalid_argument(problem: str) -> ScriptError:
+    return ScriptError("ParameterArgumentValidationError", problem, BINDING)
+
+
 def expand_arguments(shell: PSState, call: Invocation) -> Iterator[Argument]:
     """Yield the arguments of a command, with splatted variables expanded."""
     for argument in map(Argument._make, call.arguments):

@@ -67,7 +67,7 @@ from failsim.scripts.powershell.library.requests import (
     send_query,
 )
 from failsim.scripts.powershell.runtime import operators
-from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
+from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet, invalid_argument, missing_parameter
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.identities import ENTRY
 from failsim.scripts.powershell.runtime.members import MORE
@@ -331,14 +331,14 @@ def _set_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if "Name" not in given:
         source = given.get("InputObject", None if item is NOTHING else item)
         if not isinstance(source, PSObject):
-            raise ScriptError("MissingMandatoryParameter", "Set-ItemProperty requires -Name and -Value.", BINDING)
+            raise missing_parameter("Set-ItemProperty requires -Name and -Value.")
         if source is item and (source.has("Name") or source.has("Path")):
             raise not_modelled_error("binding pipeline input by property name")
         stage.scratch = [source]
     elif "Value" not in given:
-        raise ScriptError("MissingMandatoryParameter", "Set-ItemProperty requires -Value.", BINDING)
+        raise missing_parameter("Set-ItemProperty requires -Value.")
     elif given["Name"] in (None, ""):
-        raise ScriptError("ParameterArgumentValidationError", "Set-ItemProperty requires a nonempty -Name.", BINDING)
+        raise invalid_argument("Set-ItemProperty requires a nonempty -Name.")
     elif isinstance(given["Name"], list):
         text = "Cannot convert 'System.Object[]' to the type 'System.String' required by parameter 'Name'."
         raise ScriptError("CannotConvertArgument", text, BINDING)
@@ -347,7 +347,7 @@ def _set_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 def _new_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if "Name" not in stage.arguments:
-        raise ScriptError("MissingMandatoryParameter", "New-ItemProperty requires -Name.", BINDING)
+        raise missing_parameter("New-ItemProperty requires -Name.")
     _query_keys(_set_property_then, shell, stage, item)
 
 
@@ -430,7 +430,7 @@ def _pack_error(error: ScriptError | None) -> tuple[str, ...]:
 
 def _require_new_name(stage: PipelineStage) -> str:
     if not (name := stage.get_text("NewName")):
-        raise ScriptError("MissingMandatoryParameter", f"{stage.command_name} requires a nonempty -NewName.", BINDING)
+        raise missing_parameter(f"{stage.command_name} requires a nonempty -NewName.")
     return name
 
 

@@ -33,10 +33,10 @@ from failsim.scripts.powershell.library.sql_server.dbatools_common import connec
 from failsim.scripts.powershell.library.sql_server.session import current_view, inspect, send_commands, send_edits
 from failsim.scripts.powershell.library.sql_server.unknown_data import require_known_options
 from failsim.scripts.powershell.runtime import values
-from failsim.scripts.powershell.runtime.binding import BINDING, Cmdlet, cmdlet
+from failsim.scripts.powershell.runtime.binding import Cmdlet, cmdlet, invalid_argument, missing_parameter
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown
+from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, Unknown
 from failsim.scripts.sql_routes import ConnectError, Connection, connect_engine, find_computer
 
 
@@ -135,7 +135,7 @@ def _change(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     else:
         targets = [(server, None) for server in _list_instances(shell, stage, item)]
     if stage.command_name == "Set-DbaTcpPort" and len(targets) > 1 and edits.specific_addresses(stage.arguments):
-        raise dbatools_common.invalid_argument("-IpAddress cannot be used with several instances")
+        raise invalid_argument("-IpAddress cannot be used with several instances")
 
     if not stage.what_if:
         for server, configuration in reversed(targets):
@@ -211,7 +211,7 @@ _ALIAS_DATA = {"TCPIP": "DBMSSOCN,{}", "NamedPipes": r"DBNMPNTW,\\{}\pipe\sql\qu
 def _new_alias(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     alias = stage.get_text("Alias")
     if not alias:
-        raise ScriptError("MissingMandatoryParameter", f"-Alias of {stage.command_name}", BINDING)
+        raise missing_parameter(f"-Alias of {stage.command_name}")
     server = list_servers(stage, item, "ServerName", local=False)[0]
     data = dbatools_common.choose(stage.get("Protocol", "TCPIP"), "Protocol", _ALIAS_DATA).format(server)
 

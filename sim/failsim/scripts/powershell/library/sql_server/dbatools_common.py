@@ -12,7 +12,7 @@ from failsim.commands.reasons import effect_reason
 from failsim.history.account import UNKNOWN_VALUE
 from failsim.scenario.script_protocol import ClusterView
 from failsim.scripts.powershell.library.sql_server.drive import find_server
-from failsim.scripts.powershell.runtime.binding import BINDING
+from failsim.scripts.powershell.runtime.binding import invalid_argument, missing_parameter
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
@@ -50,7 +50,7 @@ def list_objects(given: PSValue, kind: str, other_input: str) -> list[PSObject]:
 def list_servers(stage: PipelineStage, item: PSValue, parameter: str = "SqlInstance", *, local: bool) -> list[str]:
     """Return the names in a parameter or the pipeline. `local`: it defaults to this computer. Raises ScriptError."""
     if item is NOTHING and parameter not in stage.arguments and not local:
-        raise ScriptError("MissingMandatoryParameter", f"-{parameter} of {stage.command_name}", BINDING)
+        raise missing_parameter(f"-{parameter} of {stage.command_name}")
     given = stage.get(parameter, "." if item is NOTHING else item)
     names = [_server_name(server) for server in unroll(given)]
     if not names or not all(names):
@@ -86,10 +86,6 @@ def connect_named(view: ClusterView, server: str, here: str) -> Connection:
     r"""Reach the settings of `COMPUTER\INSTANCE` on that computer. Raises ConnectError."""
     host, instance = split_server_name(server)
     return connect_computer(view, host, instance or "MSSQLSERVER", here)
-
-
-def invalid_argument(problem: str) -> ScriptError:
-    return ScriptError("ParameterArgumentValidationError", problem, BINDING)
 
 
 def choose(given: PSValue, parameter: str, choices: Mapping[str, T]) -> T:

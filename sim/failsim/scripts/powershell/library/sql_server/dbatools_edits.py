@@ -14,13 +14,12 @@ from failsim.commands.arguments import show
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown, unknown_text
 from failsim.scripts import questions
 from failsim.scripts.powershell.library.sql_server import dbatools_common
-from failsim.scripts.powershell.library.sql_server.dbatools_common import Arguments, choose, invalid_argument
+from failsim.scripts.powershell.library.sql_server.dbatools_common import Arguments, choose
 from failsim.scripts.powershell.library.sql_server.unknown_data import to_data
 from failsim.scripts.powershell.library.sql_server.wmi_provider import address_settings, list_addresses
-from failsim.scripts.powershell.runtime.binding import BINDING
+from failsim.scripts.powershell.runtime.binding import invalid_argument, missing_parameter
 from failsim.scripts.powershell.runtime.values import (
     PSValue,
-    ScriptError,
     Unknown,
     not_modelled_error,
     to_ps_string,
@@ -47,7 +46,7 @@ def fixed(**data: settings.SettingData) -> ListEdits:
 
 def _require(given: Arguments, parameter: str) -> PSValue:
     if type(given.get(parameter)) is not Unknown and not to_ps_string(given.get(parameter)):
-        raise ScriptError("MissingMandatoryParameter", f"-{parameter}", BINDING)
+        raise missing_parameter(f"-{parameter}")
     return given[parameter]
 
 

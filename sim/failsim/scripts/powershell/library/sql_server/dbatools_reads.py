@@ -26,7 +26,7 @@ from failsim.scripts.powershell.library.sql_server.session import current_view, 
 from failsim.scripts.powershell.library.sql_server.smo_server import make_server
 from failsim.scripts.powershell.library.sql_server.unknown_data import from_data, require_known_options, to_data
 from failsim.scripts.powershell.runtime import values
-from failsim.scripts.powershell.runtime.binding import cmdlet
+from failsim.scripts.powershell.runtime.binding import cmdlet, invalid_argument
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import Array, PSObject, PSValue, Unknown
@@ -123,7 +123,7 @@ def list_configurations(stage: PipelineStage, item: PSValue) -> list[tuple[str, 
     """Return the input objects of `Set-DbaNetworkConfiguration`, each with its instance. Raises ScriptError."""
     if stage.arguments.keys() & {"SqlInstance", *edits.NETWORK_ACTIONS}:
         problem = f"{stage.command_name} takes either an input object, or -SqlInstance and an action"
-        raise dbatools_common.invalid_argument(problem)
+        raise invalid_argument(problem)
     given = stage.arguments["InputObject"] if item is values.NOTHING else item
     other_input = f"input that does not come from {_CONFIGURATION}"
     configurations = dbatools_common.list_objects(given, _KIND + _CONFIGURATION, other_input)
@@ -148,7 +148,7 @@ def list_differences(configuration: PSObject, connection: Connection) -> Iterato
             try:
                 edit = setting.edit(int(value) if isinstance(value, bool) else to_data(value))
             except ValueError as error:
-                raise dbatools_common.invalid_argument(str(error)) from None
+                raise invalid_argument(str(error)) from None
             if edit.value != connection.read(setting):
                 yield edit
 
