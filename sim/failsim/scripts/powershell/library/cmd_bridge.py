@@ -111,7 +111,7 @@ def _report_failed_query(shell: PSState, stage: PipelineStage) -> None:
     answer, target = shell.answer, stage.out
     if answer is None or not answer.error or get_error_target(shell, stage):
         return
-    if not _SHOWS_QUERY_ERROR.search(to_ps_string(stage.get_list("Words"))):
+    if not _SHOWS_QUERY_ERROR.search(stage.get_text("Words")):
         return
     while isinstance(target, PipelineStage):
         target = target.out

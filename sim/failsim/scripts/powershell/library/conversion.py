@@ -40,7 +40,7 @@ CMDLETS = declare(
 
 
 def _buffer_text(_: PSState, stage: PipelineStage, item: PSValue) -> None:
-    given = stage.get("InputObject", stage.get("StringData")) if item is NOTHING else item
+    given = stage.get_first("InputObject", "StringData") if item is NOTHING else item
     if given is not None:
         stage.scratch += [element if type(element) is Unknown else to_ps_string(element) for element in unroll(given)]
 

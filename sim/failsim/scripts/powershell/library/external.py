@@ -114,7 +114,7 @@ def stops_on_error_output(shell: PSState, stage: PipelineStage) -> bool:
     """Before 7.2, redirected stderr is a PowerShell error (about_Preference_Variables)."""
     # A redirection of `Invoke-Command` is not applied by the remote process.
     target = get_target(stage.redirections, "2") if shell.find_remote() else get_error_target(shell, stage)
-    command_line = to_ps_string(stage.get_list("Words"))
+    command_line = stage.get_text("Words")
     return bool(target and _WRITES_ERRORS.search(command_line)) and shell.preference() in STOP_ACTIONS
 
 

@@ -104,13 +104,12 @@ _SILENT = ("silentlycontinue", "ignore", "0")
 
 
 def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    given = (stage.arguments[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.arguments)
-    text = get_message(next(given, item))
+    text = get_message(stage.get_first("Message", "Exception", "ErrorRecord", default=item))
     name = get_message(stage.get("ErrorId", text))
     action = shell.preference(stage.error_action)
     shell.complained |= action not in _SILENT
     report_handler(REPORTED if action == "continue" else None, shell.location())
-    record = stage.get("ErrorRecord", stage.get("Message"))
+    record = stage.get_first("ErrorRecord", "Message")
     if values.is_object(record, "System.Management.Automation.ErrorRecord") and _keeps_record(shell, stage):
         shell.add_to_error_variables(record, shell.frames)
         shell.then(PSState.complain_remote, record, stage.error_action)

@@ -116,7 +116,7 @@ def tag_with_job(shell: PSState, asked: Execute | Skipped) -> Execute | Skipped:
 
 def _selected_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> list[PSObject]:
     """Return the jobs that the arguments or the pipeline input select."""
-    given = next((stage.arguments[name] for name in ("Job", "Id", "Name") if name in stage.arguments), "*")
+    given = stage.get_first("Job", "Id", "Name", default="*")
     selectors = unroll(given if item is NOTHING else item)
     return [job for selector in selectors for job in shell.jobs if job.get("*listed") and _selects(selector, job)]
 
@@ -263,7 +263,7 @@ def _output_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
     output: list[PSValue] = []
     for job in selected:
-        if waits and stage.arguments.get("Timeout", -1) == -1:
+        if waits and stage.get("Timeout", -1) == -1:
             _mark_ended(job)
         elif waits:
             ends_in_time(shell, job, stage.text)

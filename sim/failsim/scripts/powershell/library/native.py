@@ -258,15 +258,15 @@ def _run_unmodelled_cmdlet(shell: PSState, stage: PipelineStage, line: str, word
 def _start_process(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Run `Start-Process FILE ARGUMENTS`. Output is discarded; `-PassThru` provides the exit code."""
     given = stage.arguments
-    if to_ps_string(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
+    if stage.get_text("Verb", "open").lower() not in ("open", "runas", "runasuser"):
         raise values.not_modelled_error("the -Verb value passed to Start-Process")
 
     # Windows PowerShell has no -WhatIf here, so it rejects the parameter but ignores the preference.
-    if given.get("WhatIf") and not values.truth(shell.variable("whatifpreference")):
+    if stage.what_if and not values.truth(shell.variable("whatifpreference")):
         raise values.not_modelled_error("the -WhatIf parameter of Start-Process")
 
     # The arguments are joined with spaces, and no quotes are added.
-    program = to_ps_string(given.get("FilePath"))
+    program = stage.get_text("FilePath")
     arguments = " ".join(map(to_ps_string, stage.get_list("ArgumentList")))
     try:
         words = [program, *(word.text for word in split_arguments(arguments))]

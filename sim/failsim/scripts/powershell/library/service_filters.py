@@ -35,7 +35,7 @@ def find_piped_filter(stage: PipelineStage) -> NameFilter | None:
     where = stage.out
     if not isinstance(where, PipelineStage) or where.command_name != "Where-Object":
         return None
-    what, test, value = (where.arguments.get(name) for name in ("What", "Test", "Value"))
+    what, test, value = map(where.get, ("What", "Test", "Value"))
     if isinstance(what, str) and isinstance(test, str) and isinstance(value, str):
         return _make_filter(what, test, value)
     if not isinstance(what, ScriptBlock):

@@ -78,9 +78,7 @@ def _select_services(shell: PSState, stage: PipelineStage, item: PSValue) -> lis
     """Return the services that a cmdlet targets. Raises ScriptError."""
     display = "DisplayName" in stage.arguments
     default = "*" if stage.command_name == "Get-Service" else None
-    given = next(
-        (stage.arguments[name] for name in ("Name", "DisplayName", "InputObject") if name in stage.arguments), item
-    )
+    given = stage.get_first("Name", "DisplayName", "InputObject", default=item)
     if given is NOTHING and default and (piped := find_piped_filter(stage)):
         given, display = piped
 
@@ -244,11 +242,7 @@ def is_piped_only_to(stage: PipelineStage, cmdlets: Collection[str]) -> bool:
     following = stage.out
     while isinstance(following, PipelineStage) and following.command_name in ("Where-Object", "Sort-Object"):
         following = following.out
-    return (
-        isinstance(following, PipelineStage)
-        and following.command_name in cmdlets
-        and not following.arguments.get("PassThru")
-    )
+    return isinstance(following, PipelineStage) and following.command_name in cmdlets and not following.get("PassThru")
 
 
 _SERVICE = "System.ServiceProcess.ServiceController.Service"

@@ -53,8 +53,8 @@ def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 def _add_member(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     target = stage.get("InputObject") if item is values.NOTHING else item
-    name = stage.get("NotePropertyName", stage.get("Name"))
-    value = stage.get("NotePropertyValue", stage.get("Value"))
+    name = stage.get_first("NotePropertyName", "Name")
+    value = stage.get_first("NotePropertyValue", "Value")
 
     # The first positional argument binds to -MemberType here, even if it is a hashtable or a property name.
     kind = stage.get("MemberType")
@@ -96,7 +96,7 @@ def _list_names(stage: PipelineStage) -> list[str]:
     is_pattern = stage.command_name not in _REMOVING and any(map(has_wildcards, names))
     if "allscope" in options or "private" in options or is_pattern or "Name" not in given:
         raise unsupported_error(stage.command_name, " with these arguments")
-    return [] if given.get("WhatIf") else names
+    return [] if stage.what_if else names
 
 
 def _set_variable(shell: PSState, stage: PipelineStage, item: PSValue) -> None:

@@ -227,6 +227,10 @@ class PipelineStage:
         """Return the argument of a parameter."""
         return self.arguments.get(name, default)
 
+    def get_first(self, *names: str, default: PSValue = None) -> PSValue:
+        """Return the argument of the first of these parameters that is given."""
+        return next((self.arguments[name] for name in names if name in self.arguments), default)
+
     def get_text(self, name: str, default: PSValue = None) -> str:
         """Return an argument as a string. Raises UnknownValueError."""
         return values.to_ps_string(self.get(name, default))

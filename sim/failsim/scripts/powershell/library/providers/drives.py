@@ -141,7 +141,7 @@ def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
     on_file = not OTHER_PROVIDER.match(text) and not paths.is_other_root(text)
     is_property = on_file and stage.command_name.endswith("-ItemProperty")
     # Files have only a few properties that can be set, so any other name was meant for a registry value.
-    if (is_property and to_ps_string(given.get("Name")).lower() not in _FILE_PROPERTIES) or _MISTYPED_KEY.match(text):
+    if (is_property and stage.get_text("Name").lower() not in _FILE_PROPERTIES) or _MISTYPED_KEY.match(text):
         problem = "PowerShell treats the path as a file path, not as a registry key"
         why = with_arguments(problem, missing_target=to_ps_string(path).lstrip("./\\"))
         raise ScriptError("NoKeysPath", paths.path_not_found_error(text).text, paths.NOT_FOUND, why)
@@ -153,7 +153,7 @@ def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
         script_item is not None and script_item["drive"].lower() != "function" and stage.command_name in _SET_VARIABLES
     ):
         stage.is_harmless = True
-        if not given.get("WhatIf"):
+        if not stage.what_if:
             shell.assign(_get_variable_name(script_item), given.get("Value"))
     elif _USER_ROOT.match(text) or text.lower().startswith(("temp:", "cert:")):
         stage.is_harmless = True

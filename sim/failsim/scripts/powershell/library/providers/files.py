@@ -108,7 +108,7 @@ def doubt_changes(shell: PSState, stage: PipelineStage, before: FileSystem) -> N
 
 def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Buffer content from the pipeline or the arguments. An unmodelled parameter makes the file unknown."""
-    given = stage.get("Value", stage.get("InputObject")) if item is NOTHING else item
+    given = stage.get_first("Value", "InputObject") if item is NOTHING else item
     items = unroll(given) if given is not None else []
     stage.scratch += [*items, stage.unmodelled] if stage.unmodelled else items
     stage.unmodelled = None  # the end phase must run, to record that the contents are unknown
@@ -215,7 +215,7 @@ def transfer(shell: PSState, stage: PipelineStage, path: str) -> None:
 
 def _get_session_node(shell: PSState, session: PSValue) -> str:
     """Return the node of a session, or the current node if there is no session."""
-    name = to_ps_string(session.get("ComputerName")) if isinstance(session, PSObject) else "."
+    name = session.get_text("ComputerName") if isinstance(session, PSObject) else "."
     return shell.find_node(name) or name
 
 

@@ -170,7 +170,7 @@ def peek_key(shell: PSState, at: Target, then: Then[*Args], *arguments: *Args) -
 
 def get_cmdlet_paths(stage: PipelineStage, item: PSValue) -> list[PSValue]:
     """Return a cmdlet's paths, from its arguments or from the pipeline."""
-    given = stage.get("LiteralPath", stage.get("Path"))
+    given = stage.get_first("LiteralPath", "Path")
     if given is None and ("LiteralPath" in stage.arguments or "Path" in stage.arguments):
         text = "Cannot bind argument to parameter 'Path' because it is null."
         raise ScriptError("NullPath", text, "System.Management.Automation.ParameterBindingValidationException")
