@@ -531,7 +531,7 @@ def fetch_property(shell: PSState, frame: CallFrame, of: PSValue, name: str) -> 
     if not isinstance(of, PSObject) or not (kind := _get_kind(of)) or of.has(name):
         return False
     names = shell.names
-    common = find_name(name, tuple(COMMON))
+    common = find_name(name, COMMON)
     if kind == "ClusterResource" and common not in (None, "Description") and to_ps_string(of) in names.resources:
         request: Request = OnResource(ResourceVerb.COMMON, to_ps_string(of), name=common)
     elif kind == "ClusterGroup" and to_ps_string(of) in names.groups and not of.has("State"):

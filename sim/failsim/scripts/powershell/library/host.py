@@ -23,7 +23,7 @@ from failsim.scripts.powershell.runtime.binding import (
 )
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.members import get
-from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
+from failsim.scripts.powershell.runtime.state import SILENT_ACTIONS, STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.statics import STOPWATCH
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
@@ -100,14 +100,11 @@ def get_message(value: PSValue) -> str:
         return values.Assumed(values.UNKNOWN_MESSAGE, error.value.why)
 
 
-_SILENT = ("silentlycontinue", "ignore", "0")
-
-
 def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     text = get_message(stage.get_first("Message", "Exception", "ErrorRecord", default=item))
     name = get_message(stage.get("ErrorId", text))
     action = shell.preference(stage.error_action)
-    shell.complained |= action not in _SILENT
+    shell.complained |= action not in SILENT_ACTIONS
     report_handler(REPORTED if action == "continue" else None, shell.location())
     record = stage.get_first("ErrorRecord", "Message")
     if values.is_object(record, "System.Management.Automation.ErrorRecord") and _keeps_record(shell, stage):
@@ -146,10 +143,10 @@ def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     report_logged(stage.text)
     given = find_argument(shell, stage, "warningaction") or [shell.variable("warningpreference")]
     action = to_ps_string(given[0]).lower()
-    report_handler(None if action in _SILENT else REPORTED, shell.location())
+    report_handler(None if action in SILENT_ACTIONS else REPORTED, shell.location())
     error = shell.variable("_")
     is_in_handler = values.has_type_suffix(error, "ErrorRecord")
-    shell.complained |= shell.has_caught and is_in_handler and action not in _SILENT
+    shell.complained |= shell.has_caught and is_in_handler and action not in SILENT_ACTIONS
     if action == "stop":
         text = "The command stopped because the warning action is set to Stop."
         shell.complain(ScriptError("ActionPreferenceStop", text), "stop")

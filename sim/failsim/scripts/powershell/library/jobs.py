@@ -152,7 +152,7 @@ def _decide_state(shell: PSState, job: PSObject, text: str) -> None:
 
 def read_state(shell: PSState, job: PSObject) -> None:
     """Update `$job.State`. A late job outlasts `_MAX_POLLS` readings. Then it ends, and so does an unlimited wait."""
-    polls = values.expect(job.get("*polls") or 0, int)
+    polls = values.to_int(job.get("*polls"))
     if not job.has("*final"):
         _decide_state(shell, job, f"wait for {to_ps_string(job)}")
     elif not job.get("*ended"):

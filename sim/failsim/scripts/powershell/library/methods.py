@@ -113,7 +113,7 @@ def call_method(
     elif not static and low in ("where", "foreach") and given and isinstance(given[0], ScriptBlock):
         first_only = low == "where" and to_ps_string(given[1:]).lower() == "first"
         if len(given) > 1 and not first_only:
-            raise ScriptError("NotFollowed", unsupported(f"method .{name}()", " with these arguments"))
+            raise unsupported_error(f"method .{name}()", " with these arguments")
         # Only a generic List has an element type (`.of`). Its own ForEach() hides the one that PowerShell adds.
         if type(of) is values.ArrayList and of.of and low == "foreach":
             raise unsupported_error("method .ForEach() of a generic List")
@@ -225,11 +225,11 @@ def _call_static(
         shell.then(host.push_time, "watch", ask=TimeQuery())
     elif (method := process.find_method(of, name, given)) is not None:
         frame.push(builtin_methods.apply_method(partial(method, shell), name, given))
-    elif low == "create" and to_ps_string(of).lower().endswith("scriptblock"):
+    elif low == "create" and kind.endswith("scriptblock"):
         frame.push(modules.compile_block(to_ps_string(given[0]) if given else "", shell.line()))
-    elif to_ps_string(of).lower().endswith("win32.registry"):
+    elif kind.endswith("win32.registry"):
         dotnet_registry.call_registry_static(shell, frame, name, given, text)
-    elif to_ps_string(of).lower().endswith("win32.registrykey"):
+    elif kind.endswith("win32.registrykey"):
         frame.push(dotnet_registry.open_base_key(shell, name, given))
     elif kind in ("io.file", "io.directory"):
         frame.push(files.call_static(shell, low, given))

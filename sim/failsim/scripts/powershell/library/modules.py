@@ -123,7 +123,7 @@ def script(shell: PSState, name: str, line: int, *ends: str, module: str = "") -
         except ParseError as problem:
             where = text.count("\n", 0, problem.offset) + 1
             report_skipped(shell, path, f"syntax error on line {where} of this file: {problem.problem}", line)
-            return ScriptBlock(Compiler("", inside=line).script(parse_script("")), "")
+            return compile_block("", line)
     return None
 
 

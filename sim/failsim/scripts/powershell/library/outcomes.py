@@ -24,7 +24,7 @@ from failsim.scripts.powershell.runtime import builtin_methods, values
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import SiteInventory
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
-from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, UNKNOWN_ERROR, PSState, Unwind
+from failsim.scripts.powershell.runtime.state import SILENT_ACTIONS, STOP_ACTIONS, UNKNOWN_ERROR, PSState, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock, RemoteBlock
 from failsim.scripts.powershell.runtime.values import ScriptError, Unknown, comparable_text, has_member
 from failsim.syntax import lazy_re as re
@@ -66,7 +66,6 @@ _INFALLIBLE_TYPES = re.compile(
     r"|choicedescription|eventlog"
 )
 """Types whose constructors and static methods work in memory, only log, or are simulated."""
-_SILENT = ("silentlycontinue", "ignore", "0")
 
 
 def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None = None) -> bool:
@@ -189,11 +188,11 @@ def _find_route(shell: PSState, stage: PipelineStage) -> tuple[str, bool, bool]:
     if "-dba" in name:  # dbatools only warns, unless it is given -EnableException
         throws = _find_argument(shell, stage, "enableexception") not in ("", "false")
     else:
-        throws = not is_supported and action not in _SILENT
+        throws = not is_supported and action not in SILENT_ACTIONS
     throws = throws or action in STOP_ACTIONS or _ALWAYS_THROWS.fullmatch(name) is not None
 
     is_caught = throws and has_handler(shell, ends_block=action in STOP_ACTIONS)
-    is_forwarded = action not in _SILENT and _stops_caller(shell)
+    is_forwarded = action not in SILENT_ACTIONS and _stops_caller(shell)
     return action, is_caught, is_caught or is_forwarded or (action != "ignore" and _is_recorded(shell))
 
 
@@ -204,7 +203,9 @@ def _fail(shell: PSState, stage: PipelineStage, action: str) -> None:
     # Silencing a cluster command is like an empty `catch`. But a checkpoint that stays shows when it is added back.
     # For a registry cmdlet, silence is the usual way to say that the entry may exist already, or may be absent.
     is_swallowed = (
-        action in _SILENT and "-Cluster" in stage.command_name and stage.command_name != "Remove-ClusterCheckpoint"
+        action in SILENT_ACTIONS
+        and "-Cluster" in stage.command_name
+        and stage.command_name != "Remove-ClusterCheckpoint"
     )
     if is_swallowed or (action != "ignore" and _is_recorded(shell)):
         questions.report_handler(stage.text)
@@ -220,7 +221,7 @@ def decide_command(shell: PSState, stage: PipelineStage) -> bool:
     if not is_seen:  # no question now; `$?` becomes unknown, so a test of it asks
         succeeded = Unknown(f"depends on whether {comparable_text(stage.call.name)} succeeds, which is unknown")
         shell.fault(succeeded)
-        if action not in _SILENT:
+        if action not in SILENT_ACTIONS:
             _doubt_caller(shell, succeeded)
         return False
 
@@ -257,7 +258,7 @@ def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
     """Skipping a node silently is like an empty `catch`, whichever way the error is hidden."""
     action = shell.preference(action)
     target = "" if action in STOP_ACTIONS else shell.get_error_target()
-    if action in _SILENT or target == "$null":
+    if action in SILENT_ACTIONS or target == "$null":
         questions.report_handler(text)
     elif target == "&1":  # it is hidden only if the script ends without showing or testing that output
         shell.unseen_failure = text
@@ -345,7 +346,9 @@ def decide_query(shell: PSState, stage: PipelineStage) -> bool:
         fails = has_fallback and ask(shell, stage.text, is_caught=True, is_trial=True)
     else:
         is_tested = shell.location() in map(shell.source.location, _find_tested_commands(shell.source.inventory))
-        is_expected = action not in STOP_ACTIONS and (action in _SILENT or is_seen or is_tested or _tests_status(shell))
+        is_expected = action not in STOP_ACTIONS and (
+            action in SILENT_ACTIONS or is_seen or is_tested or _tests_status(shell)
+        )
         fails = is_expected and questions.ask_query_failure(shell.location(), stage.text, shell.call_path())
     if fails:
         _fail(shell, stage, action)

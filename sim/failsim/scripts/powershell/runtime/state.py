@@ -101,7 +101,7 @@ _HIDDEN_EXIT_CODE = Reason(
 _COPIED_TYPES = frozenset({PSObject, values.Hashtable, values.Array, values.ArrayList, ScriptBlock})
 ERROR_ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
 STOP_ACTIONS = ("stop", "1")
-_SILENT_ACTIONS = ("silentlycontinue", "ignore", "0")
+SILENT_ACTIONS = ("silentlycontinue", "ignore", "0")
 _DISCARD_ERRORS = RedirectBlock((Redirection("2", "$null"),), None)
 
 Args = TypeVarTuple("Args")
@@ -561,7 +561,7 @@ class PSState:
         """Record an error and display it, unless it was already `shown`. The script continues."""
         self.succeeded = False
         self.remember(record)
-        if self.preference(action) in _SILENT_ACTIONS:
+        if self.preference(action) in SILENT_ACTIONS:
             return
 
         stage, is_redirected = self.acting(), self.get_error_target() in ("&1", "$null")
@@ -569,7 +569,7 @@ class PSState:
         caller_action = ""
         if (remote := self.find_remote()) and not self.find_redirection("2", start=remote[0])[0]:
             caller_action, record = remote[1].action, copy_error(record, remote[1].computer)
-        if caller_action not in STOP_ACTIONS + _SILENT_ACTIONS:
+        if caller_action not in STOP_ACTIONS + SILENT_ACTIONS:
             self.merge_into_output("2", [record])
         if caller_action:
             self.then(type(self).forward_remote_error, record)
@@ -841,7 +841,7 @@ class PSState:
         if not is_known:
             return True  # `report_error` reports the unknown value, after the unwinding has ended
         # Even `throw` is suppressed if errors are silenced.
-        return not error.thrown or self.preference() in _SILENT_ACTIONS
+        return not error.thrown or self.preference() in SILENT_ACTIONS
 
     # --- variables
 

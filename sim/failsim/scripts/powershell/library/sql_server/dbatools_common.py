@@ -7,7 +7,7 @@ Assumed:  a confirmation prompt is answered with yes, and credentials are accept
 from collections.abc import Mapping
 from typing import TypeVar
 
-from failsim.commands.arguments import show
+from failsim.commands.arguments import find_name, show
 from failsim.commands.reasons import effect_reason
 from failsim.history.account import UNKNOWN_VALUE
 from failsim.scenario.script_protocol import ClusterView
@@ -91,10 +91,10 @@ def connect_named(view: ClusterView, server: str, here: str) -> Connection:
 def choose(given: PSValue, parameter: str, choices: Mapping[str, T]) -> T:
     """Return what an argument means, as `ValidateSet` checks it. Raises ScriptError."""
     text = to_ps_string(given)
-    for name, meaning in choices.items():
-        if name.lower() == text.lower():
-            return meaning
-    raise invalid_argument(f"-{parameter} is {show(text)}; use one of {', '.join(map(show, choices))}")
+    name = find_name(text, choices)
+    if name is None:
+        raise invalid_argument(f"-{parameter} is {show(text)}; use one of {', '.join(map(show, choices))}")
+    return choices[name]
 
 
 def check_number(given: PSValue, parameter: str, least: int, most: int) -> int:

@@ -8,6 +8,7 @@ Assumed:  a node has a namespace for the version of each instance, which also li
 
 from collections.abc import Callable, Iterator
 
+from failsim.commands.arguments import find_name
 from failsim.json_types import Frozen
 from failsim.scenario.script_protocol import ClusterView
 from failsim.scripts.powershell.library.sql_server import wmi_provider as provider
@@ -163,7 +164,7 @@ def list_objects(
         ]
     if version is not None and int(version or 0) not in majors:
         return None
-    class_name = next((known for known in _CLASSES if known.lower() == name.lower()), None)
+    class_name = find_name(name, _CLASSES)
     if class_name is None or version is None:
         raise not_modelled_error(f"the WMI class {name}")
 
