@@ -393,10 +393,12 @@ def get_content(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         lines: list[PSValue] = [] if text is None else [text]
         if isinstance(text, str) and not given.get("Raw"):
             lines = [*text.splitlines()]
-        if values.to_int(given.get("Tail", -1)) >= 0:  # assumed: in 5.1, a negative count means all lines
-            lines = lines[max(0, len(lines) - values.to_int(given["Tail"])) :]
-        if values.to_int(given.get("TotalCount", -1)) >= 0:
-            lines = lines[: values.to_int(given["TotalCount"])]
+        tail = values.to_int(given.get("Tail", -1))
+        if tail >= 0:  # assumed: in 5.1, a negative count means all lines
+            lines = lines[max(0, len(lines) - tail) :]
+        head = values.to_int(given.get("TotalCount", -1))
+        if head >= 0:
+            lines = lines[:head]
         stage.scratch += lines
 
     lines = stage.scratch

@@ -262,7 +262,7 @@ def _dispatch_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None
 
 
 def finish_stage(shell: PSState, stage: PipelineStage) -> None:
-    pipeline_coverage.record_command_end(shell, stage)
+    shell.then(pipeline_coverage.record_command_end, stage)
     if stage.is_closed:
         return
     if stage.command_name == "function":

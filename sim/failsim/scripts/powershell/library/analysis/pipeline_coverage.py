@@ -73,11 +73,6 @@ def record_unrun_blocks(shell: PSState, stage: PipelineStage, codes: tuple[Code,
     stage.unrun_code = ()
 
 
-def record_command_end(shell: PSState, stage: PipelineStage) -> None:
-    """Account for the command at the end of its input, after the frames pushed next have run."""
-    shell.then(_finished, stage)
-
-
 def record_callbacks(shell: PSState, arguments: PSValue) -> None:
     """Account for script blocks that a method or an operator may run without failsim."""
     for block in unroll(arguments):
@@ -97,7 +92,7 @@ def _follows_state_filter(shell: PSState) -> bool:
     return bool(fed) and fed[-1].command_name == "Where-Object" and bool(_STATE_FILTER.fullmatch(fed[-1].call.text))
 
 
-def _finished(shell: PSState, stage: PipelineStage) -> None:
+def record_command_end(shell: PSState, stage: PipelineStage) -> None:
     """Account for a command that has ended, and for the script blocks that it has not run."""
     evidence, point = shell.evidence[stage.call.source], stage.call.point
     is_cmdlet = stage.command_name != "program"

@@ -365,18 +365,18 @@ def _skip_statements(
         if not _take_jump(shell, frame, unknown, jump):
             places.setdefault(place)
 
-    _forget(shell, frame, effects, unknown)
+    _forget(shell, frame, effects, unknown.why)
     if effects.hands:
         shell.write([unknown], out)
     for line, text in sorted(places, reverse=True):  # the report that is scheduled last is sent first
         shell.pass_over(line, text, condition_reason(unknown.why), places[line, text])
 
 
-def _forget(shell: PSState, frame: CallFrame, effects: EffectAnalysis, unknown: Unknown) -> None:
+def _forget(shell: PSState, frame: CallFrame, effects: EffectAnalysis, why: str) -> None:
     """Mark the variables that the skipped statements could set as unknown."""
-    conditions.forget(frame.scope, effects.sets - {_LOCATION}, unknown.why)
+    conditions.forget(frame.scope, effects.sets - {_LOCATION}, why)
     if _LOCATION in effects.sets:
-        forget_location(shell, unknown.why)
+        forget_location(shell, why)
 
 
 def _take_jump(shell: PSState, frame: CallFrame, unknown: Unknown, target: str) -> bool:
@@ -407,7 +407,7 @@ def _take_jump(shell: PSState, frame: CallFrame, unknown: Unknown, target: str) 
         effects.hands = True
     else:
         return target in ("script", "function") and _has_no_more_changes(shell, frame)
-    _forget(shell, frame, effects, unknown)
+    _forget(shell, frame, effects, unknown.why)
     if effects.hands:
         shell.write([unknown], frame.out)
     return True
@@ -497,7 +497,7 @@ def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: P
     if stage.command_name == "Where-Object":  # its block runs in the caller's scope
         frame = shell.run_frame()
         for code in blocks:
-            _forget(shell, frame, EffectAnalysis(shell, frame.scope).of(code.whole), Unknown(unknown.why))
+            _forget(shell, frame, EffectAnalysis(shell, frame.scope).of(code.whole), unknown.why)
 
     if stage.command_name == "ForEach-Object" and type(item) is Unknown:
         process = stage.get("Process")

@@ -42,10 +42,10 @@ from failsim.syntax.reason import unsupported
 
 
 def accepts_unknown(of: PSValue, method: str) -> bool:
-    """Whether a method takes unknown arguments. It raises UnknownValueError if it cannot."""
+    """Whether a method, named in lower case, takes unknown arguments. It raises UnknownValueError if it cannot."""
     if isinstance(of, values.TypeLiteral):
-        return to_ps_string(of).lower().endswith("win32.registry") and method.lower() == "setvalue"
-    return isinstance(of, PSObject) and method.lower() not in _READS and needs_registry(of, method.lower())
+        return to_ps_string(of).lower().endswith("win32.registry") and method == "setvalue"
+    return isinstance(of, PSObject) and method not in _READS and needs_registry(of, method)
 
 
 def _to_path(path: PSValue) -> str:

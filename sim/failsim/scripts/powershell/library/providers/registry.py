@@ -260,8 +260,7 @@ def _require_key(shell: PSState, key: KeyPath, thing: CmdletObject | None, stage
         why = make_unknown_key_content(shell, key).why
         unlisted_values = PSObject(CUSTOM, ((MORE, Reason(as_typed(physical(key)), get_remedy(why))),))
         unlisted_values.put(ENTRY, unknown_registry.get_entry_identity(shell, key))
-        among = (None, unlisted_values) if type(exists) is Unknown else ()
-        shell.emit(stage, Unknown(why, among=among, about=str(key).lower()))
+        shell.emit(stage, Unknown(why, among=(None, unlisted_values), about=str(key).lower()))
     return None
 
 

@@ -58,10 +58,10 @@ def get_existence_identity(shell: PSState, key: KeyPath, name: str | None = None
     return identity and f"exists/{identity}"
 
 
-def ask_existence(shell: PSState, key: KeyPath, name: str | None = None, node: str | None = None) -> bool | None:
+def ask_existence(shell: PSState, key: KeyPath, name: str | None) -> bool | None:
     """Return whether an unlisted key or value exists in this case."""
     text = f"{_shorten(key)} exists" if name is None else f"{_shorten(key)} has the value {name or '(default)'}"
-    identity = get_existence_identity(shell, key, name, node)
+    identity = get_existence_identity(shell, key, name)
     with isolation.describing(shell, identity):
         return questions.ask_condition(shell.location(), text, identity=identity)
 

@@ -30,7 +30,7 @@ from failsim.scripts.powershell.library.sql_server import (
 )
 from failsim.scripts.powershell.library.sql_server import dbatools_edits as edits
 from failsim.scripts.powershell.library.sql_server.dbatools_common import connect_named, list_servers, report_failure
-from failsim.scripts.powershell.library.sql_server.session import current_view, inspect, send_commands, send_edits
+from failsim.scripts.powershell.library.sql_server.session import current_view, inspect, send_commands
 from failsim.scripts.powershell.library.sql_server.unknown_data import require_known_options
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import Cmdlet, cmdlet, invalid_argument, missing_parameter
@@ -180,7 +180,7 @@ def _change_then(shell: PSState, stage: PipelineStage, server: str, configuratio
     if setting_edits and _restarts(stage.command_name, stage.arguments, connection, is_changed=is_changed):
         dbatools_services.control(shell, stage, ServiceVerb.RESTART, connection.node, connection.instance)
     for target in reversed(targets):
-        send_edits(shell, target, setting_edits, stage.text, stage)
+        send_commands(shell, target.commands(setting_edits, stage.text), target.node, stage)
 
 
 def _can_connect(view: ClusterView, server: str, here: str) -> bool:

@@ -28,6 +28,7 @@ from failsim.scripts.powershell.runtime.values import (
 )
 from failsim.scripts.sql_routes import ConnectError, Connection
 from failsim.sql_server import settings, unknown_parameters
+from failsim.sql_server.settings import SETTINGS
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
 
@@ -36,7 +37,7 @@ ListEdits = Callable[[Arguments, Connection], Edits]
 
 
 def _set(**data: settings.SettingData) -> Edits:
-    return (settings.SETTINGS[name].edit(value) for name, value in data.items())
+    return (SETTINGS[name].edit(value) for name, value in data.items())
 
 
 def fixed(**data: settings.SettingData) -> ListEdits:
@@ -115,7 +116,7 @@ def network_configuration(given: Arguments, connection: Connection) -> Edits:
 
     action = actions[0]
     if action.endswith("Protocol"):
-        yield settings.SETTINGS[choose(given[action], action, PROTOCOLS)].edit(int(action == "EnableProtocol"))
+        yield SETTINGS[choose(given[action], action, PROTOCOLS)].edit(int(action == "EnableProtocol"))
         return
 
     yield from _set(tcp=1, listen_all=int(action != "IpAddress"))
@@ -159,7 +160,7 @@ def certificate(given: Arguments, _: Connection) -> Edits:
 
 
 def extended_protection(given: Arguments, _: Connection) -> Edits:
-    choices = settings.SETTINGS["extended_protection"].choices
+    choices = SETTINGS["extended_protection"].choices
     levels = {name: level for level, title in choices for name in (title, str(level))}
     if "Value" in given or "AcceptedSpn" not in given:
         yield from _set(extended_protection=_to_choice(given.get("Value", "Off"), "Value", levels))
@@ -261,7 +262,7 @@ def error_log(given: Arguments, _: Connection) -> Edits:
 def error_log_count(given: Arguments, _: Connection) -> Edits:
     """`Set-SqlErrorLog` restores the default if it is given no number."""
     count = _to_number(given["MaxLogCount"], "MaxLogCount", 6, 99) if "MaxLogCount" in given else None
-    yield settings.SETTINGS["error_log_count"].edit(count)
+    yield SETTINGS["error_log_count"].edit(count)
 
 
 def always_on(enabled: int) -> ListEdits:
@@ -316,18 +317,16 @@ def agent_server(given: Arguments, _: Connection) -> Edits:
     for name, value in given.items():
         text = to_data(value) if name in AGENT_PARAMETERS else ""
         if name in _AGENT_TEXTS and text:
-            yield settings.SETTINGS[_AGENT_TEXTS[name]].edit(text)
+            yield SETTINGS[_AGENT_TEXTS[name]].edit(text)
         elif name in _AGENT_CHOICES:
             setting, choices = _AGENT_CHOICES[name]
-            yield settings.SETTINGS[setting].edit(_to_choice(value, name, choices))
+            yield SETTINGS[setting].edit(_to_choice(value, name, choices))
         elif name in _AGENT_LIMITS:
             setting, off = _AGENT_LIMITS[name]
-            yield settings.SETTINGS[setting].edit(
-                int(off) % 2**32 if text == off else _to_number(value, name, 2, 999999)
-            )
+            yield SETTINGS[setting].edit(int(off) % 2**32 if text == off else _to_number(value, name, 2, 999999))
         elif name in AGENT_RANGES:
             setting, least, most = AGENT_RANGES[name]
-            yield settings.SETTINGS[setting].edit(_to_number(value, name, least, most))
+            yield SETTINGS[setting].edit(_to_number(value, name, least, most))
 
 
 _FILESTREAM_LEVELS = {"TSql": 1, "TSqlIoStreaming": 2, "TSqlIoStreamingRemoteClient": 3, "1": 1, "2": 2, "3": 3}

@@ -1,14 +1,12 @@
 """How the SQL Server cmdlets and methods look at the cluster and send their changes."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from failsim.commands.requests import Command
 from failsim.scenario.script_protocol import ClusterView, Execute, Inspect
 from failsim.scripts.powershell.library import requests
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import Args, PSState, Then
-from failsim.scripts.sql_routes import Connection
-from failsim.sql_server.settings import SettingEdit
 
 
 def inspect(shell: PSState, then: Then[*Args], *arguments: *Args) -> None:
@@ -22,15 +20,11 @@ def current_view(shell: PSState) -> ClusterView:
     return view
 
 
-def send_edits(
-    shell: PSState, connection: Connection, edits: Iterable[SettingEdit], text: str, stage: PipelineStage | None = None
-) -> None:
-    """Write settings on the connection's node. `stage`: the cmdlet that reports errors; None for a method."""
-    send_commands(shell, connection.commands(edits, text), connection.node, stage)
-
-
 def send_commands(shell: PSState, commands: Sequence[Command], node: str, stage: PipelineStage | None = None) -> None:
-    """Execute commands on a node, in order. Frames form a stack, so push what must follow them first."""
+    """Execute commands on a node, in order. Frames form a stack, so push what must follow them first.
+
+    `stage`: the cmdlet that reports errors; None for a method.
+    """
     line = shell.line() if stage is None else stage.line
     label = requests.format_label(shell, line)
     stage = stage or requests.make_method_stage(shell)

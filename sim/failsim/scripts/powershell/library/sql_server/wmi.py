@@ -176,9 +176,8 @@ def has_method(of: PSValue, name: str) -> bool:
     return is_wmi(of) and (name == "invokemethod" or _find_method(of, name) is not None)
 
 
-def accepts_unknown(of: PSValue, method: str) -> bool:
-    """Whether `call_method` takes unknown arguments for this method, named in lower case."""
-    return has_method(of, method)
+accepts_unknown = has_method
+"""`call_method` takes unknown arguments for every method."""
 
 
 def call_method(shell: PSState, frame: CallFrame, of: PSObject, name: str, given: list[PSValue], text: str) -> None:
