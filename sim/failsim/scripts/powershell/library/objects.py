@@ -141,8 +141,7 @@ def _begin_where(shell: PSState, stage: PipelineStage) -> None:
         operands.append(named["value"])
 
     if not operands:
-        text = "Where-Object requires a script block or a property name."
-        raise missing_parameter(text)
+        raise missing_parameter("Where-Object requires a script block or a property name.")
     if len(operands) != (2 if test else 1) or (test and isinstance(operands[0], ScriptBlock)):
         raise unsupported_error("Where-Object", " with these arguments")
     if test.endswith("match"):
