@@ -57,15 +57,11 @@ def list_assigned(text: str) -> list[str]:
 def parse_integer(text: str) -> int | None:
     """Parse a decimal, hexadecimal (0x) or octal (leading 0) number; return None if it is invalid."""
     digits = text.strip()
-    sign = -1 if digits.startswith("-") else 1
     if not re.fullmatch(r"[+-]?(?:0[xX][0-9a-fA-F]+|[0-9]+)", digits):  # Python would also accept `2026_01`
         return None
-    digits = digits.lstrip("+-")
-    base = 16 if digits.lower().startswith("0x") else 10
-    if re.fullmatch("0[0-9]+", digits):
-        base = 8
+    base = 8 if re.match("[+-]?0[0-9]", digits) else 0  # with base 0, Python recognizes the other two
     try:
-        return sign * int(digits, base)
+        return int(digits, base)
     except ValueError:
         return None
 

@@ -99,7 +99,7 @@ def find_bypassed(shell: BatchState, node: If, *, met: bool) -> int:
     """The sites of the changes that the other way of an `if` leads to."""
     ledger = shell.ledger
     index = ledger.index
-    other_branch = list(list_commands(node.otherwise if met else node.then))
+    other_branch = list_commands(node.otherwise if met else node.then)
     sites = sum({ledger.site(command) for command in other_branch})
     falls_through = not any(classify_site(command).kind in ("goto", "exit") for command in other_branch)
     following = index.following(node.line) if falls_through else 0

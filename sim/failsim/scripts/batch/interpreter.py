@@ -242,22 +242,22 @@ class BatchInterpreter(BatchState):
         match task:
             case ScriptFrame():
                 self._read_statement(task)
-            case CommandTask(node=node, letters=letters):
-                return self._run_node(node, letters)
+            case CommandTask():
+                return self._run_node(task.node, task.letters)
             case ChainTask():
                 self._continue_chain(task.by, task.commands, task.letters)
             case SavedStreams() | SavedShell():
                 self.restore(task)
-            case PipeTask(commands=commands, letters=letters, before=before):
-                self._run_pipe_stage(commands, letters, before)
+            case PipeTask():
+                self._run_pipe_stage(task.commands, task.letters, task.before)
             case ForEachTask():
                 loops.run_next_round(self, task)
             case ForCountTask():
                 self._run_next_count(task)
-            case ForOutputTask(loop=loop, letters=letters, before=before, status=status):
-                text, self.status = self.take_text(), status
-                self.restore(before)
-                loops.loop_over_text(self, loop, text, letters)
+            case ForOutputTask():
+                text, self.status = self.take_text(), task.status
+                self.restore(task.before)
+                loops.loop_over_text(self, task.loop, text, task.letters)
             case ResultTask():
                 return self._apply_result(task, self.answer or Answer())
         return None
@@ -477,8 +477,8 @@ class BatchInterpreter(BatchState):
             return replace(location, file=location.file or self.inner_file)
 
         match request:
-            case Note(entry=entry) as note:
-                return replace(note, entry=replace(entry, location=named(entry.location)))
+            case Note(entry=entry):
+                return replace(request, entry=replace(entry, location=named(entry.location)))
             case Execute():
                 return replace(request, location=named(request.location or Location(machine.reached)))
             case Skipped():

@@ -141,8 +141,7 @@ def _start_line_loop(shell: BatchState, loop: For, letters: LoopVariables, over:
 def loop_over_text(shell: BatchState, loop: For, text: str, letters: LoopVariables) -> None:
     """Loop over the lines of a text."""
     marks = "".join(UNKNOWN.findall(text))
-    parts = list(_list_line_rounds(shell, loop, text))
-    _run_rounds(shell, loop, parts, marks, letters)
+    _run_rounds(shell, loop, list(_list_line_rounds(shell, loop, text)), marks, letters)
 
 
 def _list_line_rounds(shell: BatchState, loop: For, text: str) -> Iterator[Rounds | None]:

@@ -316,7 +316,7 @@ def _text_from(text: str, words: list[Word], at: int) -> str:
 def _strip_quotes(text: str) -> str:
     """Strip the quotes around a command that is passed to another shell: `"reg add ..."`."""
     text = text.strip()
-    return text[1:].rpartition('"')[0] if text.startswith('"') and text.endswith('"') and len(text) > 1 else text
+    return text[1:-1] if text.startswith('"') and text.endswith('"') and len(text) > 1 else text
 
 
 def _cmd(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:

@@ -511,8 +511,7 @@ class BatchState:
 
     def set_unknown_status(self, mark: str, lowest_failure: int = 1, choices: int = 0) -> None:
         """Make the last command's exit code unknown."""
-        source = ExitCode(*self.command, lowest_failure, choices)
-        self.restore_status(mark, source)
+        self.restore_status(mark, ExitCode(*self.command, lowest_failure, choices))
 
     def restore_status(self, mark: str, source: ExitCode | None = None) -> None:
         """Make an unknown value the error level."""
@@ -849,14 +848,14 @@ _NAME = re.compile(r"[a-z_][\w.()-]*")
 def _remaining_commands(task: BatchTask) -> tuple[Node, ...]:
     """The commands that a task would still run."""
     match task:
-        case CommandTask(node=node):
-            return (node,)
-        case ChainTask(commands=commands) | PipeTask(commands=commands):
-            return commands
+        case CommandTask():
+            return (task.node,)
+        case ChainTask() | PipeTask():
+            return task.commands
         case ForEachTask(rounds=()):
             return ()
-        case ForEachTask(loop=loop) | ForCountTask(loop=loop) | ForOutputTask(loop=loop):
-            return (loop.body,)
+        case ForEachTask() | ForCountTask() | ForOutputTask():
+            return (task.loop.body,)
     return ()
 
 
