@@ -33,6 +33,7 @@ from failsim.json_types import Frozen
 from failsim.scenario.script_protocol import ShellRequest
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
+from failsim.scripts.powershell.runtime.instructions import Op
 from failsim.scripts.powershell.runtime.unwinding import Block, JumpBlock, LoopBlock, SavedVariable
 from failsim.scripts.powershell.runtime.values import Date, Hashtable, Nothing, PSValue, ScriptBlock, TimeSpan, Unknown
 from failsim.syntax.powershell.nodes import Redirection
@@ -331,6 +332,11 @@ class CallFrame:
     @property
     def source(self) -> Compiler:
         return self.code.source
+
+    @property
+    def step(self) -> Op:
+        """The running instruction."""
+        return self.code.steps[self.at - 1]
 
     @property
     def offset(self) -> int:

@@ -271,7 +271,7 @@ class PSState:
 
     def call_path(self) -> list[int]:
         """The next instruction of each open call."""
-        return [frame.at for frame in self.frames if type(frame) is CallFrame]
+        return [frame.at for frame in self.open_calls()]
 
     # --- the loop
 
@@ -298,7 +298,7 @@ class PSState:
         frame = self.innermost(CallFrame, PipelineFrame)
         if type(frame) is PipelineFrame:
             return " | ".join(stage.text for stage in frame.stages if stage.call is not None)
-        step = frame.code.steps[frame.at - 1] if type(frame) is CallFrame else None
+        step = frame.step if type(frame) is CallFrame else None
         return step.text if type(step) is MethodOp else ""
 
     def innermost(self, *kinds: type) -> Any:
@@ -763,7 +763,7 @@ class PSState:
         """Return why unwinding skips statements. The cause is known unless an error is involved."""
         keyword, where = signal.keyword, self.location()
         if isinstance(signal, ErrorSignal):
-            reached = max((self._line_of(frame) for frame in self.frames if type(frame) is CallFrame), default=1)
+            reached = max(map(self._line_of, self.open_calls()), default=1)
             origin = ErrorOrigin(
                 where,
                 reached,

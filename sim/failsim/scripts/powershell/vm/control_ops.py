@@ -348,7 +348,7 @@ def _leave_round(shell: PSState, frame: CallFrame, op: ops.LoopJumpOp) -> None:
 def _return(shell: PSState, signal: ReturnSignal) -> None:
     """Run `return`. In a trap, it also leaves the code that has the trap."""
     caller = shell.frames[-2] if len(shell.frames) > 1 else None
-    if type(caller) is CallFrame and caller.at and type(caller.code.steps[caller.at - 1]) is ops.TrapOp:
+    if type(caller) is CallFrame and caller.at and type(caller.step) is ops.TrapOp:
         shell.frames.insert(-1, Continuation(_return, (signal,)))
     shell.leave(signal)
 
@@ -366,12 +366,11 @@ def _exit(shell: PSState, frame: CallFrame, _op: ops.ExitOp) -> None:
 
 def _find_handled_error(shell: PSState) -> PSObject | None:
     """Return the error of the innermost handler, even if a `switch` or a pipeline in it has replaced `$_`."""
-    for frame in reversed(shell.frames):
-        if type(frame) is CallFrame:
-            saved = (block.value for block in reversed(frame.open) if isinstance(block, SavedVariable))
-            for value in (frame.scope.variables.get("_"), *saved):
-                if values.has_type_suffix(value, "ErrorRecord"):
-                    return value
+    for frame in reversed(shell.open_calls()):
+        saved = (block.value for block in reversed(frame.open) if isinstance(block, SavedVariable))
+        for value in (frame.scope.variables.get("_"), *saved):
+            if values.has_type_suffix(value, "ErrorRecord"):
+                return value
     return None
 
 

@@ -170,7 +170,7 @@ class PowerShellVM(PSState):
         self.prove()
         location = request.location or self.location()
         # A statement whose error starts a trap is not a caller of that trap.
-        frames = [frame for frame in self._call_frames() if type(frame.code.steps[frame.at - 1]) is not TrapOp]
+        frames = [frame for frame in self._call_frames() if type(frame.step) is not TrapOp]
         if isinstance(request, Execute):
             callers = (frame for frame in self._call_frames() if not frame.source.called)
             if location.file and (caller := next(callers, None)) is not None:
@@ -313,7 +313,7 @@ class PowerShellVM(PSState):
     def _get_assignment_text(self) -> str:
         """Return the text of the current assignment to a property or element, or ""."""
         frame = self.frames[-1] if self.frames else None
-        if type(frame) is not CallFrame or type(frame.code.steps[frame.at - 1]) not in (SetMemberOp, SetIndexOp):
+        if type(frame) is not CallFrame or type(frame.step) not in (SetMemberOp, SetIndexOp):
             return ""
         return side_effects.assignment_text(frame)
 

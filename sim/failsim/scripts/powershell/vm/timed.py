@@ -38,7 +38,7 @@ from failsim.syntax.powershell import nodes as ast
 
 def _depth(shell: PSState) -> int:
     """Return the current nesting depth. Each call adds one, and so does each capture of output, such as `$(...)`."""
-    return sum(len(frame.outs) for frame in shell.frames if type(frame) is CallFrame)
+    return sum(len(frame.outs) for frame in shell.open_calls())
 
 
 def mark_statement(shell: PSState) -> None:
@@ -69,8 +69,8 @@ def follow(shell: PSState, frame: CallFrame, step: ops.Op, *, begins: bool) -> N
         shell.timed_depth -= 1  # the statement that collects this output is timed too
     elif (receiver := _find_receiver(frame, step)) is not None:
         # A timed value is stored in an object, so each variable that holds the object is timed.
-        for scope in (call.scope for call in shell.frames if type(call) is CallFrame):
-            shell.timed_variables |= {name for name, value in scope.variables.items() if _holds(value, receiver)}
+        for call in shell.open_calls():
+            shell.timed_variables |= {name for name, value in call.scope.variables.items() if _holds(value, receiver)}
     elif begins or (type(step) is ops.RunOp and _is_message(frame)):
         shell.timed_depth = 0  # the timed statement has ended, or only passes the time to a command such as a logger
 
@@ -148,7 +148,7 @@ def decide(shell: PSState, frame: CallFrame, branch: SkippedBranch, after: int, 
     """
     if not shell.timed_depth:
         return holds
-    if type(frame.code.steps[frame.at - 1]) is ops.IfOp and shell.timed_depth >= _depth(shell):
+    if type(frame.step) is ops.IfOp and shell.timed_depth >= _depth(shell):
         shell.timed_depth = 0  # an `elseif` is a test of its own
 
     poll = _find_poll(frame)

@@ -722,9 +722,9 @@ def _run_for_candidates(
 
 def merge_possible_values(shell: PSState, made: list[PSValue], unknown: Unknown) -> PSValue:
     """Return the common value of `made`, or an Unknown with them as candidates if they differ."""
-    if any(type(value) is Unknown for value in made):
+    if first_unknown(made):
         return Unknown(unknown.why)
-    are_scalars = all(value is None or isinstance(value, str | int | float) for value in made)
+    are_scalars = all(isinstance(value, str | int | float | None) for value in made)
     if are_scalars and all(type(value) is type(made[0]) and value == made[0] for value in made):
         shell.report_missing_using(unknown)
         return made[0]
