@@ -379,8 +379,8 @@ class Emitter:
                 self.apply(node.at, ops.PopOp(), node)
                 if _resets_status(node):
                     self.emit(node.at, ops.SetSucceededOp())
-            case ast.If(at, branches, otherwise):
-                self._if(at, branches, otherwise)
+            case ast.If():
+                self._if(node)
             case ast.While():
                 self._for(node, (), (node.condition,), ())
             case ast.For():
@@ -598,9 +598,10 @@ class Emitter:
         if any(isinstance(part, ast.Command) for part in node.walk()):
             self.emit(node.at, ops.SetSucceededOp())
 
-    def _if(self, at: int, clauses: Sequence[tuple[Node, Nodes]], otherwise: Nodes | None) -> None:
+    def _if(self, node: ast.If) -> None:
+        clauses, otherwise = node.branches, node.otherwise or ()
         end = self.new_label()
-        remaining = (*(node for condition, body in clauses for node in (condition, *body)), *(otherwise or []))
+        remaining = (*(part for condition, body in clauses for part in (condition, *body)), *otherwise)
         for condition, body in clauses:
             next_clause = self.new_label()
             self._condition(condition)
@@ -610,9 +611,9 @@ class Emitter:
             remaining = remaining[1 + len(body) :]
             self.emit(condition.at, ops.IfOp(next_clause, end, branch))
             self.statements(body)
-            self._skip_other_branches(at, end, condition.at)
+            self._skip_other_branches(node.at, end, condition.at)
             self.bind(next_clause)
-        self.statements(otherwise or ())
+        self.statements(otherwise)
         self.bind(end)
 
     def _skip_other_branches(self, at: int, end: _JumpLabel, condition_at: int) -> None:
@@ -843,9 +844,9 @@ class Emitter:
                     else:
                         self.apply(node.at, ops.BinaryOp(operator), right)
             case ast.Cast():
-                self._cast(node.at, node.type_name, node.operand)
+                self._cast(node)
             case ast.Increment():
-                self._increment(node.at, node.target, node.by, node.postfix)
+                self._increment(node)
 
     def _call_text(self, node: Node) -> str:
         """Return the source text of a method call, from its receiver to the end of the line."""
@@ -871,24 +872,24 @@ class Emitter:
         self.apply(node.at, ops.LogicalOp(is_or), right)
         self.bind(end)
 
-    def _cast(self, at: int, name: str, operand: Node) -> None:
-        if name.lower() == "ref" and isinstance(operand, ast.Variable):
-            self.emit(at, ops.ReferenceOp(operand.name))
+    def _cast(self, node: ast.Cast) -> None:
+        if node.type_name.lower() == "ref" and isinstance(node.operand, ast.Variable):
+            self.emit(node.at, ops.ReferenceOp(node.operand.name))
             return
-        self.value(operand)
-        if name[0] != "[":  # an attribute matters only in an assignment
-            self.emit(at, ops.CastOp(name))
+        self.value(node.operand)
+        if node.type_name[0] != "[":  # an attribute matters only in an assignment
+            self.emit(node.at, ops.CastOp(node.type_name))
 
-    def _increment(self, at: int, target: Node, by: int, postfix: bool) -> None:
+    def _increment(self, node: ast.Increment) -> None:
         """Compile `$x++` or `--$x`."""
-        kept = self._begin_update(target)
-        self.emit(at, ops.RequireNumberOp())
-        if postfix:
-            self.emit(at, ops.CopyOp(), ops.SinkOp(kept + 1))
-        self.emit(at, ops.PushOp(by), ops.BinaryOp("+"))
-        self._end_update(at, target)
-        if postfix:
-            self.emit(at, ops.PopOp())
+        kept = self._begin_update(node.target)
+        self.emit(node.at, ops.RequireNumberOp())
+        if node.postfix:
+            self.emit(node.at, ops.CopyOp(), ops.SinkOp(kept + 1))
+        self.emit(node.at, ops.PushOp(node.by), ops.BinaryOp("+"))
+        self._end_update(node.at, node.target)
+        if node.postfix:
+            self.emit(node.at, ops.PopOp())
 
     def _choice(self, node: ast.Ternary | ast.Coalesce) -> None:
         at, otherwise, end = node.at, self.new_label(), self.new_label()
