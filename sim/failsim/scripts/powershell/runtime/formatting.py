@@ -71,7 +71,7 @@ def _format_timespan(value: TimeSpan, form: str) -> str:
     return written.replace("\\", "")
 
 
-def format_number(value: int | float | Decimal, form: str) -> str:
+def format_number(value: values.Number, form: str) -> str:
     """Apply a .NET numeric format: `N0`, `D4`, `X8`, `0.00`, `#,##0`."""
     standard = re.fullmatch(r"([A-Za-z])(\d{0,2})", form)
     if standard is None:
@@ -85,12 +85,10 @@ def format_number(value: int | float | Decimal, form: str) -> str:
             return f"{value:,.{decimals}f}"
         case "F":
             return f"{value:.{decimals}f}"
-        case "D" | "X" if not isinstance(value, int):
-            raise _format_error("Format specifier was invalid.")
-        case "D":
-            return f"{_sign(value)}{abs(int(value)):0{width}}"
-        case "X":
-            unsigned = int(value) % (2**32 if -(2**31) <= value < 2**32 else 2**64)
+        case "D" if isinstance(value, int):
+            return f"{_sign(value)}{abs(value):0{width}}"
+        case "X" if isinstance(value, int):
+            unsigned = value % (2**32 if -(2**31) <= value < 2**32 else 2**64)
             return f"{unsigned:0{width}{letter}}"
         case "P":
             return f"{value * 100:,.{decimals}f}%"
@@ -108,7 +106,7 @@ def _sign(value: values.Number) -> str:
     return "-" if value < 0 else ""
 
 
-def _format_custom(value: int | float | Decimal, form: str) -> str:
+def _format_custom(value: values.Number, form: str) -> str:
     """Apply a custom numeric format such as `0.00`, `#,##0` or `000`, keeping any literal text around it."""
     if re.search("[;%]|[0#][Ee]", form):
         raise values.not_modelled_error(f"the number format {form}")

@@ -60,9 +60,8 @@ def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
         return format_string(to_ps_string(left), as_list(right))
     if operator in ("band", "bor", "bxor"):
         return _apply_bitwise(operator, left, right)
-    if operator in ("and", "or", "xor"):
-        one, other = truth(left), truth(right)
-        return {"and": one and other, "or": one or other, "xor": one != other}[operator]
+    if operator == "xor":  # `-and` and `-or` have their own instructions, because they short-circuit
+        return truth(left) != truth(right)
     if operator in ("shl", "shr"):
         if type(as_number(left)) is not int:
             raise not_modelled_error(f"-{operator} on a value of type [{values.type_name(left)}]")
@@ -443,7 +442,7 @@ def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
         return str(left) == other if cased else left.lower() == other.lower()
     if isinstance(left, bool | values.Switch):
         return truth(left) == truth(right)
-    if isinstance(left, int | float | Decimal):
+    if isinstance(left, values.Number):
         try:
             return left == as_number(right)
         except ScriptError:

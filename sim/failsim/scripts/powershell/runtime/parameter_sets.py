@@ -28,8 +28,7 @@ def find_possible_sets(code: Code, given: Collection[str]) -> list[str]:
 
 
 def find_missing_mandatory(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
-    mandatory = (parameter for parameter in code.parameters if is_mandatory(parameter, name))
-    return [parameter for parameter in mandatory if parameter.key not in given]
+    return [parameter for parameter in code.parameters if is_mandatory(parameter, name) and parameter.key not in given]
 
 
 def select_parameter_set(code: Code, given: Collection[str], piped: Collection[str] = ()) -> str | None:

@@ -60,7 +60,6 @@ def get_static_property(of: TypeLiteral, name: str) -> PSValue:
         ("string", "empty"): "",
         ("math", "pi"): math.pi,
         ("math", "e"): math.e,
-        ("environment", "newline"): "\r\n",
         ("double", "nan"): math.nan,
         ("intptr", "size"): 8,
         ("io.path", "directoryseparatorchar"): "\\",
@@ -87,8 +86,7 @@ def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSVa
     if method is not None:
         try:
             result = builtin_methods.apply_method(method, name, given)
-            assumed = values.find_assumed(given)
-            return values.mark_assumed(result, assumed) if assumed else result
+            return values.mark_like(values.find_assumed(given), result)
         except ScriptError as error:
             # An unsupported overload of a harmless method has an unknown result, unless it could run a script block.
             has_block = any(isinstance(argument, values.ScriptBlock) for argument in given)
@@ -268,6 +266,11 @@ def _round(value: PSValue, digits: PSValue = 0) -> float:
     return float(round(number, places) if isinstance(number, Decimal) else round(float(number), places))
 
 
+def _list_params(given: tuple[PSValue, ...]) -> list[PSValue]:
+    """Return the elements of a `params` array, which a script may pass as one array or as separate arguments."""
+    return values.as_list(given[0]) if len(given) == 1 else list(given)
+
+
 def _in_base(value: PSValue, base: int = 10) -> str:
     if base == 10:
         return to_ps_string(value)
@@ -289,12 +292,8 @@ _STATIC: dict[tuple[str, str], Callable[..., PSValue]] = {
     ("math", "sqrt"): lambda value: math.sqrt(to_number(value)),
     ("string", "isnullorempty"): lambda text: not to_ps_string(text),
     ("string", "isnullorwhitespace"): lambda text: not to_ps_string(text).strip(),
-    ("string", "join"): lambda by, *items: to_ps_string(by).join(
-        to_ps_string(item) for item in (items[0] if len(items) == 1 and isinstance(items[0], list) else items)
-    ),
-    ("string", "format"): lambda template, *given: format_string(
-        to_ps_string(template), list(given[0]) if len(given) == 1 and isinstance(given[0], list) else list(given)
-    ),
+    ("string", "join"): lambda by, *items: to_ps_string(by).join(map(to_ps_string, _list_params(items))),
+    ("string", "format"): lambda template, *given: format_string(to_ps_string(template), _list_params(given)),
     ("string", "concat"): lambda *items: "".join(to_ps_string(item, "") for item in items),
     ("string", "equals"): lambda one, other, *how: (
         builtin_methods.fold_case(one, how) == builtin_methods.fold_case(other, how)

@@ -490,7 +490,7 @@ def normalize_hash_key(key: object) -> object:
     """Normalize a key for hashtable lookup."""
     if isinstance(key, str):
         return ("char", str(key)) if isinstance(key, Char) else key.lower()
-    if isinstance(key, bool | int | float | Decimal) or key is None:
+    if isinstance(key, Number | None):
         return type(key).__name__, key
     return "object", id(key)
 
@@ -608,10 +608,8 @@ def to_ps_string(value: PSValue, joint: str = " ") -> str:
     match value:
         case None | Nothing():
             return ""
-        case str():
+        case str() | bool():
             return str(value)
-        case bool():
-            return "True" if value else "False"
         case int():
             return str(int(value))
         case float():
@@ -840,10 +838,8 @@ _USUAL_FORMS = {
 
 def _to_typed_array(name: str, value: PSValue) -> PSValue:
     inner = name[:-2]
-    if is_instance(value, name):  # no conversion, so no copy
+    if value is None or is_instance(value, name):  # no conversion, so no copy
         return value
-    if value is None:
-        return None
     items = as_list(value)
     if isinstance(value, str) and inner.lower() == "char":
         items = [Char(char) for char in value]
@@ -1052,7 +1048,7 @@ def is_instance(value: PSValue, name: str) -> bool:
     if is_interface or full == "system.enum" or isinstance(value, Queue):
         raise not_modelled_error(f"a test of [{type_name(value)}] against the type [{name}]")
     if full == "system.valuetype":
-        return isinstance(value, bool | int | float | Decimal | Char)
+        return isinstance(value, Number | Char)
     if full == "system.exception":
         return has_type_suffix(value, "Exception")
     if full.endswith("exception") and is_unknown_exception(value):
