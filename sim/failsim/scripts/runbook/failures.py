@@ -154,20 +154,29 @@ class Tally:
         early = [each for each in asked if each.kind in LATE_EVENTS and each.occurrence <= 0]
         initial = [each for each in asked if each.kind is QuestionKind.INITIAL]
         yield from self._find_failures([each for each in asked if each not in early + initial], asked)
-        yield from self._find_initial_states(initial)
+        yield from self._find_branches(initial)
         # A role's event before the first change is only for `removals`. The initial states stand for it here.
         # A node's event comes last, so that it does not hide a more harmful way to the same write.
         yield from self._find_failures([each for each in early if each.kind in NODE_EVENTS], asked)
-        yield from self._find_harmful_branches([each for each in asked if each.kind in NODE_EVENTS])
+        yield from self._find_branches([each for each in asked if each.kind in NODE_EVENTS])
 
-    def _find_harmful_branches(self, questions: list[Question]) -> Iterator[tuple[CheckedCase, Question]]:
-        """Yield each node state whose branch only stops or moves something, and so loses a later write."""
+    def _find_branches(self, questions: list[Question]) -> Iterator[tuple[CheckedCase, Question]]:
+        """Yield each initial state or node event for which the script has a branch that matters."""
         for trial in questions:
+            # A batch file's branch may write through a subroutine that runs anyway. Then only its start is unreached.
             if not (idle := self._list_idle()):
                 return
             base = next(case for case in self.tried if trial in case.questions)
             case = self._evaluate({**base.answers, trial.name: FAILS}, False)
-            if any(_reaches(case, entry) for entry in idle) and _list_lost(case) - _list_lost(base):
+            lost = _list_lost(case) - _list_lost(base)
+            if trial.kind in NODE_EVENTS:  # its branch only stops or moves something, and so loses a later write
+                matters = bool(lost) and any(_reaches(case, entry) for entry in idle)
+            elif lost:
+                # A write that runs whatever the state relies on the cluster file, in which the resource is online.
+                matters = not lost <= {action for other in self.tried for action in other.actions}
+            else:
+                matters = any(_reaches(case, write) for write in filter(may_write_registry, idle))
+            if matters:
                 yield base, trial
 
     def _list_idle(self) -> list[Entry]:
@@ -201,22 +210,6 @@ class Tally:
             reached = {write for write in writes if _reaches(case, write) or write.why in entered}
             if reached or _asks_more(case, known):
                 writes -= reached
-                yield base, trial
-
-    def _find_initial_states(self, questions: list[Question]) -> Iterator[tuple[CheckedCase, Question]]:
-        """Yield each initial state that the script has a branch for, if it writes there."""
-        for trial in questions:
-            # A batch file's branch may write through a subroutine that runs anyway. Then only its start is unreached.
-            if not (idle := self._list_idle()):
-                return
-            base = next(case for case in self.tried if trial in case.questions)
-            case = self._evaluate({**base.answers, trial.name: FAILS}, False)
-            if lost := _list_lost(case) - _list_lost(base):
-                # A write that runs whatever the state relies on the cluster file, in which the resource is online.
-                has_branch = not lost <= {action for other in self.tried for action in other.actions}
-            else:
-                has_branch = any(_reaches(case, write) for write in filter(may_write_registry, idle))
-            if has_branch:
                 yield base, trial
 
     def is_needless(self, trial: Question | None) -> bool:
