@@ -10,7 +10,9 @@ Filled:   `replaced`, `writes` and `undone` hold ids of writes and come from the
           (`failsim.history.ledger`), never from the engine, which cannot see who wrote what.
 """
 
+from collections.abc import Iterable
 from enum import StrEnum
+from itertools import takewhile
 from pathlib import PureWindowsPath
 from typing import Any, Literal
 
@@ -753,3 +755,8 @@ AnyEvent = (
     | End
 )
 """Every kind of event."""
+
+
+def list_before_fault(history: Iterable[Event]) -> list[Event]:
+    """The events up to the first fault, such as the failover after a procedure."""
+    return list(takewhile(lambda event: not isinstance(event, Fault), history))

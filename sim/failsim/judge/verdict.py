@@ -102,10 +102,11 @@ class WriteVerdict:
     def __repr__(self) -> str:
         label = "" if self.label is None else f" {self.label!r}"
         name = self.key if self.value is None else self.value or "(default)"
-        return f"<write {self.id}{label}: {name} {self._outcome}>"
+        return f"<write {self.id}{label}: {name} {self.outcome}>"
 
     @property
-    def _outcome(self) -> str:
+    def outcome(self) -> str:
+        """The fate with its cause, such as `lost (offline-edit)`."""
         return f"{self.fate} ({self.cause})" if self.cause else f"{self.fate}"
 
     @property
@@ -208,7 +209,7 @@ class WriteGroup:
         self._writes = tuple(writes)
 
     def __repr__(self) -> str:
-        fates = dict.fromkeys(write._outcome for write in self)
+        fates = dict.fromkeys(write.outcome for write in self)
         return f"<{self.label}: {' and '.join(fates)}>"
 
     def __iter__(self) -> Iterator[WriteVerdict]:
@@ -514,7 +515,7 @@ class Verdict:
         if all(monitor.commands[record.event.command].label for record in monitor.records.values()):
             return ()  # spares a sweep the cost of explaining each write
         lost = (write for write in self.told if write.label is None and not write.survives)
-        fates = {f"a change by {self.name_source(write.id)} is {write._outcome}": write.fate for write in lost}
+        fates = {f"a change by {self.name_source(write.id)} is {write.outcome}": write.fate for write in lost}
         return tuple(with_arguments(line, fate=fate) for line, fate in fates.items())
 
     expected_failure = ""

@@ -3,7 +3,6 @@
 import os
 import re
 from collections.abc import Iterable, Iterator
-from itertools import takewhile
 from pathlib import PurePath
 from typing import NamedTuple
 
@@ -200,7 +199,7 @@ def _find_left_offline(verdict: Verdict) -> Iterator[tuple[Location | None, str]
 
 
 def _are_online_until_fault(verdict: Verdict, resources: list[str]) -> bool:
-    before = list(takewhile(lambda event: not isinstance(event, events.Fault), verdict.history))
+    before = events.list_before_fault(verdict.history)
     states = {event.resource: event.state for event in before if isinstance(event, events.ResourceState)}
     return len(before) < len(verdict.history) and all(states.get(name, ONLINE) == ONLINE for name in resources)
 

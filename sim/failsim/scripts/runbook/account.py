@@ -163,7 +163,7 @@ def _runs_in_catch(case: CheckedCase, entry: Entry) -> bool:
     if get_kind(entry.why) != "branch-not-taken.catch":
         return False
     block = replace(get_argument(entry.why, "where").statement, script=entry.location.script)
-    is_entered = any(at == block for at, _ in case.run.monitor.facts.handlers)
+    is_entered = any(at == block for at, _ in case.facts.handlers)
     return is_entered and all(other.command != entry.command for other in case.idle_entries)
 
 

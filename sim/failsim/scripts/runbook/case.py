@@ -15,6 +15,7 @@ from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entry, Locat
 from failsim.history.events import ResourceState, Write
 from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question, QuestionKind
+from failsim.history.run_facts import RunFacts
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import Fact, get_failure_subject
@@ -146,15 +147,18 @@ class CheckedCase:
         return any(question.is_trial and question.name in self.answers for question in self.questions)
 
     @property
+    def facts(self) -> RunFacts:
+        return self.run.monitor.facts
+
+    @property
     def stopped(self) -> bool:
         """Whether the script stops with an error of its own."""
-        return self.run.monitor.facts.stopped
+        return self.facts.stopped
 
     def reports_failure(self, other: "CheckedCase") -> bool:
         """Whether the script stops with an error, or has an exit code, error or warning that `other` lacks."""
-        own, usual = self.run.monitor.facts, other.run.monitor.facts
-        has_report = any(mark == REPORTED for _, mark in own.handlers - usual.handlers)
-        return own.stopped or has_report or own.exit_code not in (0, usual.exit_code)
+        has_report = any(mark == REPORTED for _, mark in self.facts.handlers - other.facts.handlers)
+        return self.stopped or has_report or self.facts.exit_code not in (0, other.facts.exit_code)
 
     @cached_property
     def progress(self) -> Progress:
@@ -215,8 +219,7 @@ class CheckedCase:
             # would make this case count as one in which the write succeeds, and hide that it fails in the others.
             is_unfinished = self.stopped and write.fate is not Fate.KEPT
             if fails or not is_unfinished:
-                outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
-                yield action, ActionResult(fails, outcome, write.command, write.fate)
+                yield action, ActionResult(fails, write.outcome, write.command, write.fate)
         for failure in verdict.failed:
             if failure.write is None and failure.key in self.failure_by_subject:
                 text = find_command([verdict], failure.location) if failure.subject is Subject.SETTINGS else ""

@@ -110,11 +110,10 @@ class Tally:
         """Whether the routine of `--fix` reports its failure, the script fails, and only usual writes are lost."""
         lines = {line + 1 for script in case.scenario.scripts for line in find_inserted_lines(script.text)}
         failed = {each.name for each in case.questions if each.location.main_line in lines} & case.forced_errors
-        facts = case.run.monitor.facts
-        if not (failed and (facts.stopped or facts.exit_code)):
+        if not (failed and (case.stopped or case.facts.exit_code)):
             return False
         control = self._evaluate({name: answer for name, answer in case.answers.items() if name not in failed}, False)
-        is_reported = any(mark == REPORTED for _, mark in facts.handlers - control.run.monitor.facts.handlers)
+        is_reported = any(mark == REPORTED for _, mark in case.facts.handlers - control.facts.handlers)
         return is_reported and _list_lost(case) <= {to_action(control.verdict, each) for each in control.verdict.writes}
 
     @cached_property
@@ -249,7 +248,7 @@ def _list_overwrites(case: CheckedCase) -> dict[Action, list[Action]]:
 
 
 def _enters_handler(trial: CheckedCase, control: CheckedCase) -> bool:
-    return not trial.run.monitor.facts.handlers <= control.run.monitor.facts.handlers
+    return not trial.facts.handlers <= control.facts.handlers
 
 
 def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object]) -> bool:
@@ -311,7 +310,7 @@ def _is_reported_gap(trial: CheckedCase, control: CheckedCase, command: str) -> 
     """Whether the script reports that `command` fails, and all that fails is the same write on the other nodes."""
     missing = {change for _, change in _list_writes(control) - _list_writes(trial)}
     failing = {action.change for action in trial.actions if trial.fails(action)}
-    messages = trial.run.monitor.facts.messages - control.run.monitor.facts.messages - {command}
+    messages = trial.facts.messages - control.facts.messages - {command}
     is_reported = messages or trial.reports_failure(control)
     return bool(is_reported and failing) and failing <= missing and _list_writes(trial) < _list_writes(control)
 

@@ -45,8 +45,7 @@ def _losses(verdict: Verdict) -> str:
     outcomes: dict[str, list[WriteVerdict]] = {}
     for write in verdict.writes:
         if write.fails and not write.fate.survives:  # a superseded change fails only if the later one hides its loss
-            outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
-            outcomes.setdefault(outcome, []).append(write)
+            outcomes.setdefault(write.outcome, []).append(write)
 
     parts = []
     for outcome, writes in outcomes.items():

@@ -11,7 +11,7 @@ result shows an assignment with which it does write.
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import dropwhile, takewhile
+from itertools import dropwhile
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.state import ClusterState, initial_cluster, with_group
@@ -162,7 +162,7 @@ def _list_changed_resources(verdict: Verdict) -> Iterable[str]:
     yield from list_written_resources(verdict)
     # Only the events from the first change up to the failover belong to the procedure.
     since = dropwhile(lambda event: not (isinstance(event, events.Command) and event.is_change), verdict.history)
-    during = takewhile(lambda event: not isinstance(event, events.Fault), since)
+    during = events.list_before_fault(since)
     yield from (event.resource for event in during if isinstance(event, events.ResourceState))
 
 

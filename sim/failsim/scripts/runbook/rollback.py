@@ -362,7 +362,7 @@ def list_unfinished_work(cases: Sequence[CheckedCase]) -> tuple[UnfinishedWork, 
     found: dict[Location, UnfinishedWork] = {}
     normal = [case for case in cases if not case.stopped]
     excused = (case for case in cases if case.stopped and not case.failure_by_subject)
-    for case in sorted(excused, key=lambda case: bool(case.run.monitor.facts.exit_code)):
+    for case in sorted(excused, key=lambda case: bool(case.facts.exit_code)):
         for work in _list_work(case):
             if not work.excused or (location := work.excused[0].site.location) in found:
                 continue
@@ -371,7 +371,7 @@ def list_unfinished_work(cases: Sequence[CheckedCase]) -> tuple[UnfinishedWork, 
             text = f"{start} with this value changed only on {nodes}."
             if not nodes:
                 text = f"{start} after this rollback. The nodes then differ, unless it restores the original data."
-            if is_warning := not case.run.monitor.facts.exit_code:
+            if is_warning := not case.facts.exit_code:
                 text += " Its exit code still reports success."
             found[location] = UnfinishedWork(location, text, is_warning)
     return tuple(found.values())

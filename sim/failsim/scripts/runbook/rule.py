@@ -9,7 +9,6 @@ INCONCLUSIVE:  anything else.
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from itertools import takewhile
 
 from msgspec.structs import replace
 
@@ -21,7 +20,7 @@ from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult, make_token
 from failsim.history.account import Entry, Statement
-from failsim.history.events import Fault, NodeState, Power
+from failsim.history.events import NodeState, Power, list_before_fault
 from failsim.history.notes import (
     ScenarioNote,
     make_assumption,
@@ -269,7 +268,7 @@ class Decision:
 
         A loss that needs an assumed failure does not count, because another timing may lose the change without one.
         """
-        is_open = any(case.run.monitor.facts.has_open_timing and case.writes for case in self.cases)
+        is_open = any(case.facts.has_open_timing and case.writes for case in self.cases)
         failing = [case for case in self.cases if case.failure_by_subject]
         needs_failure = bool(failing) and not self.certain and all(case.is_trial for case in failing)
         return is_open and self.check is None and (self.finds_no_problem or needs_failure)
@@ -312,7 +311,7 @@ def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> tuple[Sc
 def _list_deciding(decision: Decision) -> Iterator[ScenarioNote]:
     """These settings matter only if the procedure itself takes a node down. The failover after it is only a test."""
     for case in decision.shown if decision.passed else decision.shown[:1]:
-        own = list(takewhile(lambda event: not isinstance(event, Fault), case.verdict.history))
+        own = list_before_fault(case.verdict.history)
         if any(isinstance(event, Power) or (isinstance(event, NodeState) and event.state == "Down") for event in own):
             yield from find_deciding(Job(case.scenario, decision.settings.policy), [{}], skipped=("quorum.model",))
             # A loss of quorum fails a procedure, but is not part of the verdicts that `find_deciding` compares.

@@ -29,7 +29,7 @@ _DURATIONS = {
 
 def needs_timings(decision: Decision) -> bool:
     """Whether another timing may show a loss. After a wait with a limit, a mere query can lead to further changes."""
-    may_branch = any(case.run.monitor.facts.has_skipped_wait and case.outcome.not_reached for case in decision.cases)
+    may_branch = any(case.facts.has_skipped_wait and case.outcome.not_reached for case in decision.cases)
     return decision.may_be_lucky or (may_branch and decision.check is None and decision.finds_no_problem)
 
 
@@ -52,10 +52,9 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
     by_path = decision.searched.search.race_free_paths
     free: list[CheckedCase] = []
     for case in decision.cases:
-        monitor = case.run.monitor
         # Once an assumed failure has ruled out a pass, it remains to find a loss that needs none.
         is_settled = case.is_trial and not decision.finds_no_problem
-        if is_settled or not (monitor.facts.has_open_timing or monitor.facts.has_skipped_wait):
+        if is_settled or not (case.facts.has_open_timing or case.facts.has_skipped_wait):
             yield case
         elif not _can_race(case):
             if (
@@ -66,7 +65,7 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
                 yield case
                 continue
             facts = {each for each in without_holders(case.answers).items() if each[0] not in case.forced_errors}
-            path = case.run.lines, case.run.changes, frozenset(monitor.facts.handlers), frozenset(facts)
+            path = case.run.lines, case.run.changes, frozenset(case.facts.handlers), frozenset(facts)
             if path not in by_path:
                 by_path[path] = all(is_alike(case, run) for run in vary_delays(case.scenario, decision.settings.policy))
             if by_path[path]:

@@ -8,7 +8,6 @@ provably changes nothing are skipped (`slicing`).
 """
 
 from collections.abc import Collection, Iterable, Iterator
-from itertools import takewhile
 
 from msgspec.structs import replace
 
@@ -130,7 +129,7 @@ def _find_touched(scenario: Scenario, result: RunResult) -> tuple[list[str], lis
     # The first owners of those groups, the nodes written on, and the later owners up to the first fault.
     nodes = [plan.first_owner(group) for group in groups]
     nodes += (write.node for write in writes if write.node in plan.nodes)
-    before_fault = takewhile(lambda event: not isinstance(event, events.Fault), result.history)
+    before_fault = events.list_before_fault(result.history)
     nodes += (event.owner for event in before_fault if isinstance(event, events.GroupOwner) and event.group in groups)
 
     if _may_write_elsewhere(scenario, {monitor.commands[write.command].step for write in writes}):
