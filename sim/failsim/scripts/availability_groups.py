@@ -21,7 +21,6 @@ from failsim.registry import Value
 from failsim.scenario.script_protocol import ClusterView
 from failsim.scripts.sql_routes import ConnectError, Connection
 from failsim.sql_server.instance import SqlInstance
-from failsim.syntax.reason import Reason
 
 
 def find_groups(view: ClusterView, connection: Connection, name: str = "") -> list[Connection]:
@@ -36,7 +35,7 @@ def find_groups(view: ClusterView, connection: Connection, name: str = "") -> li
 
     if not connections:
         why = f"the cluster file has no availability group {show(name) if name else 'on this instance'}"
-        raise ConnectError(Reason(why, "correct the name, or set 'availability_group' under 'sql_server:'"))
+        raise ConnectError(why, "correct the name, or set 'availability_group' under 'sql_server:'")
     return connections
 
 
@@ -59,7 +58,7 @@ def fail_over(view: ClusterView, connection: Connection, name: str, text: str, *
     is_resolving = connection.node not in view.running[sql.availability_group]
     if view.owners[sql.group] == connection.node and not (is_forced and is_resolving):
         why = f"cannot fail over to {connection.node}, because it is already the primary replica"
-        raise ConnectError(Reason(why, "connect to the secondary replica that should become the primary", REJECTED))
+        raise ConnectError(why, "connect to the secondary replica that should become the primary", REJECTED)
     option = ALLOW_DATA_LOSS if is_forced else PLANNED_FAILOVER
     return Command(text, Shell.POWERSHELL, OnGroup(GroupVerb.MOVE, sql.group, connection.node, FOREVER, option))
 
@@ -72,7 +71,7 @@ def set_data_movement(
     request = OnGroup(GroupVerb[verb.upper()], sql.group, connection.node, name=database.lower())
     if request.verb is GroupVerb.RESUME and not view.running[sql.availability_group]:
         why = f"cannot resume {show(database)}, because {sql.availability_group} has no primary replica"
-        raise ConnectError(Reason(why, "fail the group over first", REJECTED))
+        raise ConnectError(why, "fail the group over first", REJECTED)
     return Command(text, Shell.POWERSHELL, request)
 
 
@@ -83,17 +82,17 @@ def set_modes(
     sql = _find_group(view, connection, name)
     if connection.node not in view.running[sql.availability_group]:
         why = f"cannot change a replica's modes on {connection.node}, because it is not the primary replica"
-        raise ConnectError(Reason(why, "connect to the primary replica or the listener", REJECTED))
+        raise ConnectError(why, "connect to the primary replica or the listener", REJECTED)
     nodes = {sql.name_at(node): node for node in view.plan.nodes}
     server = find_name(replica, nodes)
     if server is None:
-        raise ConnectError(Reason(f"the cluster file has no replica {show(replica)}", "correct the name"))
+        raise ConnectError(f"the cluster file has no replica {show(replica)}", "correct the name")
 
     node, changes = nodes[server], {}
     for typed in modes:
         mode = spell_mode(typed)
         if mode not in MODES:
-            raise ConnectError(Reason(f"the mode {show(typed)} is not supported"))
+            raise ConnectError(f"the mode {show(typed)} is not supported")
         changes[mode_property(MODES[mode], node)] = mode
 
     current = view.plan.replica_modes[sql.group][node]
@@ -101,10 +100,10 @@ def set_modes(
     is_asynchronous = "Asynchronous" in changes.values() or current is Failover.FORCED
     if is_automatic and is_asynchronous and {"Manual", "Synchronous"}.isdisjoint(changes.values()):
         why = f"{server} cannot have both asynchronous commit and automatic failover"
-        raise ConnectError(Reason(why, "change its other mode first", REJECTED))
+        raise ConnectError(why, "change its other mode first", REJECTED)
     intended = view.plan.replica_modes[sql.group] | {node: Failover.AUTOMATIC}
     if "Automatic" in changes.values() and (why := sql.check_automatic_replicas(intended)):
-        raise ConnectError(Reason(why, "make another replica manual first", REJECTED))
+        raise ConnectError(why, "make another replica manual first", REJECTED)
     values = tuple((key, Value.sz(mode)) for key, mode in changes.items())
     return Command(text, Shell.POWERSHELL, SetParameters(sql.availability_group, values))
 
@@ -114,14 +113,14 @@ def set_health(view: ClusterView, connection: Connection, name: str, text: str, 
     resource = _find_group(view, connection, name).availability_group if name else connection.instance.resource
     if name and connection.node not in view.running[resource]:
         why = f"cannot set {option} on {connection.node}, because it is not the primary replica"
-        raise ConnectError(Reason(why, "connect to the primary replica or the listener", REJECTED))
+        raise ConnectError(why, "connect to the primary replica or the listener", REJECTED)
     if option.lower().endswith("level"):
         setting, is_valid = health.LEVEL, (1 if name else 0) <= value <= 5
     else:
         setting, is_valid = health.HEALTH_CHECK, value >= health.MIN_HEALTH_CHECK
     if not is_valid:
         remedy = "use a timeout of at least 15000, or a level from 1 to 5"
-        raise ConnectError(Reason(f"{option} cannot be {value}", remedy, REJECTED))
+        raise ConnectError(f"{option} cannot be {value}", remedy, REJECTED)
     return Command(text, Shell.POWERSHELL, SetParameters(resource, ((setting, Value.dword(value)),)))
 
 
@@ -130,7 +129,7 @@ def _find_group(view: ClusterView, connection: Connection, name: str) -> SqlInst
     group, *others = find_groups(view, connection, name)
     if others:
         why = "the instance has several availability groups, and their databases are unknown"
-        raise ConnectError(Reason(why, "use a cmdlet that names the group"))
+        raise ConnectError(why, "use a cmdlet that names the group")
     if group.instance.name_at(connection.node) not in list_roles(view, group):
-        raise ConnectError(Reason(f"{connection.node} has no replica", "connect to a replica"))
+        raise ConnectError(f"{connection.node} has no replica", "connect to a replica")
     return group.instance

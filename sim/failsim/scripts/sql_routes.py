@@ -32,9 +32,11 @@ UNKNOWN_INSTANCE, UNKNOWN_COMPUTER, NOT_CONNECTED = "unknown-instance", "unknown
 
 
 class ConnectError(Exception):
-    """The instance cannot be reached or read."""
+    """The instance cannot be reached or read. It takes a complete `Reason`, or the arguments of one."""
 
-    def __init__(self, reason: Reason) -> None:
+    def __init__(self, reason: str, remedy: str = "", code: str = "") -> None:
+        if remedy or code or not isinstance(reason, Reason):
+            reason = Reason(reason, remedy, code)
         super().__init__(reason)
         self.reason = reason
 
@@ -88,7 +90,7 @@ class Connection(Frozen):
         if not parameters:
             key = as_typed(self._key(startup_parameter(0)))
             remedy = f"list {key} and its values under 'registry:' in the cluster file"
-            raise ConnectError(Reason("depends on the startup parameters, which are unknown", remedy, UNKNOWN_VALUE))
+            raise ConnectError("depends on the startup parameters, which are unknown", remedy, UNKNOWN_VALUE)
         return parameters
 
     def commands(self, edits: Iterable[SettingEdit], text: str, shell: Shell = Shell.POWERSHELL) -> list[Command]:
@@ -116,12 +118,12 @@ def find_computer(view: ClusterView, name: str, here: str) -> str:
     if node is not None and node in view.reachable[here]:
         return node
     if node is not None:
-        raise ConnectError(Reason(f"{node} is unreachable", "start that node first", NOT_CONNECTED))
+        raise ConnectError(f"{node} is unreachable", "start that node first", NOT_CONNECTED)
     if any(_is_same_host(name, network_name) for network_name in view.plan.network_names):
         why = f"{show(name)} is unreachable because its Network Name resource is not online"
-        raise ConnectError(Reason(why, "bring that resource online first", NOT_CONNECTED))
+        raise ConnectError(why, "bring that resource online first", NOT_CONNECTED)
     why = Reason.of("unknown-name.computer", name=name, shown=show(name))
-    raise ConnectError(Reason(why, CORRECT_NAME, UNKNOWN_COMPUTER))
+    raise ConnectError(why, CORRECT_NAME, UNKNOWN_COMPUTER)
 
 
 def connect_computer(view: ClusterView, computer: str, instance: str, here: str) -> Connection:
@@ -141,7 +143,7 @@ def connect_engine(view: ClusterView, server: str, here: str) -> Connection:
             f"cannot connect to {show(server)}: "
             "a clustered SQL Server instance accepts connections only through its network name"
         )
-        raise ConnectError(Reason(why, f"connect to {instance.server_name} instead", REJECTED))
+        raise ConnectError(why, f"connect to {instance.server_name} instead", REJECTED)
     return connect_running(view, instance, node)
 
 
@@ -153,7 +155,7 @@ def connect_running(view: ClusterView, instance: SqlInstance, node: str | None =
     if not running:
         why = f"cannot connect to the instance {instance.name}, because it is not running"
         step = f"start it on {node}" if instance.availability_group else f"bring {show(instance.resource)} online"
-        raise ConnectError(Reason(why, f"{step} first", NOT_CONNECTED))
+        raise ConnectError(why, f"{step} first", NOT_CONNECTED)
     return Connection(_require_id(instance), running[0], view.registries[running[0]], view.check_read)
 
 
@@ -177,7 +179,7 @@ def _find_instance(view: ClusterView, node: str, name: str, host: str) -> SqlIns
 
     others = f"; it has {', '.join(instance.name for instance in instances)}" if instances else ""
     why = f"the cluster file has no SQL Server instance {show(name) if name else f'at {show(host)}'}{others}"
-    raise ConnectError(Reason(why, suggest_instance(view), UNKNOWN_INSTANCE))
+    raise ConnectError(why, suggest_instance(view), UNKNOWN_INSTANCE)
 
 
 def suggest_instance(
@@ -194,5 +196,5 @@ def suggest_instance(
 def _require_id(instance: SqlInstance) -> SqlInstance:
     if not instance.id:
         remedy = f"describe the instance with 'sql_server:', or list {as_typed(INSTANCE_NAMES)} under 'registry:'"
-        raise ConnectError(Reason(f"the registry key of the instance {instance.name} is unknown", remedy))
+        raise ConnectError(f"the registry key of the instance {instance.name} is unknown", remedy)
     return instance

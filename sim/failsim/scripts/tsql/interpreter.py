@@ -236,14 +236,16 @@ class SqlInterpreter:
             )
         elif instances:
             names = " or ".join(f"'-- -S {instance.server_name}'" for instance in instances)
-            raise _connect_error("the cluster has several SQL Server instances", f"choose one with {names}")
+            raise sql_routes.ConnectError("the cluster has several SQL Server instances", f"choose one with {names}")
         else:
             remedy = sql_routes.suggest_instance(view, "add the instance under 'sql_server:'")
-            raise _connect_error("the cluster file has no SQL Server instance", remedy, sql_routes.UNKNOWN_INSTANCE)
+            raise sql_routes.ConnectError(
+                "the cluster file has no SQL Server instance", remedy, sql_routes.UNKNOWN_INSTANCE
+            )
 
         if self.node not in ("", connection.node):
             why = f"the connection is lost, because the instance has moved to {connection.node}"
-            raise _connect_error(why, "run the script again after the move", sql_routes.NOT_CONNECTED)
+            raise sql_routes.ConnectError(why, "run the script again after the move", sql_routes.NOT_CONNECTED)
         if not self.node:
             self.node, self.variables = connection.node, describe_server(connection)
         return connection
@@ -471,10 +473,6 @@ class SqlInterpreter:
                 )
         end = protocol.ScriptEnd(self.status, accounted=True, failed=self.failed)
         self.waiting, self.ledger = (*notes, end), SqlLedger()
-
-
-def _connect_error(why: str, remedy: str, code: str = "") -> sql_routes.ConnectError:
-    return sql_routes.ConnectError(Reason(why, remedy, code))
 
 
 def _note(step: nodes.Step, finding: Finding) -> protocol.Note:

@@ -90,10 +90,10 @@ class SqlStepRunner:
 
         if not name and not instances:
             remedy = sql_routes.suggest_instance(view, "add it under 'sql_server:'")
-            raise ConnectError(Reason("the cluster file has no SQL Server instance", remedy))
+            raise ConnectError("the cluster file has no SQL Server instance", remedy)
         if not name and len(instances) > 1:
             remedy = f"name it in this step, as in 'SQL Server ({instances[0].name})'"
-            raise ConnectError(Reason("the ticket does not say which instance this step changes", remedy))
+            raise ConnectError("the ticket does not say which instance this step changes", remedy)
 
         local = sql_routes.connect_computer(view, self.node, name or instances[0].name, self.node)
         node = self.node if local.instance.availability_group else None
@@ -114,7 +114,7 @@ def _parameter_edits(edit: ParameterEdit, connection: Connection) -> tuple[Setti
         return add_entries(connection.parameters, filter(None, (describe_removal(edit.old), edit.new)))
     if not matching:
         why = f"the cluster file has no startup parameter {show(edit.old)} on {connection.node}"
-        raise ConnectError(Reason(why, "list the instance's current startup parameters under 'registry:'"))
+        raise ConnectError(why, "list the instance's current startup parameters under 'registry:'")
 
     replaced = (edit.new if parameter in matching else parameter for parameter in current)
     return startup_parameters(current, list(filter(None, replaced)))

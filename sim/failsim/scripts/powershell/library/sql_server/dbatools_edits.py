@@ -30,7 +30,6 @@ from failsim.scripts.sql_routes import ConnectError, Connection
 from failsim.sql_server import settings, unknown_parameters
 from failsim.sql_server.settings import SETTINGS
 from failsim.syntax import lazy_re as re
-from failsim.syntax.reason import Reason
 
 Edits = Iterator[settings.SettingEdit]
 ListEdits = Callable[[Arguments, Connection], Edits]
@@ -86,7 +85,7 @@ def _find_address(connection: Connection, ip: str) -> str:
     if any(map(read_unknown, values.values())):
         return unknown_text(f"key of the address {ip.lower()}", f"address {ip}")
     remedy = rf"list the keys {settings.TCP}\IP1, IP2, ... of the instance under 'registry:' in the cluster file"
-    raise ConnectError(Reason(f"depends on the key of the IP address {show(ip)}, which is unknown", remedy))
+    raise ConnectError(f"depends on the key of the IP address {show(ip)}, which is unknown", remedy)
 
 
 def specific_addresses(given: Arguments) -> list[str]:
@@ -347,5 +346,5 @@ def disable_filestream(_: Arguments, connection: Connection) -> Edits:
 def _set_filestream(level: int, share: str, connection: Connection) -> Edits:
     if not connection.instance.is_default:
         why = "on a cluster, dbatools 2.8.3 changes FILESTREAM for the default instance instead of a named one"
-        raise ConnectError(Reason(why, "use SQL Server Configuration Manager on each node"))
+        raise ConnectError(why, "use SQL Server Configuration Manager on each node")
     return _set(filestream_level=level, filestream_share=share or connection.instance.name)

@@ -80,7 +80,7 @@ def _select(shell: PSState, stage: PipelineStage, item: PSValue) -> list[PSObjec
     has_others = not all(names.running.values()) or any(OTHER_PRODUCTS.match(name.lower()) for name in names.services)
     if has_others and not types.issubset(_MODELLED + _PER_NODE):
         why = "depends on which other services of SQL Server are clustered, which is unknown"
-        raise ConnectError(Reason(why, "add -Type Engine, Agent"))
+        raise ConnectError(why, "add -Type Engine, Agent")
 
     by_instance = "SqlInstance" in stage.arguments
     services = []
@@ -98,7 +98,7 @@ def _select(shell: PSState, stage: PipelineStage, item: PSValue) -> list[PSObjec
             known_names = {instance.name.upper() for instance in known}
             missing = [name for name in wanted if name not in known_names]
             why = f"the cluster file has no SQL Server instance {', '.join(missing)}".rstrip()
-            raise ConnectError(Reason(why, suggest_instance(view)))
+            raise ConnectError(why, suggest_instance(view))
 
         for instance in instances:
             for kind, resource in (("Engine", instance.resource), ("Agent", instance.agent)):
