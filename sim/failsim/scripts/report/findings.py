@@ -37,6 +37,9 @@ ASSUMED, OWNER, TOLERATED = "assumed", "owner", "tolerated"
 FIRST_LINE = Location(1)
 """The location of a finding that belongs to no line."""
 
+_Mistake = tuple[Location | None, str, str]
+"""The location, text and rule id of a warning."""
+
 
 class LineFinding(NamedTuple):
     """One finding. `rule` is a fate or one of the constants above. `id`: a key of `RULES`; empty for a note."""
@@ -118,7 +121,6 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
     What a disturbed run does not undo is judged for all runs together (`not-undone`), and is not listed here.
     """
     doubts = warnings.find_write_warnings(verdict.history) if verdict.doubts else {}
-    # Each mistake has a location, a text and a rule id.
     doubtful = (write for write in verdict.told if write.id in doubts)
     mistakes = [(write.location, doubts[write.id].text, doubts[write.id].id) for write in doubtful]
     mistakes += [
@@ -131,8 +133,8 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
         for command, text in verdict.unverified_copies.items():
             mistakes.append((verdict.monitor.locations.get(command), text, rule_ids.UNVERIFIED_COPY))
         mistakes += list_uneven_nodes(verdict.monitor)
-    mistakes += [(location, text, rule_ids.LEFT_OFFLINE) for location, text in _find_left_offline(verdict)]
-    mistakes += [(location, text, rule_ids.QUORUM_LOST) for location, text in _find_quorum_loss(verdict)]
+    mistakes += _find_left_offline(verdict)
+    mistakes += _find_quorum_loss(verdict)
     for note, command in verdict.monitor.facts.risky_commands.items():
         mistakes.append((verdict.monitor.locations.get(command), note.message, rule_ids.RISKY_SETTING))
 
@@ -141,7 +143,7 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
     ]
 
 
-def _find_quorum_loss(verdict: Verdict) -> Iterator[tuple[Location | None, str]]:
+def _find_quorum_loss(verdict: Verdict) -> Iterator[_Mistake]:
     """The first command that takes down a node that the cluster needs. What happens after a fault is not its doing."""
     nodes_down: list[str] = []
     blamed_command = latest_change = None
@@ -163,11 +165,11 @@ def _find_quorum_loss(verdict: Verdict) -> Iterator[tuple[Location | None, str]]
         if blamed_command is not None and nodes_down and (is_lost or len(nodes_down) == len(verdict.begin.nodes) > 1):
             outage = f"{join_with_and(nodes_down)} {inflect(len(nodes_down), 'is', 'are')} down"
             text = f"The cluster loses quorum while {outage}, so every role stops."
-            yield verdict.monitor.locations.get(blamed_command), text
+            yield verdict.monitor.locations.get(blamed_command), text, rule_ids.QUORUM_LOST
             return
 
 
-def _find_left_offline(verdict: Verdict) -> Iterator[tuple[Location | None, str]]:
+def _find_left_offline(verdict: Verdict) -> Iterator[_Mistake]:
     """The resources that were online at the start and are not at the end, grouped by the line that stopped them."""
     offline = warnings.find_offline_before_failover(verdict.history)
     stopped_early = {name: command for name, command in offline.items() if name in verdict.resources}
@@ -195,7 +197,8 @@ def _find_left_offline(verdict: Verdict) -> Iterator[tuple[Location | None, str]
         elif verdict.monitor.facts.stopped:
             # A rollback's run is reported beside the normal one, which may leave everything online.
             ending = f"after the script stops with an error.{why}"
-        yield location, f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} {ending}"
+        text = f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} {ending}"
+        yield location, text, rule_ids.LEFT_OFFLINE
 
 
 def _are_online_until_fault(verdict: Verdict, resources: list[str]) -> bool:

@@ -81,6 +81,16 @@ MAX_EXPLAINED = 25
 _LIMITS = (None, 6, 4, 3, 2)
 """The numbers of reasons that are tried to fit in `MAX_EXPLAINED`. If none fits, it is 1."""
 
+_KINDS = {
+    WRONG_KEY: "wrong key",
+    REJECTED: "rejected",
+    MAYBE_REJECTED: "may be rejected",
+    NOTHING_CHECKED: "not checked",
+    TOO_MANY_CASES: "not checked",
+    UNCHECKED_HANDLER: "not checked",
+}
+"""How an unresolved command is listed, by its code. Any other is "not analyzed"."""
+
 CALM_START = "No resource failure, failover or move is in progress at the start."
 
 
@@ -173,7 +183,6 @@ def _show(
     listing = FindingPrinter(context.file, out, verbose=context.verbose, limit=limit)
     checks = (result, *disturbed.values())
     surviving, failing = rows
-    passed = combine_results(*(check.passed for check in checks))
     other = _get_other(context)
     summary = summarize_result(result, disturbed, verdict, context)
 
@@ -202,7 +211,9 @@ def _show(
     _show_search_hints(checks, context.slow_lines, out)
     _show_window_advice([window for check in disturbed.values() for window in check.windows], out)
     show_ignored(context.talk, out)
-    terminal.show_conditions(context.conditions, out, passed=result.run is not None or bool(passed))
+    terminal.show_conditions(
+        context.conditions, out, passed=result.run is not None or all(check.passed for check in checks)
+    )
     _show_fix(
         verdict if result.shortest is None else result.shortest, context, out, min(limit or MAX_ADVISED, MAX_ADVISED)
     )
@@ -417,17 +428,12 @@ def _show_account(
     listing: FindingPrinter, acceptance: Acceptance, unresolved: Iterable[Entry], not_reached: Iterable[Entry]
 ) -> None:
     commands = [entry for entry in unresolved if not entry.is_about_cluster]
-    listing.entries("wrong key", (entry for entry in commands if entry.code == WRONG_KEY))
-    listing.entries("rejected", (entry for entry in commands if entry.code == REJECTED))
-    unchecked = [entry for entry in commands if entry.code in (NOTHING_CHECKED, TOO_MANY_CASES, UNCHECKED_HANDLER)]
-    apart = WRONG_KEY, REJECTED, MAYBE_REJECTED, NOTHING_CHECKED, TOO_MANY_CASES, UNCHECKED_HANDLER
-    listing.entries("not analyzed", (entry for entry in commands if entry.code not in apart))
-    listing.entries("may be rejected", (entry for entry in commands if entry.code == MAYBE_REJECTED))
-    listing.entries("not checked", unchecked)
+    for kind in "wrong key", "rejected", "not analyzed", "may be rejected", "not checked":
+        listing.entries(kind, (entry for entry in commands if _KINDS.get(entry.code, "not analyzed") == kind))
 
     # Omit a line that was not reached if its warning is suppressed, or if it is listed as not checked.
     remaining = {warning.location for warning in acceptance.warnings if warning.rule == NOT_REACHED}
-    remaining -= {entry.location for entry in unchecked}
+    remaining -= {entry.location for entry in commands if _KINDS.get(entry.code) == "not checked"}
     unreached = [entry for entry in not_reached if entry.location in remaining or not entry.location.line]
     of_backout = [entry for entry in unreached if entry_rule_id(entry) == UNCHECKED_BACKOUT]
     listing.entries("not reached", (entry for entry in unreached if entry not in of_backout))

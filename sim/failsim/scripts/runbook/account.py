@@ -9,7 +9,7 @@ An error handler's write that no case reaches prevents a pass if another error s
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from functools import partial
+from functools import cache, partial
 
 from msgspec.structs import replace
 
@@ -121,6 +121,7 @@ def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
     unreached = [{entry.statement for entry in case.outcome.not_reached} for case in cases]
     any_case_changes = any(case.changes for case in cases)
 
+    @cache
     def is_accounted(statement: Statement, code: str) -> bool:
         """Whether some case does not skip the command: it runs it, or ends normally on a path without it.
 
@@ -135,8 +136,7 @@ def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
         return False
 
     entries = dict.fromkeys(entry for case in cases for entry in case.unresolved if entry.code in SKIPPED)
-    accounted = {key: is_accounted(*key) for key in {(entry.statement, entry.code) for entry in entries}}
-    return [entry for entry in entries if not accounted[entry.statement, entry.code]]
+    return [entry for entry in entries if not is_accounted(entry.statement, entry.code)]
 
 
 def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> list[Entry]:

@@ -7,7 +7,6 @@ from failsim.judge.conditions import OtherOwner, OwnerCondition
 from failsim.judge.fixes.command_line import LineWriter, QuotedArgument, find_batch_expansions
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_line_ranges, join_with_and
-from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.hosts import find_script
 from failsim.scripts.runbook.owners import OtherOwners, list_moves
 from failsim.scripts.runbook.rule import Decision
@@ -27,7 +26,7 @@ def list_conditions(stated: Decision, found: OtherOwners) -> Iterator[OwnerCondi
 
     for role in dict.fromkeys((*problems, *found.untried)):
         others = tuple(problems.get(role, {}).values())
-        yield _condition(stated.scenario, stated.verdict, role, others, tuple(found.untried.get(role, ())))
+        yield _condition(stated, role, others, tuple(found.untried.get(role, ())))
 
 
 def _explain(decision: Decision) -> str:
@@ -55,24 +54,23 @@ def _losses(verdict: Verdict) -> str:
     return join_with_and(parts)
 
 
-def _condition(
-    scenario: Scenario, verdict: Verdict, role: str, others: tuple[OtherOwner, ...], untried: tuple[str, ...]
-) -> OwnerCondition:
-    owner, script = scenario.cluster.first_owner(role), find_script(scenario)
+def _condition(stated: Decision, role: str, others: tuple[OtherOwner, ...], untried: tuple[str, ...]) -> OwnerCondition:
+    plan = stated.scenario.cluster
+    owner, script = plan.first_owner(role), find_script(stated.scenario)
     guard, shell = f"On the node that owns {role}:", None
     if script is not None and script.shell == "tsql":  # it has no command that could test the owner
         guard, script = f"-- Run this only while {owner} owns {role}.", None
 
     if script is not None:
         # If the script only edits the owner that it runs on, and never names it, the guard names no node either.
-        is_local = script.node == owner and all(write.node == owner for write in verdict.writes)
+        is_local = script.node == owner and all(write.node == owner for write in stated.verdict.writes)
         typed = " ".join((script.code, script.inputs.call or "", *script.inputs.arguments))
         names_owner = not is_local or owner.lower() in typed.lower()
 
         shell = TargetShell.POWERSHELL if script.shell == "powershell" else TargetShell.BATCH
         writer = LineWriter(shell, find_batch_expansions(script.text) if shell is TargetShell.BATCH else ())
-        is_outside = script.node not in scenario.cluster.nodes
-        guard = _guard(writer, scenario.cluster.profile, role, owner if names_owner else None, is_outside=is_outside)
+        is_outside = script.node not in plan.nodes
+        guard = _guard(writer, plan.profile, role, owner if names_owner else None, is_outside=is_outside)
     return OwnerCondition(
         role=role, owner=owner, others=others, untried=untried, guard=guard, is_script=script is not None, shell=shell
     )

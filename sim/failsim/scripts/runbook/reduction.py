@@ -22,7 +22,7 @@ Checked:   `tests/runbook/test_isolated_questions.py` compares the result with t
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping, Set
 from contextlib import suppress
 from dataclasses import dataclass, field
 from graphlib import CycleError, TopologicalSorter
@@ -53,7 +53,7 @@ class _Point:
     reads: set[Cell] = field(default_factory=set)
     seen: set[Cell] = field(default_factory=set)
 
-    def add_reads(self, reads: set[Cell] | frozenset[Cell], seen: set[Cell] | frozenset[Cell]) -> None:
+    def add_reads(self, reads: Set[Cell], seen: Set[Cell]) -> None:
         waiting = [self]
         while waiting:
             point = waiting.pop()

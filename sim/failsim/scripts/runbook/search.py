@@ -13,7 +13,7 @@ as a retry or a handler does. Once every change has been reached, a failure that
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
 from functools import partial
@@ -338,7 +338,7 @@ class CaseSearch:
             asks_more = len(case.questions) > len({question.name for question in case.run.monitor.questions})
             self._depends_on_timing |= asks_more or not trail.reads <= self._get_trail(case).reads
 
-    def _add_existing(self, questions: Sequence[Question] | Mapping[Question, None]) -> bool:
+    def _add_existing(self, questions: Iterable[Question]) -> bool:
         """Remember the unlisted entries that a run deletes. Return whether any is new."""
         before = len(self._existing)
         self._existing |= {question.name: TRUE for question in questions if question.kind is QuestionKind.EXISTS}
