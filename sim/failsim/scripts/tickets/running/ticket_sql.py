@@ -22,7 +22,6 @@ from failsim.sql_server.display_names import SqlTool
 from failsim.sql_server.instance import split_server_name
 from failsim.sql_server.settings import SettingEdit, startup_parameter, startup_parameters
 from failsim.sql_server.unknown_parameters import add_entries, describe_removal
-from failsim.syntax.reason import Reason
 from failsim.windows.filesystem import FileSystem
 
 
@@ -127,9 +126,7 @@ def _control_service(
     instance = connection.instance
     resource = instance.agent if action.agent else instance.resource
     if not resource:
-        raise ConnectError(
-            Reason("the cluster file has no SQL Server Agent resource", "add it to the instance's group")
-        )
+        raise ConnectError("the cluster file has no SQL Server Agent resource", "add it to the instance's group")
 
     if instance.availability_group:
         dependents = () if action.agent or action.verb == "start" else (instance.agent,)
