@@ -570,6 +570,8 @@ THROWS = "$key.SetValue('Port', 1)"
         (f"{THROWS}\n{THROWS}", False),
         (f"function Log {{ [IO.File]::Delete('a') }}\n{EDIT}\nLog\n{EDIT}", False),
         (f"$ErrorActionPreference = 'Stop'\n{THROWS}\n{THROWS}", True),
+        (f"$ErrorActionPreference = 'Stop'\n$ErrorActionPreference = 'Continue'\n{THROWS}\n{THROWS}", False),
+        (f"function Put {{ [IO.File]::Delete('a') }}\nfunction Log {{ Put }}\n{EDIT}\nLog\n{EDIT}", False),
         (f"try {{\n{THROWS}\n{THROWS}\n}} catch {{ exit 1 }}", True),
         (f"try {{ Get-Date }} catch {{\n{THROWS}\n{THROWS}\n}}", False),
     ],

@@ -222,9 +222,11 @@ def _may_be_abandoned(tree: ScriptTree, statements: Sequence[ast.Node], nodes: S
     PowerShell continues after such an exception, but not within a `try`, which the function has.
     """
     is_single = len(statements) == 1 and not any(block for node in nodes for block in list_statements(node))
-    if is_single or _is_in_try(tree, statements[0]) or _STOPS_ON_ERROR.search(tree.text[: statements[0].at]):
+    is_set_once = sum("erroractionpreference" in list_assigned(node) for node in tree.nodes) == 1
+    stops = is_set_once and _STOPS_ON_ERROR.search(tree.text[: statements[0].at])
+    if is_single or stops or _is_in_try(tree, statements[0]):
         return False
-    called = (node for each in tree.nodes if any(use in nodes for use in tree.list_uses(each)) for node in each.walk())
+    called = (node for each in tree.nodes if tree.list_uses(each) for node in each.walk())  # in any function
     methods = (node for node in (*nodes, *called) if isinstance(node, ast.MethodCall))
     return not all(_is_in_try(tree, node) or any(map(is_remote_call, tree.climb(node))) for node in methods)
 
