@@ -250,7 +250,7 @@ def search_fix(
         return refuse_outdating(text, original)
     if best.summary and not refusal:
         if result.certain or result.disputed:
-            return give_up(text, original, "each correction still loses a change in some case")
+            return give_up(text, original, "after each correction, a change is still lost or a command is rejected")
         if why := search.find_owner_problem(best.run.text):
             return give_up(text, original, why)
 
@@ -882,10 +882,16 @@ def _count_needless_removals(verdict: Verdict) -> int:
 
 
 def _count_refused(run: TracedRun) -> int:
-    """The number of rejected commands, apart from the removal of a checkpoint that is already gone."""
+    """The number of rejected commands, apart from two that do no harm.
+
+    They are the removal of a checkpoint that is already gone, and the routine's restart of a resource that the case
+    makes fail. `find_difference` compares the script's own starts.
+    """
     monitor = run.verdict.monitor
     removals = {effect.text for effect in run.effects if isinstance(effect.what, RemoveCheckpoints)}
-    needless = {at for at in monitor.excused if monitor.commands[at].text in removals}
+    needless = {
+        at for at in monitor.excused if (text := monitor.commands[at].text) in removals or "Start-Cluster" in text
+    }
     return len(monitor.refused.keys() - needless)
 
 

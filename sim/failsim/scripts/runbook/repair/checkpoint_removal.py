@@ -66,7 +66,14 @@ r"""The computer in a key of reg.exe: `\\$node\HKLM`."""
 _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)(?P<rest>\s*(?:\|\||&&).*)?")
 """A batch line split at its first unquoted `||` or `&&`, as in `reg add ... || exit /b 1`."""
 
-_REG_EDIT = re.compile_nocase(r'\s*@?(reg(?:\.exe)?\s+(add|import)\s(?:"[^"]*"|(?!\d?>)[^"&|^])*)(?!.*\^)')
+_REG_EDIT = re.compile_nocase(
+    r"\s*@?((?:for\s+%%[A-Z]\s+in\s*\([^()]*\)\s*do\s+)?"
+    r'reg(?:\.exe)?\s+(add|import)\s(?:"[^"]*"|(?!\d?>)[^"&|^])*)(?!.*\^)'
+)
+"""A `reg add` or `reg import` without its redirections, but with a loop that is on the same line."""
+
+_REMOTE_ADD = re.compile_nocase(r'\sadd\s+"?\\\\(?!%COMPUTERNAME%)')
+r"""A `reg add` on another computer, even if a variable hides the hive: `\\%%N\%KEY%`."""
 
 
 class Removal(NamedTuple):
@@ -124,7 +131,7 @@ def _enclose(
     if not arguments or paths is None:
         return None
 
-    exits_early = False  # an `exit` in the block sets its code before the checkpoint is added
+    exits_early = False  # an `exit` in the block, or in a function that it calls, sets its code before the add
     # A function or named block is enclosed at each of its uses.
     is_direct = all(any(site in tree.climb(edit) for edit in edits) for site in sites)
     for part in [sites] if is_direct else [[site] for site in sorted(set(sites), key=lambda site: -site.at)]:
@@ -150,7 +157,10 @@ def _enclose(
         if _may_be_abandoned(tree, statements, nodes):
             return None
 
-        exits_early |= any(isinstance(node, ast.Exit) and _may_succeed(tree, node) for node in nodes)
+        exits_early |= any(
+            isinstance(node, ast.Exit) and _may_succeed(tree, node) and tree.find_around(node, statements.__contains__)
+            for node in tree.nodes
+        )
         dot = ". " if assigned or _SETS_SCOPE.search(code) else ""  # the call then has no scope of its own
         features.update(["switch"] if switch else ())
         dry_run = [f"-AsDryRun {switch}"] if switch else []
@@ -436,7 +446,7 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
         keys = dict.fromkeys(as_typed(write.key) for write in removal.copied)
         remote = _repeat_reg(barriers, line)
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
-    is_local = not any(_has_remote_key(barriers, line) for line in group)
+    is_local = not any(_has_remote_key(barriers, line) or _REMOTE_ADD.search(barriers.lines[line]) for line in group)
     others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' * is_local
     is_guarded = is_local and removal.resource and "owner" in removal.features
     nodes = "%CHECKPOINT_NODES%" if is_guarded else " ".join(barriers.nodes)

@@ -297,11 +297,18 @@ def is_cluster_change(effect: TracedEffect) -> bool:
 
 
 def make_comparable(old: TracedRun, new: TracedRun) -> tuple[TracedRun, TracedRun]:
-    """Both runs, without the difference that a fix is meant to make: a read or start that no longer misses an edit.
+    """Both runs, without the difference that a fix is meant to make: a command that no longer misses an edit.
 
-    A script may do anything with that result, such as no longer fail its final check, so its traces end there.
+    A script may do anything with the result of such a read or start, so its traces end there.
     """
     before, after = _until_repaired_start(old, new)
+    # `Remove-ItemProperty` makes no request for a value that the cluster has already deleted.
+    made = [edit.what for edit in old.edits]
+    after = [
+        each
+        for each in after
+        if type(each.what) is not requests.DeleteValue or each.what in made or not _misses_edit(each, old.verdict)
+    ]
     # Walk through the reads of both traces side by side.
     reads = ([at for at, effect in enumerate(trace) if effect.kind is EffectKind.READ] for trace in (before, after))
     for old_at, new_at in zip(*reads, strict=False):
