@@ -8,9 +8,11 @@ import pytest
 from failsim.history.questions import FAILS
 from failsim.scenario.script_protocol import Inputs
 from failsim.scripts.runbook import procedure
+from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.owners import decide
 from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, insert_routine
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
+from failsim.scripts.runbook.timings import find_delayed_failure
 from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
 
 REMOVE = r"Remove-ClusterCheckpoint -ResourceName App -CheckpointName 'SOFTWARE\App' -Force"
@@ -145,3 +147,26 @@ def test_the_routine_needs_no_search_only_if_the_role_stays_where_it_last_starte
     lines = before, call, START, "if ($script:checkpointFailed) { exit 1 }"
     decision, race_free = find_race_free(insert_routine("\n".join(lines), 0, FUNCTION, ["cmdlets"]))
     assert (decision.cases[0] in race_free) == is_free
+
+
+BATCH_ROLLBACK = rf"""powershell -Command "{STOP}"
+reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 1 /f
+powershell -Command "{START}"
+if not errorlevel 1 exit /b 0
+reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 80 /f
+exit /b 1
+"""
+
+
+@pytest.mark.slow
+def test_a_batch_rollback_waits_so_that_a_failing_role_cannot_move_without_its_checkpoint():
+    def build(text):
+        return procedure.build_procedure_scenario(text, "a.cmd", cluster(), Inputs())
+
+    corrected = find_correction(BATCH_ROLLBACK, build).text
+    waiting, racing = (
+        decide(CaseSearch(build(text), RunSettings())) for text in (corrected, corrected.replace('" wait\n', '"\n'))
+    )
+    assert (waiting.passed, list(waiting.outcome.not_reached)) == (True, [])
+    assert list(procedure.list_race_free(waiting)) == list(waiting.cases)
+    assert find_delayed_failure(racing).lost_settings

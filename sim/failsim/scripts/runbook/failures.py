@@ -36,7 +36,6 @@ from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, LATE_EVENTS, NODE_EVENTS, Question, QuestionKind
 from failsim.judge.failures.failure import Subject
 from failsim.scripts.runbook.case import SKIPPED, Action, CheckedCase, to_action
-from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.syntax.reason import get_argument
 
 
@@ -108,8 +107,8 @@ class Tally:
 
     def _is_reported_by_routine(self, case: CheckedCase) -> bool:
         """Whether the routine of `--fix` reports its failure, the script fails, and only usual writes are lost."""
-        lines = {line + 1 for script in case.scenario.scripts for line in find_inserted_lines(script.text)}
-        failed = {each.name for each in case.questions if each.location.main_line in lines} & case.forced_errors
+        failed = {each.name for each in case.questions if each.location.main_line in case.routine_lines}
+        failed &= case.forced_errors
         if not (failed and (case.stopped or case.facts.exit_code)):
             return False
         control = self._evaluate({name: answer for name, answer in case.answers.items() if name not in failed}, False)

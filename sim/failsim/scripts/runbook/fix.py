@@ -87,7 +87,7 @@ from failsim.scripts.runbook.repair.rewrites import enable_what_if
 from failsim.scripts.runbook.result import Correction
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, RunSettings, report_work
-from failsim.scripts.runbook.timings import has_routine, list_race_free, needs_timings
+from failsim.scripts.runbook.timings import list_race_free, needs_timings
 from failsim.syntax.reason import get_argument
 from failsim.syntax.yaml_document import ScenarioError
 
@@ -300,7 +300,7 @@ def can_lose_setting(result: Decision, confirm_timings: Callable[[Decision], Dec
     spans = (span for case in result.cases for span in case.verdict.reading.spans)
     if not (any(span.last is not None for span in spans) and needs_timings(result)):
         return False
-    if has_routine(result.scenario) and set(list_race_free(result)) == set(result.cases):
+    if result.cases[0].routine_lines and set(list_race_free(result)) == set(result.cases):
         return False  # each checkpoint is added from a current copy
     outdated = decide(CaseSearch(with_outdated_copies(result.scenario), result.settings))
     runs = (run for case in confirm_timings(outdated).cases for run in case.verdicts)

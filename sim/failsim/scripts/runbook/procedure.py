@@ -59,7 +59,7 @@ from failsim.scripts.runbook.removals import list_removal_warnings
 from failsim.scripts.runbook.result import Correction, ProcedureResult, list_check_warnings
 from failsim.scripts.runbook.rule import Decision, collect_notes
 from failsim.scripts.runbook.search import CaseSearch, CheckCase, Measured, RunSettings, report_work
-from failsim.scripts.runbook.timings import describe_timings, list_race_free, needs_timings
+from failsim.scripts.runbook.timings import describe_timings, find_delayed_failure, list_race_free, needs_timings
 from failsim.scripts.runbook.undo import UndoCheck, check_undo_modes
 from failsim.scripts.runbook.workers import SearchWorkers, bind_merge
 from failsim.syntax.yaml_document import read_bytes
@@ -263,10 +263,13 @@ class Procedure:
                 return correction
 
             if correction.summary:  # the fix has only been tried in one timing so far
-                checked = self._confirm_text(correction.text)
-                if checked.certain or checked.disputed:
+                once = self.decide_once(correction.text)
+                delayed = find_delayed_failure(once)
+                if delayed is not None and delayed.lost_settings:
+                    return fix.refuse_outdating(text, original)
+                if delayed is not None or (checked := self._confirm_text(correction.text)).certain or checked.disputed:
                     return fix.give_up(text, original, "a change is still lost in some timings after each correction")
-                if fix.can_lose_setting(self.decide_once(correction.text), self.confirm_timings):
+                if fix.can_lose_setting(once, self.confirm_timings):
                     return fix.refuse_outdating(text, original)
             elif self.options.every and self.pace:  # nothing is lost at the default pace, so try that of the check
                 paced = fix.find_correction(text, self.scenario, self.options.policy)

@@ -10,14 +10,15 @@ from collections.abc import Iterator
 from failsim.cluster.profile import Span, Window
 from failsim.declarations.durations import START, STOP
 from failsim.driver.handlers.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
+from failsim.explore.repair.outdated_copies import with_outdated_copies
 from failsim.explore.runs.rerun import RunResult
-from failsim.history.questions import FAILS
+from failsim.history.questions import FAILS, LATE_EVENTS, Question
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds, join_with_and
 from failsim.scenario.cases import without_holders
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.disturbances.races import can_race, vary_delays
-from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.rule import Decision
 
 _DURATIONS = {
@@ -37,6 +38,11 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
     """Yield the cases whose result does not depend on timing (see `scripts.runbook.disturbances.races`)."""
     may_fail = {each.site for case in decision.searched.tried for each in case.questions if FAILS in each.answers}
 
+    def is_needless(question: Question, routine: set[int]) -> bool:
+        """A late event is only tried in order to reach a line, and the routine's queries guard none of the script's."""
+        may_guard = decision.outcome.not_reached and question.location.main_line not in routine
+        return bool(routine) and question.kind in LATE_EVENTS and not may_guard
+
     def is_alike(case: CheckedCase, run: RunResult) -> bool:
         varied = CheckedCase(case.answers, case.scenario, run)
         known = may_fail | {question.site for question in case.questions}
@@ -44,7 +50,7 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
             not _can_race(varied)
             and varied.failure_by_subject.keys() <= case.failure_by_subject.keys()
             and all(entry.code in SKIPPED for entry in varied.unresolved)
-            and all(question.site in known for question in varied.questions)
+            and all(each.site in known or is_needless(each, case.routine_lines) for each in varied.questions)
             and WAIT_LIMIT not in varied.verdict.assumptions
         )
 
@@ -57,11 +63,7 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
         if is_settled or not (case.facts.has_open_timing or case.facts.has_skipped_wait):
             yield case
         elif not _can_race(case):
-            if (
-                _fails_twice(case)
-                and has_routine(case.scenario)
-                and any(_only_ends_earlier(case, each) for each in free)
-            ):
+            if _fails_twice(case) and case.routine_lines and any(_only_ends_earlier(case, each) for each in free):
                 yield case
                 continue
             facts = {each for each in without_holders(case.answers).items() if each[0] not in case.forced_errors}
@@ -73,18 +75,28 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
                 yield case
 
 
+def find_delayed_failure(decision: Decision) -> Verdict | None:
+    """A run in which a delay makes a script with the routine fail, if passive nodes are out of date.
+
+    It refutes a correction, and takes far less time to find than a search over every timing.
+    """
+    if decision.cases[0].routine_lines and needs_timings(decision):
+        free = set(list_race_free(decision))
+        for case in decision.cases:
+            if case not in free and not _fails_twice(case):
+                for run in vary_delays(with_outdated_copies(case.scenario), decision.settings.policy):
+                    if (verdict := run.verdict()).lost_settings or any(write.fails for write in verdict.writes):
+                        return verdict
+    return None
+
+
 def _can_race(case: CheckedCase) -> bool:
     """If the rollback fails too and the script says so, no timing can make the nodes agree."""
-    return can_race(case.verdict, may_be_partial=_fails_twice(case), has_routine=has_routine(case.scenario))
+    return can_race(case.verdict, may_be_partial=_fails_twice(case), has_routine=bool(case.routine_lines))
 
 
 def _fails_twice(case: CheckedCase) -> bool:
     return case.stopped and len(case.forced_errors) > 1
-
-
-def has_routine(scenario: Scenario) -> bool:
-    """Whether a script has the routine of `--fix`."""
-    return any(find_inserted_lines(script.text) for script in scenario.scripts)
 
 
 def _only_ends_earlier(case: CheckedCase, other: CheckedCase) -> bool:

@@ -25,6 +25,7 @@ from failsim.registry import overlap
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import Execute, Query
 from failsim.scripts.runbook.case import STARTING
+from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 
 _TRANSITIONS = (events.ResourceState, events.ProcessEnded, events.GroupOwner, events.NodeState)
 
@@ -117,7 +118,10 @@ def _select_delays(scenario: Scenario, choices: list[str]) -> Iterator[str]:
         planned = scenario.cluster.resources.get(resource)
         return timer, planned and planned.group
 
-    yield from (name for name in choices if name.startswith(("late_", "owner/", *scenario.cluster.timing.spans)))
+    # With the routine, a delayed edit gives a failing role the time to move without its checkpoint.
+    edits = ("pace/" for script in scenario.scripts if find_inserted_lines(script.text))
+    prefixes = "late_", "owner/", *edits, *scenario.cluster.timing.spans
+    yield from (name for name in choices if name.startswith(prefixes))
     for _, (first, *rest) in groupby((name for name in choices if name.startswith("slow_")), get_transition):
         yield from (first, *rest[-1:])
 

@@ -394,7 +394,8 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
 
     indent, arguments = get_indent(lines[start]), f'"{removal.resource}" "{removal.name}"'
     below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
-    text = "\n".join((*lines[:start], f"{indent}call :checkpoint remove {arguments}", *edits, *below, *lines[end:]))
+    above = f"{indent}call :checkpoint remove {arguments}" + " wait" * ("wait" in removal.features)
+    text = "\n".join((*lines[:start], above, *edits, *below, *lines[end:]))
     header = re.match(r"(?i)(?:(?:@?rem\b.*|::.*|@echo\s+off\s*)\n)*", text)
     features = removal.features - {"owner"}
     if "%CHECKPOINT_NODES%" in text and ":checkpoint_owner" not in text:

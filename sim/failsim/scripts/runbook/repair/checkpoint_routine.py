@@ -12,6 +12,7 @@ lookup            the resource that holds the checkpoint is not known
 switch            the change has a dry-run switch of its own
 pause             the cluster may still be restarting a resource. Without a checkpoint, nothing is restored after a
                   failover, so the new owner node's outdated copy would become the checkpoint.
+wait              the same in a batch file, which waits instead. The cluster refuses to stop a pending resource.
 copy              a role that has failed to start may have moved away from the node that a rollback edits
 deletion, subkey  such a rollback deletes a value, or creates or deletes a key
 owner             it edits the local computer. On a passive node it restores outdated data, which must not be copied.
@@ -154,13 +155,19 @@ if %1==add (set "EDIT_ERRORLEVEL=%ERRORLEVEL%") else (set "EDIT_ERRORLEVEL=0")
 set "HELD_BY=%~2"<lookup:
 set "HELD_QUERY=[string](Get-ClusterCheckpoint -CheckpointName '%~3').Resource"
 if %1%2==remove"" for /f "delims=" %%H in ('powershell -NoProfile -Command "%HELD_QUERY%"') do set "HELD_FOUND=%%H"
-if %2=="" set "HELD_BY=%HELD_FOUND%"><cmdlets:
+if %2=="" set "HELD_BY=%HELD_FOUND%"><wait:
+if "%4"=="wait" call :checkpoint_wait><cmdlets:
 if %1==remove powershell -NoProfile -Command "Remove-ClusterCheckpoint '%HELD_BY%' -CheckpointName '%~3' -Force"
 if %1==add powershell -NoProfile -Command "Add-ClusterCheckpoint '%HELD_BY%' -RegistryCheckpoint '%~3'"><program:
 if %1==remove cluster resource "%HELD_BY%" /removecheckpoints:%3
 if %1==add cluster resource "%HELD_BY%" /addcheckpoints:%3>
 if not %ERRORLEVEL%==0 (echo ERROR: Cannot %1 the checkpoint. 1>&2 & set "CHECKPOINT_FAILED=1")
-exit /b %EDIT_ERRORLEVEL%<owner:
+exit /b %EDIT_ERRORLEVEL%<wait:
+:checkpoint_wait
+rem A failing role must not move while it has no checkpoint, so wait until the cluster has stopped retrying.
+powershell -NoProfile -Command "for ($calm = 0; $calm -lt 3; $calm++) { Start-Sleep 2;" ^
+    "if ((Get-ClusterResource '%HELD_BY%').OwnerGroup.State -eq 'Pending') { $calm = 0 } }"
+exit /b 0><owner:
 :checkpoint_owner
 rem A passive node's values are out of date, so they are never copied.
 set "CHECKPOINT_NODES=%~2"><owner_cmdlets:
@@ -170,7 +177,7 @@ if errorlevel 1 (echo WARNING: This node does not own %1, so no edit is copied. 
 exit /b 0>
 :checkpoint_end
 """  # noqa: E501 - the tags are not printed
-"""Its arguments are `remove` or `add`, the resource and the key. `add` returns the ERRORLEVEL of the edit."""
+"""Its arguments are `remove` or `add`, the resource, the key and maybe `wait`. `add` returns the edit's ERRORLEVEL."""
 
 _OPTIONAL = re.compile(r"<(\w+):(.*?)>(?!nul|&)", re.DOTALL)
 _INSERTED = re.compile(
@@ -184,7 +191,7 @@ _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
     r"|(?:failed|role)Resources|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
     r"|\$(?:\w+:)?(?:Owned(?:By|Key)|Edit(?:Block|edValues|edOn)|hasOwnerData|leafKind)\b|Invoke-WithOwnerCopy|Copy-EditedValue"
-    r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner)?\b"
+    r"|Invoke-WithoutCheckpoint|:checkpoint(?:_end|_owner|_wait)?\b"
     r"|EDIT_ERRORLEVEL|CHECKPOINT_(?:FAILED|NODES)|(?-i:%%Z)|\bHELD_(?:BY|QUERY|FOUND)\b"
 )
 """The variables, functions and labels of the templates."""

@@ -516,7 +516,8 @@ class FixCandidates:
                     continue
                 copy = ", copy the edit in case the role has moved," if has_copy else ""
                 summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
-                summary += "; a failed resource is stopped meanwhile" if "pause" in removal.features else ""
+                summary += "; a failed resource is stopped meanwhile" * ("pause" in removal.features)
+                summary += "; first wait until the role is not pending" * ("wait" in removal.features)
                 yield FixCandidate(text, summary, lines, barrier=barrier, is_untested=untested)
 
     def _follows_lost_edit(self, group: Sequence[int]) -> bool:
@@ -537,8 +538,8 @@ class FixCandidates:
             yield Removal("", keys[0], features | {"lookup"}, per_edit=True)
 
         meets_restarts = any(self.rollbacks[line].meets_restarts for line in group if line in self.rollbacks)
-        if meets_restarts and is_powershell and has_cmdlets:
-            features |= {"pause"}
+        if meets_restarts and has_cmdlets:
+            features |= {"pause" if is_powershell else "wait"}
         if copied and self._is_on_owner(group):
             features |= {"owner"}
         for resource, key in dict.fromkeys(self._list_obstacles(group)):
