@@ -757,6 +757,6 @@ AnyEvent = (
 """Every kind of event."""
 
 
-def list_before_fault(history: Iterable[Event]) -> list[Event]:
+def list_before_fault(history: Iterable[AnyEvent]) -> list[AnyEvent]:
     """The events up to the first fault, such as the failover after a procedure."""
     return list(takewhile(lambda event: not isinstance(event, Fault), history))

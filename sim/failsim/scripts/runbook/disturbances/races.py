@@ -74,8 +74,8 @@ def _moves_before_add(verdict: Verdict) -> bool:
                 event = verdict.history[at]
                 if isinstance(event, events.GroupOwner | events.NodeState):
                     return True
-                is_start = isinstance(event, events.ResourceState) and event.state == STARTING
-                if is_start and at < span.last and event.resource == span.resource:
+                started = event.resource if isinstance(event, events.ResourceState) and event.state == STARTING else ""
+                if at < span.last and started == span.resource:
                     break
     return False
 

@@ -415,7 +415,8 @@ class FixCandidates:
                     features = frozenset() if is_online else removal.features
                     if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
                         how = "" if is_online else ", without the checkpoint where the role may be offline"
-                        yield FixCandidate(copy.text, f"copy the edit on {{lines}} to the owner node{how}", group)
+                        summary = f"copy the edit on {{lines}} to the owner node{how}"
+                        yield FixCandidate(copy.text, summary, group, is_untested=copy.is_untested)
             yield None
 
     def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
