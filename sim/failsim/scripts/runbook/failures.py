@@ -81,7 +81,7 @@ class Tally:
         case = self._evaluate(answers, in_full)
         control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
         acts = _acts_on_failure(case, control, self._usual)
-        reacts = acts or _enters_handler(case, control)
+        reacts = acts or _enters_handler(case, control) or _saves_unknown_data(case, control)
         is_start = trial.kind is QuestionKind.START
         if is_start and not (acts and any(map(may_write_registry, control.outcome.not_reached))):
             # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
@@ -248,6 +248,12 @@ def _list_overwrites(case: CheckedCase) -> dict[Action, list[Action]]:
 
 def _enters_handler(trial: CheckedCase, control: CheckedCase) -> bool:
     return not trial.facts.handlers <= control.facts.handlers
+
+
+def _saves_unknown_data(trial: CheckedCase, control: CheckedCase) -> bool:
+    """Whether the routine of `--fix` may keep an import that the failure makes unknown, as of an old backup file."""
+    new = {entry.command for entry in trial.unresolved if entry.code not in SKIPPED and may_write_registry(entry)}
+    return bool(trial.routine_lines and new - {entry.command for entry in control.unresolved})
 
 
 def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object]) -> bool:
