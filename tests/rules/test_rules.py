@@ -91,13 +91,13 @@ def test_every_cause_fate_and_kind_has_a_rule_and_no_rule_is_unused() -> None:
 
 @pytest.mark.slow
 def test_every_code_in_the_source_has_a_rule() -> None:
-    positions = {"Reason": 2, "Skipped": 5, "Entry": 6}
+    positions = {"Reason": 2, "Skipped": 5, "Entry": 6, "ConnectError": 2}
     root, codes = Path(failsim.__file__).parent, {"not-analyzed", EXPOSED}
     codes |= {re.split("[.:]", kind)[0] for kind in (*WORDINGS, *REMEDIES)}
     codes -= {*rule_ids.NOT_REACHED_CODES, "assumed"}
     for path in sorted(root.rglob("*.py")):
         text = path.read_text(encoding="utf-8")
-        if path.name == "reason.py" or not re.search(r"\b(?:Reason|Skipped|Entry)\(", text):
+        if path.name == "reason.py" or not re.search(r"\b(?:Reason|Skipped|Entry|ConnectError)\(", text):
             continue
         module = ".".join(("failsim", *path.relative_to(root).with_suffix("").parts))
         for call in ast.walk(ast.parse(text)):

@@ -1,5 +1,7 @@
 """Failures that a script handles or silences, and then loses a change. Each has a similar script that is safe."""
 
+import re
+
 import pytest
 
 import failsim
@@ -82,8 +84,8 @@ def test_a_list_of_undo_blocks_is_judged_where_it_runs():
 def test_a_fix_does_not_remove_the_checkpoint_around_the_whole_change():
     rollback = f"}} finally {{ if (-not $ok) {{ {STOP}; {UNDO}; {START} }} }}"
     fix = check(STRICT, "$ok = $false", "try {", EDIT, "Start-Sleep 600", PROBE, "$ok = $true", rollback, fix=True).fix
-    assert "Remove-ClusterCheckpoint" not in fix.text
-    assert "would also be missing during 'Start-Sleep 600'" in fix.refusal
+    enclosed = re.findall(r"(?m)^ *Invoke-WithoutCheckpoint .*\{\n *(.*)\n *\}$", fix.text)
+    assert (enclosed, fix.text.count("Invoke-WithoutCheckpoint '"), fix.refusal) == ([UNDO], 1, "")
 
 
 @pytest.mark.parametrize("use", ["'a' -replace 'a', $edit", "[regex]::Replace('a', 'a', $edit)"])
