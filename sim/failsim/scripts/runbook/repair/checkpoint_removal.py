@@ -180,6 +180,11 @@ def _enclose(
         text = _exit_if_failed(text)
     if source or not removal.copied or removal.is_passive:
         features.discard("owner")
+    return Enclosed(_insert_functions(text, barriers, removal, features), bool(paths), exits_early)
+
+
+def _insert_functions(text: str, barriers: FixBarriers, removal: Removal, features: set[str]) -> str:
+    """The text with the functions that it calls. They get these features, and those that the copied writes need."""
     hives = barriers.run.verdict.begin.registry.values()
     for write in removal.copied:
         if not removal.is_passive:
@@ -190,7 +195,7 @@ def _enclose(
         text = insert_routine(text, _find_top(text), COPY_FUNCTION, features)
     if removal.features:
         text = insert_routine(text, _find_top(text), FUNCTION, features)
-    return Enclosed(text, bool(paths), exits_early)
+    return text
 
 
 def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
