@@ -157,10 +157,7 @@ def _enclose(
         if _may_be_abandoned(tree, statements, nodes):
             return None
 
-        exits_early |= any(
-            isinstance(node, ast.Exit) and _may_succeed(tree, node) and tree.find_around(node, statements.__contains__)
-            for node in tree.nodes
-        )
+        exits_early |= _may_exit_with_success(tree, statements)
         dot = ". " if assigned or _SETS_SCOPE.search(code) else ""  # the call then has no scope of its own
         features.update(["switch"] if switch else ())
         dry_run = [f"-AsDryRun {switch}"] if switch else []
@@ -176,15 +173,24 @@ def _enclose(
             )
         text = _wrap_range(text, start, end, calls)
 
-    if not find_inserted_lines(text):
-        text = _exit_if_failed(text)
-    if source or not removal.copied or removal.is_passive:
+    if source:  # the edit is remote
         features.discard("owner")
     return Enclosed(_insert_functions(text, barriers, removal, features), bool(paths), exits_early)
 
 
+def _may_exit_with_success(tree: ScriptTree, statements: Sequence[ast.Node]) -> bool:
+    return any(
+        isinstance(node, ast.Exit) and _may_succeed(tree, node) and tree.find_around(node, statements.__contains__)
+        for node in tree.nodes
+    )
+
+
 def _insert_functions(text: str, barriers: FixBarriers, removal: Removal, features: set[str]) -> str:
     """The text with the functions that it calls. They get these features, and those that the copied writes need."""
+    if not find_inserted_lines(text):
+        text = _exit_if_failed(text)
+    if not removal.copied or removal.is_passive:
+        features.discard("owner")
     hives = barriers.run.verdict.begin.registry.values()
     for write in removal.copied:
         if not removal.is_passive:
