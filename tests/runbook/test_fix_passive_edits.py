@@ -58,3 +58,30 @@ def test_a_batch_file_repeats_the_edit_on_the_owner_node(key):
 )
 def test_an_edit_that_is_tied_to_its_node_is_not_copied(edit):
     assert "Invoke-WithOwnerCopy" not in fix("a.ps1", f"{edit}\n{MOVE}", THREE).text
+
+
+EXPORT = f"reg export {KEY} C:\\before.reg /y"
+SIZE = f"Set-ItemProperty {QUOTES} Size 1"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "edits",
+    [
+        f"{SIZE}\nicm BIRCH {{\n{EXPORT}\n{SET} 2\n}}",
+        f"{SIZE}\nicm BIRCH {{ {EXPORT} }}\nicm BIRCH {{ {SET} 2 }}",
+        f"{SIZE}\nicm BIRCH {{ Get-ItemProperty {QUOTES} }} | Export-Clixml old.xml\nicm BIRCH {{ {SET} 2 }}",
+        f"icm BIRCH {{\n{SIZE}\n{EXPORT}\n{SET} 2\n}}",
+    ],
+)
+def test_a_backup_after_the_first_edit_ties_a_later_edit_to_its_node(edits):
+    found = fix("a.ps1", f"{edits}\n{MOVE}")
+    assert found.refusal
+    assert "'Port'" not in found.text  # the routine gets the names of the values that it copies
+
+
+@pytest.mark.slow
+def test_a_read_that_verifies_an_edit_does_not_tie_the_next_one():
+    edits = f"icm BIRCH {{\n{SET} 1\nGet-ItemProperty {QUOTES}\n{SIZE}\n}}"
+    found = fix("a.ps1", f"{edits}\n{MOVE}")
+    assert (found.refusal, found.verdict.passed) == ("", True)

@@ -291,8 +291,11 @@ def _loses_on_every_node(run: TracedRun) -> bool:
     return {write.node for write in run.lost} == set(run.verdict.begin.nodes)
 
 
-def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) -> str:
-    """Whether the key is first saved, or a script first reads it or a checkpointed key, away from the destination."""
+def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers, *, is_copy: bool = False) -> str:
+    """Whether the key is first saved, or a script first reads it or a checkpointed key, away from the destination.
+
+    With `is_copy`, the edits also stay on their nodes, so a read that follows an edit on its node does not count.
+    """
     run = barriers.run
     earlier = run.effects[: run.effects.index(edit)]
     exports = [effect for effect in earlier if is_export(effect, edit)]
@@ -303,8 +306,11 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) ->
     keys = [span.physical for span in run.verdict.reading.spans]
     if edit.target:
         keys.append(physical(edit.target.key))
+    current = {destination}  # the nodes whose reads do not count
     for read in earlier:
-        if run.branches and read.kind is EffectKind.READ and read.target and read.node != destination:
+        if is_copy and read.kind is EffectKind.EDIT:
+            current.add(read.node)
+        if run.branches and read.kind is EffectKind.READ and read.target and read.node not in current:
             read_key, is_deep = physical(read.target.key), getattr(read.what, "recurse", False)
             overlaps = any(key.covers(read_key) or (is_deep and read_key.covers(key)) for key in keys)
             if overlaps and not (read.is_test and isinstance(edit.what, SetValue)):
@@ -337,11 +343,12 @@ def _find_node_data(edit: TracedEffect, barriers: FixBarriers) -> str:
 def may_copy_to_owner(lines: Sequence[int], barriers: FixBarriers, checkpoint: KeyPath, owner: str) -> bool:
     """Whether the edits of these lines are as right on the owner node as on a passive one. `owner`: the first owner."""
     edits = [edit for edit in barriers.run.edits if not edit.target or physical(checkpoint).covers(edit.target.key)]
-    # What the script reads before its first edit may be outdated, and is what a rollback would restore.
+    # What the script saves or reads on a passive node may be outdated, and is what a rollback would restore.
     if not edits or _find_backup(edits[0], owner, barriers) or has_values_by_node(edits):
         return False
     return not any(
         _is_role_leaving(replace(edit, node=owner), barriers.run)
+        or _find_backup(edit, owner, barriers, is_copy=True)
         or writes_node_data(edit, barriers, checkpoint, owner)
         or _find_related_step(edit, owner, barriers, False)
         for edit in edits
