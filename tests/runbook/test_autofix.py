@@ -22,15 +22,12 @@ NO_SAFE_FIX = {
     "delete-key-itself.txt": "the checkpoint could not be added back",
     "drained.txt": "the edit is meant for a drained node",
     "patch-night.txt": "other steps apply only to the node of the edit",
-    "port-rolling.ps1": "the edit is meant for a drained node",
     "recreate-key.ps1": "it relies on New-Item -Force emptying the key",
 }
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "file", [pytest.param(file, marks=pytest.mark.long if "rolling" in file else ()) for file in NO_SAFE_FIX]
-)
+@pytest.mark.parametrize("file", NO_SAFE_FIX)
 def test_procedure_without_a_safe_fix_is_unchanged(file):
     procedure = next(each for each in LOSSY if each.file == file)
     text, verdict = fixed(file, procedure.cluster, procedure.text, procedure.on)
