@@ -115,22 +115,23 @@ class Check(check.Check, kw_only=True):
         """
         from failsim.report.figures import guarantees  # noqa: PLC0415 - matplotlib, for those who draw
 
-        writes = [self._judge_label(label) for label, each in self.writes.items() if each.fates]
+        writes = [row for label, each in self.writes.items() if each.fates for row in self._judge_label(label)]
         if self.availability is None and not writes:
             raise ValueError("the procedure made no registry change, so there is nothing to draw")
         return guarantees(self.to_json()["availability"], ax, title=self.scenario.title, writes=writes)
 
-    def _judge_label(self, label: str) -> tuple[str, bool | None, str]:
-        """Return the figure's row for a label: the question, the answer, and when a write does not survive."""
+    def _judge_label(self, label: str) -> list[tuple[str, bool | None, str]]:
+        """Return the figure's rows for a label: the question, the answer, and each way not to survive."""
         question = f"{label}: always survives?"
         failures = [line for line in self.failing if get_failure(line).heading == (Subject.WRITES, label)]
+        rows: list[tuple[str, bool | None, str]] = []
         for fate, shown in self.writes[label].fates.items():
             if not all(Fate(part).survives for part in fate.split("+")):
                 # A failure with this fate may know more than the example does.
                 own = [line for line in failures if get_failure(line).fate == fate]
                 when = self.describe_when(own[0]) if len(own) == 1 else describe_example(shown.departures)
-                return question, False, ", ".join(filter(None, (fate, when)))
-        return question, self.complete or None, ""
+                rows.append(("" if rows else question, False, ", ".join(filter(None, (fate, when)))))
+        return rows or [(question, self.complete or None, "")]
 
     def __repr__(self) -> str:
         count = format_count(self.schedules, "schedule")

@@ -215,7 +215,8 @@ def test_check_is_plotted_with_times_instead_of_shares() -> None:
     assert checked.plot(ax) is ax
     text = " ".join(" ".join(each.get_text().split()) for each in ax.texts)
     assert "edit: always survives?" in text
-    assert "only if step 2 (crash NODE1) comes within" in text
+    assert "rejected, only if step 2 (crash NODE1) comes within 29 s before" in text
+    assert "lost, only if step 2 (crash NODE1) comes within 0.3 s after" in text
     assert not ax.patches
 
 
@@ -394,7 +395,7 @@ def drawings() -> dict[str, tuple[Callable[[Any], object], tuple[float, float]]]
             (figures.STRIP_WIDTH, 1.4),
         ),
     }
-    found["race-check"] = (lambda ax: failsim.check(RACE).plot(ax), (6.0, 1.6))
+    found["race-check"] = (lambda ax: failsim.check(RACE).plot(ax), (6.0, 2.2))
     found["race-map"] = (lambda ax: failsim.loss_map(RACE, "edit", "step/2").plot(ax), figures.MAP_SIZE)
     for name in ("offline-edit", "merge-conflict", "wrong-side"):
         data = timeline(verdict_of(name))

@@ -144,5 +144,5 @@ def shown(text: str) -> str:
 
 def wrapped(text: str, width: int) -> str:
     """Wrap the text into lines of similar length."""
-    lines = -(-len(text) // width)
+    lines = -(-len(text) // width) or 1
     return fill(shown(text), max(width * 2 // 3, len(text) // lines + 8))

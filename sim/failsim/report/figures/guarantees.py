@@ -47,7 +47,7 @@ def guarantees(
             ax.text(0.4, y, wrapped(f"{answer}: {detail}" if detail else answer, 62), va="center")
         ax.set(xlim=(0, 1), ylim=(len(rows) - 0.5, -0.5))
         ax.set_axis_off()
-        ax.set_title(title and wrapped(title, 78), pad=8)
+        ax.set_title(wrapped(title, 78), pad=8)
         return ax
 
     return into(ax, (7.2, 0.5 + 0.6 * len(rows)), draw)
