@@ -128,12 +128,16 @@ def test_interrupt_reports_progress_and_the_next_step(name: str, to_all: bool, f
             os.killpg(command.pid, signal.SIGKILL)
     assert command.returncode == 130, err.decode()
     *before, last = err.decode().splitlines()
-    progress_markers = (" timings checked, ", "Wrote ")  # how far it is, each half minute, and the page
-    assert all(any(each in line for each in progress_markers) for line in before), err.decode()
+    if name == "report":  # it shows the finished tests, and says once that the others are not
+        assert sum("not finished" in line for line in before) == 1, err.decode()
+    else:
+        progress_markers = (" timings checked, ", "Wrote ")  # how far it is, each half minute, and the page
+        assert all(any(each in line for each in progress_markers) for line in before), err.decode()
     assert ": interrupted" in last
     assert says in last
     assert b"Traceback" not in out
-    written = {folder / "out.html"} if name == "check, two" else set()  # what is explored can be looked at
+    # What is explored can be looked at.
+    written = {"check, two": {folder / "out.html"}, "report": {folder / "out"}}.get(name, set())
     assert set(folder.iterdir()) == made | written
 
 

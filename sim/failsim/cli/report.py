@@ -124,7 +124,8 @@ def report(
     for number, scenario in enumerate(batch.scenarios):
         if number not in finished:
             finished[number] = report_missing(scenario.file, limits.explain_missing("finished"), is_settled=False)
-            print_stderr(finished[number].line)
+            if not is_interrupted:  # otherwise, the last line says it once
+                print_stderr(finished[number].line)
     results = [finished[number] for number in sorted(finished)]
     invalid = [report_error(*each, batch.error_code) for each in batch.invalid.items()]
     has_out = context.get_parameter_source("folder") is not ParameterSource.DEFAULT
