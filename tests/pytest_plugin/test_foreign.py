@@ -126,19 +126,21 @@ def test_new_user_can_get_a_failing_scenario_in_ci(foreign: Foreign, tmp_path: P
     scenario.write_text(scenario.read_text(encoding="utf-8").split("\nexpect:")[0] + "\n" + expected, encoding="utf-8")
     path = os.pathsep.join([str(foreign.environment.python.parent), os.environ["PATH"]])
     kept = {name: value for name, value in os.environ.items() if not name.startswith(("PYTEST", "PYTHON", "COV"))}
+    summary = tmp_path / "summary.md"
     done = [
         subprocess.run(
             ["bash", "-c", command],
             cwd=tmp_path,
-            env={**kept, "PATH": path, "CI": "true"},
+            env={**kept, "PATH": path, "CI": "true", "GITHUB_STEP_SUMMARY": str(summary)},
             capture_output=True,
             text=True,
             check=False,
         )
         for command in SCENARIO_JOB.typed()
     ]
-    assert [each.returncode for each in done] == [0, 1], done
-    assert "FAIL\n    writes: edit: expected kept, found lost (offline-edit)" in done[-1].stderr
+    assert [each.returncode for each in done] == [0, 1, 0], done
+    assert "FAIL\n    writes: edit: expected kept, found lost (offline-edit)" in done[1].stderr
+    assert "offline-edit" in summary.read_text(encoding="utf-8")
     assert 'failures="1"' in (tmp_path / "failsim-reports" / "junit.xml").read_text(encoding="utf-8")
 
 

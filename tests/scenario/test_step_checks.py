@@ -144,7 +144,7 @@ def test_shrinking_keeps_the_failed_step_and_its_cause():
 @pytest.mark.parametrize(
     "steps",
     [
-        (f"at: {{between: [1s, 2s]}}, {CRASH}", f"{UP}, within: 15s"),
+        (f"at: {{between: [1s, 2s]}}, {CRASH}", f"{UP}, within: 25s"),
         (f"at: {{between: [1s, 4s]}}, {HANG}, for: 1s", f"at: 3s, {UP}"),
         (EDIT, f"{MOVE} -Wait 0", f"at: {{between: [1s, 6s]}}, {PORT}, within: 1s"),
         ("at: {between: [1s, 9s]}, fault: crash, node: N2", f"at: 2s, {MOVE}, fails: true"),
