@@ -65,8 +65,13 @@ def replay_finding(document, risk, fatal):
     if evidence.remedy:
         remedied = change(document, evidence.remedy)
         assert not can_fail(remedied | evidence.scenario), f"it fails with its remedy: {risk}"
-        left = list_fatal(review_singles(remedied))
-        assert left <= fatal.difference(risk.subjects), f"its remedy leaves or adds {left}: {risk}"
+        after = review_singles(remedied)
+        left = list_fatal(after)
+        assert left <= fatal, f"its remedy adds {left - fatal}: {risk}"
+        for name in left.intersection(risk.subjects):  # another role can stay down, with a finding of its own
+            down = {role for role, answer in after.by_name[name][1].roles.items() if answer.can_fail}
+            assert down, f"its remedy leaves {name}: {risk}"
+            assert down.isdisjoint(risk.roles), f"its remedy leaves {name} for {down}: {risk}"
         yield "remedy"
 
 
