@@ -2,7 +2,7 @@
 
 import signal
 import sys
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from contextlib import closing, suppress
 from itertools import product
 from pathlib import Path
@@ -120,13 +120,7 @@ def report(
             tests, len(batch.scenarios), reports, verbose or len(batch.scenarios) == 1
         )
 
-    # The files list the tests in their given order, however they ended.
-    for number, scenario in enumerate(batch.scenarios):
-        if number not in finished:
-            finished[number] = report_missing(scenario.file, limits.explain_missing("finished"), is_settled=False)
-            if not is_interrupted:  # otherwise, the last line says it once
-                print_stderr(finished[number].line)
-    results = [finished[number] for number in sorted(finished)]
+    results = list(_list_in_order(batch, finished, limits, is_interrupted))
     invalid = [report_error(*each, batch.error_code) for each in batch.invalid.items()]
     has_out = context.get_parameter_source("folder") is not ParameterSource.DEFAULT
     advice = []
@@ -157,6 +151,20 @@ def report(
         print_stderr(INTERRUPTED)
         return 130
     return max(each.error_code for each in (*results, *invalid)) or exit_code(block.passed)
+
+
+def _list_in_order(
+    batch: Batch, finished: dict[int, Finished], limits: Limits, is_interrupted: bool
+) -> Iterator[Finished]:
+    """Yield a result for each test, in the given order, however it ended."""
+    for number, scenario in enumerate(batch.scenarios):
+        if number in finished:
+            yield finished[number]
+            continue
+        missing = report_missing(scenario.file, limits.explain_missing("finished"), is_settled=False)
+        if not is_interrupted:  # otherwise, the summary says it once
+            print_stderr(missing.line)
+        yield missing
 
 
 def _log_tests(
