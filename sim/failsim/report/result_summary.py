@@ -272,7 +272,7 @@ def summarize_search(
     sole_reasons = warnings if strict and not unmet else ()
     next_step = _explain_acceptance(sole_reasons)
     shortened = dict(zip(fail_warnings(warnings), fail_warnings(warnings, advice=not unmet), strict=True))
-    failures = tuple(str(shortened.get(line, line)) for line in failures)
+    failures = tuple(shortened.get(line, line) for line in failures)
 
     if document["passed"]:
         reason = _explain_pass(document, expect)
