@@ -46,7 +46,7 @@ class Backwards(Executor):
     def submit(self, what: Any, /, *arguments: Any, **_: Any) -> Future[Any]:
         future: Future[Any] = Future()
         self.given.append((future, what, arguments))
-        if len(self.given) == 4 or arguments[-1] == SEEDS:
+        if len(self.given) == 4 or what.args[-1] == SEEDS:  # each task is a `partial` that ends with its last seed
             while self.given:
                 waiting, act, given = self.given.pop()
                 waiting.set_result(act(*given))
