@@ -150,5 +150,5 @@ def test_no_sleep_or_duration_loses_a_change_of_a_script_that_passes(batch: int)
             for seed, losses in run_with_varied_durations(slowed, random):
                 assert not losses, f"seed {seed}:\n{slowed}"
                 runs += 1
-    assert runs >= sizes.TIMED_SCRIPTS * sizes.SLEEPS_OF_A_SCRIPT
+    assert runs == 4 * sizes.TIMED_SCRIPTS * sizes.SLEEPS_OF_A_SCRIPT  # four seeds for each
     assert loops >= sizes.TIMED_SCRIPTS // 8
