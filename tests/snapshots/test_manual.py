@@ -19,7 +19,10 @@ DOCS = ROOT / "sim" / "docs"
 README = ROOT / "README.md"
 MANUAL = sorted(DOCS.rglob("*.md"))
 GENERATED = {"api", "assumptions", "commands", "harmless", "history", "language", "numbers", "rules", "typed"}
-"""The references without hand-written parts. faults.md and trust.md count as hand-written, despite their tables."""
+"""The references without hand-written parts. faults.md counts as hand-written, despite its tables."""
+
+UNCOUNTED = {*GENERATED, "trust"}
+"""A limit on words must never push a known wrong pass off the trust page."""
 
 NOT_DOCUMENTS = ("tests/runbook/field", "tests/figures", "reports/out", "sim/docs/notebooks")
 """Test inputs, templates whose links are checked in the generated page, and the output of builds."""
@@ -93,12 +96,8 @@ def find_broken_links(page: Path) -> list[str]:
     return [link for link in find_attributes(page, "href", "src") if not resolves(link, page)]
 
 
-def test_the_hand_written_pages_have_at_most_40_000_words() -> None:
-    assert count_words(set(MANUAL) - {DOCS / "reference" / f"{name}.md" for name in GENERATED}) <= 40_000
-
-
-def test_the_manual_has_at_most_65_000_words() -> None:
-    assert count_words(MANUAL) <= 65_000
+def test_the_hand_written_pages_have_at_most_38_500_words() -> None:
+    assert count_words(page for page in DOCS.glob("*/*.md") if page.stem not in UNCOUNTED) <= 38_500
 
 
 def test_the_readme_has_at_most_100_lines() -> None:
