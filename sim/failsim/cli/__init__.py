@@ -70,8 +70,8 @@ Examples:
 
 \b
 Exit codes:
-  0  pass
-  1  fail: a change is lost, or a scenario's expectation is not met
+  0  pass, or a loss in a scenario whose 'expect:' does not rule it out
+  1  fail: a script loses a change, or a scenario's expectation is not met
   2  invalid input or command line
   3  inconclusive: failsim could not analyze everything
   4  internal error: a bug in failsim (FAILSIM_TRACEBACK=1 shows where)

@@ -36,6 +36,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.result import decide, exit_code
+from failsim.judge.shown_failures import state_failure
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.availability.explored import describe_explored
@@ -149,13 +150,16 @@ def sweep(
 @options.profile
 @options.until_each
 @click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Verify with up to N timings (default: 1000).")
+@options.flag("--verbose", help="Also show the commands of each fix, and the smallest change.")
 @options.as_json
-def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool, **settings: Any) -> int:
+def blame(
+    scenario: str, profile: str | None, at_most: int | None, verbose: bool, as_json: bool, **settings: Any
+) -> int:
     """Find the smallest fix for each lost change.
 
-    Reruns the scenario with a different node, a different time, an extra command or another setting, starting with the
-    smallest difference. Times are exact to the microsecond. If the scenario's timing can vary, a fix that works for
-    every timing is preferred.
+    Shows the same fix as 'failsim run'. It also searches for the smallest change that would have helped: a different
+    node, a different time, an extra command or another setting. Times are exact to the microsecond. If the scenario's
+    timing can vary, a change that works for every timing is preferred.
 
     Exit code: 0 if every loss has a fix, 1 if one has none, 3 if a command could not be analyzed.
     """
@@ -166,7 +170,7 @@ def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool
     if as_json:
         echo_json(documents)
     else:
-        show_blame(verdict, documents, console())
+        show_blame(verdict, documents, console(), verbose=verbose)
     unfixed = [label for label, fix in fixes.items() if fix is None]
     unfixed += verdict.uncertainty.cases.more_failures if verdict.uncertainty.cases else ()
     return exit_code(decide(failures=[*unfixed, *find_masked_writes(verdict)], unresolved=verdict.unresolved))
@@ -347,7 +351,11 @@ def search_all(
 def _announce(checked: Check) -> None:
     """After a long search, give the answer at once, because its details can take as long again."""
     if checked.hints.branches > LONG_SEARCH and checked.complete and checked.scenario.case is None:
-        answer = "every timing meets the expectations" if checked.passed else f"FAIL: {checked.failures[0]}"
+        answer = (
+            "every timing meets the expectations"
+            if checked.passed
+            else f"FAIL: {state_failure(checked.failure_lines[0])}"
+        )
         print_stderr(f"{checked.scenario.file}: {answer}. Looking for details; press Ctrl-C to skip them.")
 
 

@@ -59,7 +59,7 @@ def show_briefly(scenario: Scenario, document: Mapping[str, Any], *, if_passed: 
     _keep_result(document)
     result = MarkedResult(summary.passed, find_excuse(scenario, document["failures"]))
     if is_brief := result.is_expected_failure and is_one_of_several():
-        show_expected_failure(console(), result, scenario.file, summary.failures)
+        show_expected_failure(console(), result, scenario.file, [summary.reason.removesuffix(".")])
     elif is_brief := bool(if_passed and summary.passed and is_one_of_several() and not scenario.variant):
         show_brief_result(scenario.file, summary, console())
         click.get_current_context().meta[_BRIEF][scenario.file] = summary
@@ -75,6 +75,7 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
             raise SystemExit(code)
         document = click.get_current_context().meta.pop(_RESULT, {})
         result = MarkedResult(_PASSED[code], find_excuse(scenario, document.get("failures", ())))
+        result = result._replace(has_unexpected_loss=bool(document) and get_summary(document).has_unexpected_loss)
         if options.get("budget") and result.counted:
             timings = name_timings(is_complete=document.get("complete"), is_sampled="sampled" in document)
             result = result._replace(timings=timings)
@@ -125,7 +126,7 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
             noun = "variant" if is_matrix else "scenario"
             worst, *_ = count_results(results.values(), noun, "could not be fully checked")
             clauses = join_clauses(worst, *count_marks(results.values()))
-            show_batch_result(out, combine_marked(results.values()), clauses, batch.invalid)
+            show_batch_result(out, results.values(), clauses, batch.invalid)
         return batch.error_code if batch.invalid else exit_code(combine_marked(results.values()))
 
     return run_all

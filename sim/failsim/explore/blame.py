@@ -18,11 +18,13 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.repair.counterfactual import LossCase, RepeatableRun, ScenarioChange, Verification
+from failsim.explore.repair.reordering import suggest_simplest_fix
 from failsim.explore.repair.scenario_candidates import bisect_time, describe_change, propose_changes
 from failsim.explore.repair.trial import run_baseline
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fixes.advice import LOSS_FATES
+from failsim.judge.tracking.monitor_state import is_local
 from failsim.scenario.model import Scenario
 
 MAX_TRIALS = 600
@@ -44,6 +46,7 @@ class Cure(Frozen, kw_only=True):
     `sentence`: the fix in words. `scenario`: the scenario with the fix applied. `costs`: what the fix
     breaks. `at`: the time of the step after the fix, in microseconds. `runs`: how many runs the search took.
     `verified`: the schedules it was tested with. `smaller`: a smaller fix that is verified only for this run, if any.
+    `simplest`: the fix that `failsim run` recommends, in words; empty if that consists of commands.
     """
 
     change: ScenarioChange
@@ -54,9 +57,10 @@ class Cure(Frozen, kw_only=True):
     runs: int
     verified: Verification
     smaller: str = ""
+    simplest: str = ""
 
     def __repr__(self) -> str:
-        return f"<fix: {self.sentence}>"
+        return f"<fix: {self.simplest or self.sentence}>"
 
     def to_json(self) -> JsonObject:
         """The fix as it appears in `blame --json`. Times are in seconds."""
@@ -75,6 +79,7 @@ class Cure(Frozen, kw_only=True):
             "runs": self.runs,
             "verified": self.verified.to_json(),
             "smaller": self.smaller or None,
+            "simplest": self.simplest or None,
         }
 
 
@@ -124,6 +129,8 @@ def _find_smallest_fix(case: LossCase, schedules: int) -> Cure | None:
     """Return the smallest change that holds in every schedule, or else in this run, or else with costs."""
     if case.verdict.rules.find_manual_fix(case.lost[0].id):
         return None  # to keep these writes would also keep a delete or outdated data that nobody asked for
+    if is_local(case.verdict.monitor, case.lost[0].event):
+        return None  # only a cluster command may change the cluster database
 
     unproven: list[Cure] = []  # fixes that hold in this run, but are not proven for all schedules
     first_costly: tuple[ScenarioChange, tuple[str, ...]] | None = None
@@ -167,4 +174,5 @@ def _build_fix(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], s
         at=case.when if nearest.at is None else nearest.at,
         runs=case.runs,
         verified=verified,
+        simplest=suggest_simplest_fix(case),
     )

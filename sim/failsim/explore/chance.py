@@ -17,7 +17,7 @@ from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.shown_failures import word_failure
+from failsim.judge.shown_failures import state_failure, word_failure
 from failsim.scenario.model import Fault, Scenario
 
 MAX_RUNS = 40
@@ -76,7 +76,7 @@ class Chance(Frozen):
 
 
 def describe_outcome(failures: Sequence[str]) -> str:
-    return f"this expectation fails: {failures[0]}" if failures else "every expectation is met"
+    return state_failure(failures[0]) if failures else "every expectation is met"
 
 
 def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:

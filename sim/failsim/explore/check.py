@@ -15,6 +15,7 @@ Bounds:    the full time windows of the scenario; ties; the faults of `may:` at 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import cache, cached_property, partial
@@ -90,6 +91,7 @@ from failsim.explore.samples import Samples
 from failsim.explore.search_result import SearchResult
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict
 from failsim.history.account import RATES_NOT_COVERED, Entry
+from failsim.history.expect import PROCEDURE, Expect
 from failsim.history.fates import Fate
 from failsim.history.notes import (
     INEFFECTIVE_FAULT,
@@ -118,8 +120,10 @@ from failsim.judge.loss_windows.loss_window import (
 from failsim.judge.loss_windows.losses import Losses
 from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 from failsim.judge.result import decide
+from failsim.judge.shown_failures import state_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count
+from failsim.scenario.loading.expectations import add_default_labels
 from failsim.scenario.model import Act, App, Do, Fault, Scenario, Script
 from failsim.simulated.run import start_run
 from failsim.syntax.reason import with_arguments
@@ -169,12 +173,14 @@ class CheckedWrites(Frozen):
 
     Several fates in one schedule are joined, as in `kept+lost`. `without`: the number of schedules in which the step
     makes no write. `always`: the fate if it is the same in every schedule; None if it varies or is not proven.
+    `has_label`: if false, the step is named `step N`, and its causes and schedules are not counted.
     """
 
     fates: dict[str, Shown]
     causes: dict[str, Shown]
     without: int
     always: str | None
+    has_label: bool = True
 
 
 class Check(SearchResult, kw_only=True):
@@ -320,7 +326,7 @@ class Check(SearchResult, kw_only=True):
             return None
         other = self._check_briefly(share_default_run(changed), 4 * REPEATED_TIMINGS)
         if other.failing:
-            return f"this expectation can fail: {next(iter(other.failing))}"
+            return f"in some timings {state_failure(next(iter(other.failing)))}"
         return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss
 
     @property
@@ -355,7 +361,7 @@ class Check(SearchResult, kw_only=True):
     @property
     def all_warnings(self) -> tuple[ScenarioNote, ...]:
         """Every warning that the scenario does not accept, each with a `code` and a `text`."""
-        fates = {label: writes.fates for label, writes in self.writes.items()}
+        fates = {label: writes.fates for label, writes in self.writes.items() if writes.has_label}
         losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
         unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
         slow = self.estimate.warnings if list_own_limits(self.scenario) else ()
@@ -547,6 +553,8 @@ def check(
         if scenario.assumed_checkpoints or scenario.inferred:
             checked = _with_alternatives(checked, check_variant, run_default().verdict())
     checked = replace(checked, moves=frozenset(moves))
+    if scenario.expect.changes is None and not checked.interrupted:
+        checked = _with_unlabeled_writes(checked, job, progress, only_losses=only_expected)
     checked = _with_other_findings(checked, job, run_default)
 
     if not original.failure_rates:
@@ -560,10 +568,8 @@ def check(
 
 
 def _with_other_findings(checked: Check, work: CheckJob, run_default: Callable[[], RunResult]) -> Check:
-    """Add what no expectation reports: unlabeled losses, warnings, and a pass that has checked no change."""
+    """Add what no expectation reports: warnings, and a pass that has checked no change."""
     scenario = work.scenario
-    if scenario.expect.changes is None and not checked.interrupted:
-        checked = _with_unlabeled_losses(checked, work)
     if scenario.case is None and checked.schedules and not checked.interrupted:
         default = run_default().verdict()
         checked = _with_warnings(checked, default)
@@ -703,21 +709,43 @@ def note_unavoidable_losses(checked: Check, progress: Progress) -> Check:
     return measured if is_curable else checked
 
 
-def _with_unlabeled_losses(checked: Check, work: CheckJob) -> Check:
-    """Add the losses of steps without a label. The search does not follow them, so they come from single runs."""
-    if not any(step.label is None and _may_write(step.act) for step in work.scenario.steps):
+def _with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | None, *, only_losses: bool) -> Check:
+    """Add the writes of steps without a label, as `step N`. The search does not follow them.
+
+    They come from random runs and, unless `only_losses`, from a brief search of a copy that has labels.
+    """
+    scenario = work.scenario
+    if not any(step.label is None and _may_write(step.act) for step in scenario.steps):
         return checked
 
     runs = [work.run({})]
-    if not runs[0].is_only_run:
-        runs += Samples(work).runs
+    is_complete = runs[0].is_only_run and checked.complete
+    runs += () if is_complete else Samples(work).runs
+    if not (only_losses or is_complete) and any(write.label is None for run in runs for write in run.verdict().writes):
+        steps = add_default_labels(scenario.steps, PROCEDURE)
+        labeled = replace(scenario, steps=steps, expect=Expect(in_steps=scenario.expect.in_steps))
+        other = recheck(work, labeled, progress=BranchLimit(UNASKED, progress), only_expected=True)
+        is_complete = other.complete
+        tokens = (shown.replay for writes in other.writes.values() for shown in writes.fates.values())
+        runs += map(work.run, read_examples(labeled, tokens))
 
     losses: dict[str, Shown] = {}
+    fates: dict[str, dict[str, Shown]] = {}
+    writing_runs: Counter[str] = Counter()
     for result in runs:
-        for line in result.verdict().unlabeled_losses:
-            if line not in losses:
-                losses[line] = show_run(work, result)
-    return replace(checked, unlabeled=losses)
+        verdict, shown = result.verdict(), cache(partial(show_run, work, result))
+        losses |= {line: shown() for line in verdict.unlabeled_losses if line not in losses}
+        for label, own in verdict.unlabeled_fates.items():
+            writing_runs[label] += 1
+            if own not in fates.setdefault(label, {}):
+                fates[label][own] = shown()
+
+    writes = dict(checked.writes)
+    for label, found in () if only_losses else fates.items():
+        without = len(runs) - writing_runs[label]
+        always = next(iter(found)) if is_complete and len(found) == 1 and not without else None
+        writes.setdefault(label, CheckedWrites(found, {}, without, always, has_label=False))
+    return replace(checked, writes=writes, unlabeled=losses)
 
 
 def _may_write(act: Act) -> bool:

@@ -4,12 +4,21 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
+from failsim.history import events
 from failsim.history.expect import Expect
+from failsim.history.fates import Fate
 from failsim.judge.failures.failure import Failure, Subject
-from failsim.judge.failures.failure_wording import Found
+from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.verdict import Verdict
-from failsim.judge.wording import convert_long_times
+from failsim.judge.fates.explain import explain_briefly
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import convert_long_times, format_count, format_duration, format_elapsed
+
+_FATES = {
+    Fate.STRANDED: "is stranded and will be lost",
+    Fate.UNKNOWN: "may be lost",
+    Fate.UNPROTECTED: "is unprotected and will not follow a failover",
+}
 
 
 def name_misplaced_role(failure: str, expect: Expect, role_of: Mapping[str, str]) -> str:
@@ -59,16 +68,85 @@ def word_failure(verdict: Verdict, line: str) -> str:
     return str(failure)
 
 
-def state_failure(line: str) -> str:
-    """Word a failure for a headline. A role needs no `roles:`, and its downtime is rounded up to whole seconds."""
+def state_failure(line: str, verdict: Verdict | None = None, trigger: str = "") -> str:
+    """Word a failure as a sentence for a screen, without its period.
+
+    `verdict`: a run that has it, in which a write can be named by its value. `trigger`: what began its outage.
+    """
     failure = get_failure(line)
-    if failure.finding is Found.DOWNTIME:
-        failure = failure.with_facts(amount=failure.amount + -failure.amount % 1_000_000)
-    if failure.subject is Subject.ROLES:
-        failure = replace(failure, subject=Subject.STEPS)  # which a line does not show
-    elif failure.step and failure.topic[0] == Subject.ROLES:
-        failure = failure.with_facts(target=failure.target[1:])
-    return convert_long_times(str(failure))
+    if verdict and (write := find_failing_write(verdict, failure)):
+        is_plain = Fate.KEPT in failure.expected or not failure.expected
+        remark = "" if is_plain else f"; it should be {' or '.join(failure.expected)}"
+        return state_write(verdict, write) + remark + failure.condition
+    if failure.finding is Found.REJECTION:
+        return f"{failure.detail} fails with {failure.found}{failure.condition}"
+    if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING, Wanted.NO_ANOMALY):
+        is_named = failure.subject in (Subject.WRITES, Subject.ROLES, Subject.COMMANDS)
+        return convert_long_times(str(replace(failure, subject=Subject.STEPS, name=failure.name if is_named else "")))
+
+    time = "" if failure.at is None else f" at {format_elapsed(failure.at)}"
+    waited = f", even after a wait of {format_duration(round(failure.within * 1e6), exact=True)}"
+    found, wanted = _contrast(failure)
+    after = f" after {trigger}" if trigger else ""
+    return f"{found}{time}{after}{waited if failure.within else ''}{wanted and f', but {wanted}'}{failure.condition}"
+
+
+def _contrast(failure: Failure) -> tuple[str, str]:
+    """Return what was found, and what should have been. A failure that stands for many runs has found nothing."""
+    subject, *names = failure.topic
+    thing = names[-1] if names else subject
+    if failure.finding is Found.STILL_DOWN:
+        return f"{thing} stays down", ""
+    if failure.kind in (Wanted.DOWNTIME, Wanted.OUTAGE):
+        length = format_duration(failure.amount) if failure.amount else "too long"
+        limit = "its limit" if failure.kind is Wanted.DOWNTIME else "its limit for one outage"
+        return f"{thing} is down for {length}", f"{limit} is {format_duration(failure.limit, exact=True)}"
+    if failure.kind in (Wanted.OUTAGES, Wanted.FAILOVERS):
+        noun = failure.kind.removesuffix("s")
+        count = format_count(int(failure.found), noun) if failure.found else f"too many {noun}s"
+        return f"{thing} has {count}", f"its limit is {failure.limit:,}"
+
+    expected = " or ".join(failure.expected)
+    if failure.step and not failure.target:
+        return f"{failure.name} ends without an error", "it should fail"
+    holders = {Subject.EVENTS: "the event log", Subject.ANOMALIES: "the list of anomalies"}
+    if subject in holders:
+        return f"{holders[Subject(subject)]} has {failure.found}", f"should have {expected}"
+    if subject == Subject.REGISTRY:
+        return f"{names[0]} has {failure.found} in {thing}", f"should have {expected}"
+    if failure.kind is Wanted.CAUSE:
+        return f"{thing} is {failure.fate} ({failure.cause})", f"the cause should be {expected}"
+    found = {
+        Found.NOTHING: f"{thing} is not as expected",
+        Found.NO_WRITE: f"{thing} makes no registry change",
+        Found.OWNER: f"{thing} is on {' or '.join(each.found for each in (failure, *failure.other_owners))}",
+        Found.OWNER_WHILE_DOWN: f"{thing} is down and owned by {failure.found}",
+        Found.MEMBER: f"the resource {failure.detail} of {thing} is {failure.found}",
+    }.get(failure.finding, f"{thing} is {failure.found or failure.fate}")
+    end = " at the end" if failure.kind is Wanted.FINAL_STATE else ""
+    return found + end, f"should be {'on ' if failure.kind is Wanted.OWNER else ''}{expected}"
+
+
+def find_failing_write(verdict: Verdict, failure: Failure) -> WriteVerdict | None:
+    """Return the write that fails an expectation by not surviving, if one does."""
+    if failure.subject is not Subject.WRITES or failure.finding not in (Found.FATE, Found.MASKED):
+        return None
+    own = (write for write in verdict.writes if verdict.name_source(write.id) == failure.name and not write.survives)
+    return min((write for write in own if failure.fate in (None, write.fate)), key=is_detail, default=None)
+
+
+def is_detail(write: events.Write | WriteVerdict) -> bool:
+    """A new key usually only holds the value that matters, but a deleted key matters more than its values."""
+    return (write.value is None) != (write.change == events.Change.DELETE)
+
+
+def state_write(verdict: Verdict, write: WriteVerdict, remark: str = "") -> str:
+    """Such as `Port = 8080 is lost, because it was set while OrderSvc was offline`. `remark` follows the fate."""
+    fate = _FATES.get(write.fate, f"is {write.fate}")
+    if write.survives:
+        return f"{write.name} {fate}{remark}"
+    because = convert_long_times(explain_briefly(verdict.reading, write.id, verdict.judged(write.id)))
+    return f"{write.name} {fate}{remark}, because {because}"
 
 
 def merge_failures(failures: Iterable[str]) -> dict[int, str]:

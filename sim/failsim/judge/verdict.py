@@ -67,7 +67,7 @@ from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFI
 from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.monitor import Monitor, monitor_history
-from failsim.judge.wording import MAX_LISTED
+from failsim.judge.wording import MAX_LISTED, name_change
 from failsim.registry import KeyPath, KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
 
@@ -105,6 +105,18 @@ class WriteVerdict:
         return f"<write {self.id}{label}: {name} {self.outcome}>"
 
     @property
+    def name(self) -> str:
+        """The change in the user's terms, such as `Port = 8080`. It includes the node if another node has it too."""
+        name = name_change(self.event)
+        return f"{name} on {self.node}" if len(self._verdict.nodes_by_change[name]) > 1 else name
+
+    @property
+    def source(self) -> str:
+        """The label that the user gave its step, or its line in a script. Empty if it has neither."""
+        step = self._verdict.monitor.commands[self._command_id].step
+        return "" if self.label in (None, f"step {step}", f"unlabelled step {step}") else str(self.label)
+
+    @property
     def outcome(self) -> str:
         """The fate with its cause, such as `lost (offline-edit)`."""
         return f"{self.fate} ({self.cause})" if self.cause else f"{self.fate}"
@@ -120,8 +132,13 @@ class WriteVerdict:
 
     @property
     def why(self) -> tuple[str, ...]:
-        """The explanation of the outcome, as sentences in time order."""
-        first, *rest = self._verdict.story(self.id)
+        """The explanation of the outcome, as sentences in time order. It ends with the fix, if that has no commands."""
+        return *self.story, *(self.advised.why_none() if self.fate in LOSSES else ())
+
+    @property
+    def story(self) -> tuple[str, ...]:
+        """The same sentences, without any fix."""
+        first, *rest = self._verdict.story(self.id, advice=False)
         if self.others:
             first = f"{first.removesuffix('.')}, and made {self.others:,} more changes with the same command."
         return first, *rest
@@ -399,6 +416,14 @@ class Verdict:
             listed += group if len(group) <= MAX_LISTED else [replace(group[0], others=len(group) - 1)]
         return tuple(sorted(listed, key=lambda write: write.id))
 
+    @cached_property
+    def nodes_by_change(self) -> dict[str, set[str]]:
+        """The nodes on which each change is made, by its name."""
+        nodes: dict[str, set[str]] = {}
+        for write in self.writes:
+            nodes.setdefault(name_change(write.event), set()).add(write.node)
+        return nodes
+
     def name_source(self, write: int) -> str:
         """The label of the write with this ID, or else its step, such as `step 2`."""
         command = self.monitor.commands[self.monitor.courses[write].event.command]
@@ -411,8 +436,8 @@ class Verdict:
 
     @cached_property
     def command_writer(self) -> CommandWriter:
-        """The syntax of suggested commands: that of a procedure's own commands, or else of the cluster's profile."""
-        commands = self.reading.commands.values() if self.begin.expect.changes else ()
+        """The syntax of suggested commands: that of the run's own commands, or else of the cluster's profile."""
+        commands = self.reading.commands.values()
         return CommandWriter.of("\n".join(command.text for command in commands), self.begin.profile)
 
     @cached_property
@@ -512,6 +537,15 @@ class Verdict:
             if not monitor.is_suppressed(command, code):
                 notes.append(make_step_warning(code, monitor.commands[command].step, text))
         return tuple(notes)
+
+    @property
+    def unlabeled_fates(self) -> dict[str, str]:
+        """The fates of each step without a label, such as `{"step 2": "kept+lost"}`."""
+        found: dict[str, set[Fate]] = {}
+        for write in self.writes:
+            if write.label is None:
+                found.setdefault(self.name_source(write.id), set()).add(write.fate)
+        return {step: "+".join(fate for fate in Fate if fate in own) for step, own in found.items()}
 
     @property
     def unlabeled_losses(self) -> tuple[str, ...]:

@@ -16,6 +16,14 @@ DEFAULT_TIMING = "the default timing (as in 'failsim run')"
 
 RESULT_WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
 
+MAX_QUOTED = 24
+"""A longer value is not part of the name of its change."""
+
+
+def name_result(passed: bool | None, *, has_unexpected_loss: bool = False) -> str:
+    """A loss that no expectation covers cannot fail, but must not read as a pass."""
+    return "WARNING" if passed and has_unexpected_loss else RESULT_WORDS[passed]
+
 
 def format_count(number: int, noun: str) -> str:
     """A number with its noun, such as `1 line` or `1,200 lines`."""
@@ -25,6 +33,11 @@ def format_count(number: int, noun: str) -> str:
 def inflect(number: int, singular: str, plural: str) -> str:
     """The form of a word that agrees with a number, such as `fails` or `fail`."""
     return singular if number == 1 else plural
+
+
+def begin_sentence(clause: str) -> str:
+    """Capitalize a leading article. Any other first word may be a name, whose case must stay."""
+    return f"The {clause[4:]}" if clause.startswith("the ") else clause
 
 
 def format_clock(at: int) -> str:
@@ -129,6 +142,15 @@ def format_target(event: events.Write) -> str:
     if event.value is None:
         return as_typed(event.key)
     return f"{as_typed(event.key)}\\{show_unknown(event.value) or '(default)'}"
+
+
+def name_change(event: events.Write) -> str:
+    """Such as `Port = 8080`, or `the deletion of Port`. A long value is left out."""
+    name = as_typed(event.key) if event.value is None else show_unknown(event.value) or "(default)"
+    if event.change is events.Change.DELETE:
+        return f"the deletion of {name}"
+    data = "" if event.data is None else show_unknown(event.data.show())
+    return f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"the change to {name}"
 
 
 def format_release(begin: events.Begin) -> str:

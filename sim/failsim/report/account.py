@@ -5,7 +5,7 @@ entry without a line number is about the whole run. An owner condition says that
 """
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -19,10 +19,19 @@ from failsim.history.account import (
     Entry,
     Location,
 )
+from failsim.history.fates import LOSSES, AnomalyKind, Fate
 from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_count, format_line_ranges, inflect, summarize_names
+from failsim.judge.wording import (
+    begin_sentence,
+    format_count,
+    format_elapsed,
+    format_line_ranges,
+    format_release,
+    inflect,
+    summarize_names,
+)
 from failsim.report.entry_text import describe_hint
 from failsim.syntax.quoting import TargetShell
 from failsim.syntax.reason import as_variant, get_kind
@@ -37,12 +46,37 @@ def format_source(label: str, location: Location | None) -> str:
     return f"{location} (called from {label})"
 
 
+def name_write(write: WriteVerdict) -> str:
+    """A write's heading in every report: its label or line if it has one, and its change."""
+    return (
+        f"{format_source(write.source, write.location)}: {write.name}" if write.source else begin_sentence(write.name)
+    )
+
+
 def distinguish_write(write: WriteVerdict, label: str, labels: Counter[str | None]) -> str:
-    """Return `label`, plus the write's value or key if other writes share its label. Without one, return its ID."""
+    """A write's name in a golden verdict: `label`, plus its value or key if it is shared, or else the write's ID."""
     if write.label is None:
         return f"write {write.id}"
     target = write.key if write.value is None else write.value or "(default)"
     return label if labels[write.label] == 1 else f"{label}: {target}"
+
+
+def describe_setup(verdict: Verdict) -> str:
+    """Such as `2 nodes, release 2022, seed 7`. The policy is named only if it is not that of Windows."""
+    begin = verdict.begin
+    policy = "" if begin.policy == "overwrite" else f", policy {begin.policy}"
+    seed = "" if begin.seed is None else f", seed {begin.seed}"
+    return f"{format_count(len(begin.nodes), 'node')}, {format_release(begin)}{policy}{seed}"
+
+
+def describe_anomalies(verdict: Verdict, *, verbose: bool = False) -> Iterator[str]:
+    """Unless `verbose`, leave out the anomalies that only repeat the story of a write."""
+    fates = {write.fate for write in verdict.writes if not write.survives}
+    repeats = {AnomalyKind.STALE_READ: not fates.isdisjoint(LOSSES), AnomalyKind.DIVERGED: Fate.UNPROTECTED in fates}
+    for anomaly in verdict.anomalies:
+        if verbose or not repeats.get(anomaly.kind):
+            node = f" on {anomaly.node}" if anomaly.node else ""
+            yield f"Anomaly ({anomaly.kind}) at {format_elapsed(anomaly.at)}{node}: {anomaly.detail}"
 
 
 def describe_entry(entry: Entry) -> str:

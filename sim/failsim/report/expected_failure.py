@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from failsim.judge.result import Result, combine_results
-from failsim.judge.wording import RESULT_WORDS, format_count
+from failsim.judge.wording import format_count, name_result
 
 # A known failure may need another timing, or be a warning, so a plain pass does not prove that it is gone.
 _OBSOLETE = "It passes, so remove its 'expected_failure' if it also passes with --check --strict."
@@ -22,6 +22,7 @@ class MarkedResult(NamedTuple):
     passed: Result
     reason: str = ""
     timings: str = ""
+    has_unexpected_loss: bool = False
 
     @property
     def is_expected_failure(self) -> bool:
@@ -34,7 +35,10 @@ class MarkedResult(NamedTuple):
 
     @property
     def word(self) -> str:
-        word = "EXPECTED FAILURE" if self.is_expected_failure else RESULT_WORDS[self.passed]
+        if self.is_expected_failure:
+            word = "EXPECTED FAILURE"
+        else:
+            word = name_result(self.passed, has_unexpected_loss=self.has_unexpected_loss)
         return f"{word} ({SAMPLED})" if self.timings == SAMPLED else word
 
     @property

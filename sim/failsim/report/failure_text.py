@@ -10,12 +10,14 @@ from failsim.history.fates import AnomalyKind
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import format_failure_briefly
 from failsim.judge.outages import Outage
+from failsim.judge.shown_failures import state_failure
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock, format_count
 from failsim.log_text import blank_unprintable
-from failsim.report.account import distinguish_write
+from failsim.report.account import distinguish_write, name_write
 from failsim.report.availability.run import describe_availability
 from failsim.report.headline import build_headline
+from failsim.report.next_step import list_causes
 
 MAX_SUMMARIZED = 12
 """The most label and fate pairs in a one-line summary."""
@@ -27,19 +29,24 @@ AVAILABILITY_HEADING = "\navailability\n"
 def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
     """Yield the headline, its cause and the other failures. Then explain the named writes, or else all lost ones."""
     headline = build_headline(verdict, failures)
-    yield from map(blank_unprintable, (headline.what, *headline.explain(verdict), *headline.others))
+    others = (state_failure(line, verdict) for line in headline.others)
+    yield from map(blank_unprintable, filter(None, (headline.what, headline.story, *list_causes(verdict), *others)))
     if not headline.story and any(failure.at is not None for failure in verdict.failed):
         yield from map(blank_unprintable, describe_availability(verdict.availability))
     labels = {
         failure.name for failure in verdict.failed if failure.subject is Subject.WRITES and str(failure) in failures
     }
     named = [write for write in verdict.told if write.label in labels]
-    yield from _describe_writes(named or [write for write in verdict.told if not write.survives])
+    for write in named or [write for write in verdict.told if not write.survives]:
+        fix, commands = write.advised.format_simplest(write.fate)
+        yield from ("", blank_unprintable(f"{name_write(write)} is {write.outcome}"))
+        yield from (f"  {blank_unprintable(sentence)}" for sentence in (*write.story, fix) if sentence)
+        yield from (f"    {blank_unprintable(line)}" for line in commands)
 
 
 def summarize_writes(verdict: Verdict) -> str:
     """Summarize the writes in one line, with each label and fate once."""
-    outcomes = list(dict.fromkeys(f"{write.label or f'write {write.id}'} {write.fate}" for write in verdict.writes))
+    outcomes = list(dict.fromkeys(f"{write.source or write.name} {write.fate}" for write in verdict.writes))
     if len(outcomes) > MAX_SUMMARIZED:
         outcomes[MAX_SUMMARIZED:] = [f"and {len(outcomes) - MAX_SUMMARIZED} more"]
     return ", ".join(outcomes) or "no registry changes"
@@ -120,7 +127,7 @@ def _values(values: dict[str, object]) -> str:
     return blank_unprintable(", ".join(f"{name} = {value!r}" for name, value in values.items()) or "no values")
 
 
-def _describe_writes(writes: Collection[WriteVerdict], with_fixes: bool = True) -> Iterator[str]:
+def _describe_writes(writes: Collection[WriteVerdict], with_fixes: bool) -> Iterator[str]:
     labels = Counter(write.label for write in writes)
     for write in writes:
         cause = f" ({write.cause})" if write.cause else ""

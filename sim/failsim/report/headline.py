@@ -7,27 +7,22 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.shown_failures import merge_failures, state_failure, word_failure
 from failsim.judge.verdict import Verdict
-from failsim.report.next_step import list_causes
 from failsim.report.picture.opening import find_opening
 
 
 class Headline(NamedTuple):
-    """`what`: the role, what was expected and what was found. `others`: the remaining failures.
+    """`what`: what happened and why, as a sentence without its period. `story`: the whole outage behind it.
 
-    `trigger`: the fault or command that began the outage. `story`: the whole outage, from that trigger on.
+    `failure`: the line that `what` is about. `others`: the lines of the remaining failures.
     """
 
     what: str = ""
-    trigger: str = ""
     story: str = ""
+    failure: str = ""
     others: tuple[str, ...] = ()
 
     def __str__(self) -> str:
-        return f"{self.what}. Trigger: {self.trigger}" if self.trigger else self.what
-
-    def explain(self, verdict: Verdict) -> list[str]:
-        """Return the lines that follow `what`."""
-        return list(filter(None, (self.story, *list_causes(verdict))))
+        return self.what
 
 
 def build_headline(verdict: Verdict, failures: Collection[str]) -> Headline:
@@ -37,7 +32,8 @@ def build_headline(verdict: Verdict, failures: Collection[str]) -> Headline:
         return Headline()
     opening = find_opening(verdict, failures)
     first = opening.failure if opening.failure in lines else lines[0]
-    headline = Headline(state_failure(first), others=tuple(line for line in lines if line != first))
+    others = tuple(line for line in lines if line != first)
     if first != opening.failure or get_failure(first).subject is Subject.WRITES:  # a write has a story of its own
-        return headline
-    return headline._replace(what=opening.what.removesuffix("."), trigger=opening.trigger, story=opening.why)
+        return Headline(state_failure(first, verdict), failure=first, others=others)
+    role = f"{opening.roles[0]}: " if get_failure(first).subject is Subject.EVENTS and opening.roles else ""
+    return Headline(role + state_failure(first, verdict, opening.trigger), opening.why, first, others)

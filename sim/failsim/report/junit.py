@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.shown_failures import word_failure
+from failsim.judge.shown_failures import state_failure, word_failure
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
 from failsim.report.availability.run import report_availability
@@ -99,7 +99,9 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
         case = ElementTree.SubElement(suite, "testcase", classname="", name=sanitize_xml(name))
         if failures:
             headline = build_headline(verdict, failures)
-            message = sanitize_xml("; ".join((str(headline), *headline.others)))
+            message = sanitize_xml(
+                "; ".join((headline.what, *(state_failure(each, verdict) for each in headline.others)))
+            )
             if skipped:
                 failure = ElementTree.SubElement(case, "skipped", message=sanitize_xml(result.note))
             else:

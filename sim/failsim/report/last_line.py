@@ -1,13 +1,12 @@
 """The summary that follows PASS, FAIL or INCONCLUSIVE in the last line of a scenario's result.
 
 A summary is one sentence of clauses that semicolons separate, such as
-`1 registry change is lost, as expected; 1 line could not be analyzed.` A result is True, False, or None for
+`1 line could not be analyzed; Port = 8080 is kept.` A result is True, False, or None for
 inconclusive.
 """
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
 from failsim.history.account import (
@@ -29,9 +28,11 @@ from failsim.history.account import (
     Entry,
     Location,
 )
-from failsim.history.fates import Fate
-from failsim.judge.failures.failure import Subject
-from failsim.judge.shown_failures import merge_failures, name_expectation, word_failure
+from failsim.history.fates import LOSSES, Fate
+from failsim.history.notes import UNCHECKED_LOSS
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.outages import OutageCause
+from failsim.judge.shown_failures import find_failing_write, is_detail, name_expectation, state_write
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, inflect
 from failsim.registry import Win32
@@ -39,6 +40,7 @@ from failsim.report.account import describe_failing_warnings
 from failsim.report.availability.run import summarize_availability
 from failsim.report.expected_failure import MarkedResult, count_results
 from failsim.report.headline import build_headline
+from failsim.report.picture.opening import describe_trigger
 
 _COUNTED_APART = (
     UNKNOWN_CHECKPOINTS,
@@ -54,30 +56,52 @@ _COUNTED_APART = (
 
 
 def summarize_scenario(verdict: Verdict) -> str:
-    """The summary of one run of a scenario, such as `1 registry change is lost, as expected.`"""
+    """The summary of one run of a scenario, such as `Port = 8080 is lost, as expected, because ...`"""
     expect = verdict.begin.expect
     clauses = []
-    if verdict.passed and verdict.diverged is None and not expect.stated:
-        clauses.append("the scenario has no 'expect:' to check, so nothing can fail")
-    elif verdict.passed and expect.stated and not expect.writes and expect.changes is None:
-        clauses.append("every expectation is met" if expect.depends_on_delays else "the final state is as expected")
-
     if verdict.diverged is not None:
         clauses.append("the run differs from the recorded one")
     unmet = [line for line in verdict.failure_lines if line not in verdict.strict_failures]
+    headline = build_headline(verdict, unmet)
     if unmet:
-        clauses.append(str(build_headline(verdict, unmet)).removesuffix("."))
-    if (failed := count_expectations(merge_failures(word_failure(verdict, line) for line in unmet).values())) > 1:
-        clauses.append(f"{failed:,} expectations are not met")
+        clauses.append(headline.what)
+    others = [line for line in headline.others if not find_failing_write(verdict, get_failure(line))]
+    if count := count_expectations([headline.failure, *others]) - 1:
+        clauses.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
+
     if verdict.strict_failures:
         clauses.append(describe_failing_warnings(len(verdict.strict_failures)))
     clauses += describe_unresolved(verdict.unresolved)
-    clauses += _count_fates(verdict)
-    if not (verdict.writes or unmet):
-        clauses.append(summarize_availability(verdict.availability, verdict.estimate))
+    clauses += _describe_writes(verdict, find_failing_write(verdict, get_failure(headline.failure)))
+    if not unmet and (not verdict.writes or expect.roles or _ends_down_unexpectedly(verdict)):
+        clauses.append(_describe_outages(verdict))
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):
         clauses.append(f"{format_count(rejected, 'command')} failed")
+
+    if verdict.passed and not expect.stated and not has_unexpected_loss(verdict):
+        clauses.append("the scenario has no 'expect:', so nothing can fail")
+    elif verdict.passed and expect.stated and not expect.writes and expect.changes is None:
+        clauses.append("every expectation is met")
     return join_clauses(*clauses)
+
+
+def _describe_outages(verdict: Verdict) -> str:
+    outages = [outage for role in verdict.availability.roles.values() for outage in role.outages]
+    trigger = describe_trigger(outages[0]) if len(outages) == 1 else ""
+    return summarize_availability(verdict.availability, verdict.estimate) + (trigger and f" after {trigger}")
+
+
+def has_unexpected_loss(verdict: Verdict) -> bool:
+    """Whether a change, or a role, is lost without any expectation that covers it."""
+    return any(note.code == UNCHECKED_LOSS for note in verdict.all_warnings) or _ends_down_unexpectedly(verdict)
+
+
+def _ends_down_unexpectedly(verdict: Verdict) -> bool:
+    """A command that stops a role is expected to leave it down."""
+    last = (
+        role.outages[-1] for role in verdict.availability.roles.values() if role.outages and not role.serves_clients
+    )
+    return not verdict.begin.expect.stated and any(outage.cause is not OutageCause.TAKEN_OFFLINE for outage in last)
 
 
 def count_expectations(failures: Iterable[str]) -> int:
@@ -94,24 +118,24 @@ def _count_rejected_commands(verdict: Verdict) -> int:
     )
 
 
-def _count_fates(verdict: Verdict) -> Iterator[str]:
-    """A clause for each fate of a scenario's writes, with what `expect:` says about it. Losses come first."""
-    expect = verdict.begin.expect
-    unmet_labels = {failure.name for failure in verdict.failed if failure.subject is Subject.WRITES}
+def _describe_writes(verdict: Verdict, said: WriteVerdict | None) -> Iterator[str]:
+    """Name the worst write unless one is already `said`, and count the others that do not survive."""
+    expected = verdict.begin.expect.writes
 
-    def get_remark(write: WriteVerdict) -> str:
-        if write.label in expect.writes:
-            return "" if write.label in unmet_labels else ", as expected"
-        if expect.stated and not write.survives and expect.changes is None:
-            return ", which 'expect:' does not cover"
-        return ""
+    def is_expected(write: WriteVerdict) -> bool:
+        return write.label in expected and write.fate in expected[write.label].fates
 
-    writes = sorted(verdict.writes, key=lambda write: write.fate.survives)
-    counts = Counter((write.fate, get_remark(write)) for write in writes if not write.disputed)
-    for index, ((fate, remark), count) in enumerate(counts.items()):
-        subject = format_count(count, "registry change") if index == 0 else f"{count:,}"
-        outcome = "may be lost" if fate is Fate.UNKNOWN else f"{inflect(count, 'is', 'are')} {fate}"
-        yield f"{subject} {outcome}{remark}"
+    writes = [write for write in verdict.writes if not write.disputed]
+    failing = [write for write in writes if not write.survives]
+    if not failing and len(writes) > 1:
+        yield f"{len(writes):,} registry changes survive"
+    elif writes and not said and (failing or verdict.passed is not False):
+        said = min(
+            failing or writes, key=lambda write: (is_expected(write), write.fate not in LOSSES, is_detail(write))
+        )
+        yield state_write(verdict, said, ", as expected" if is_expected(said) else "")
+    if count := sum(write is not said and not is_detail(write) for write in failing):
+        yield f"{format_count(count, 'other change')} {inflect(count, 'does', 'do')} not survive"
 
 
 def get_run_result(verdict: Verdict) -> bool | None:
@@ -120,7 +144,9 @@ def get_run_result(verdict: Verdict) -> bool | None:
 
 
 def mark_run(verdict: Verdict) -> MarkedResult:
-    return MarkedResult(get_run_result(verdict), verdict.expected_failure, verdict.timings)
+    return MarkedResult(
+        get_run_result(verdict), verdict.expected_failure, verdict.timings, has_unexpected_loss(verdict)
+    )
 
 
 def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
@@ -132,6 +158,8 @@ def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
     passed = [verdict for verdict in verdicts if get_run_result(verdict)]
     if losing := sum(map(_expects_a_loss, passed)):
         clauses.append(f"in {losing:,} of them a change is lost, as expected")
+    if losing := sum(map(has_unexpected_loss, passed)):
+        clauses.append(f"{losing:,} {inflect(losing, 'has', 'have')} a loss that nothing expects")
     if unchecked := sum(not verdict.begin.expect.stated for verdict in passed):
         clauses.append(f"{unchecked:,} {inflect(unchecked, 'has', 'have')} no 'expect:' to check")
     return join_clauses(*clauses)

@@ -8,15 +8,15 @@ Invariant: scenario text (titles, labels, names, values) is escaped, never inter
 import re
 from collections.abc import Iterator
 
-from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import convert_long_times, format_elapsed, format_release
+from failsim.judge.wording import convert_long_times
 from failsim.log_text import blank_unprintable
 from failsim.report import account
 from failsim.report.availability.run import report_availability
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.last_line import mark_run
 from failsim.report.result_summary import Summary, summarize_run
+from failsim.scenario.model import DEFAULT_TITLE
 
 # A character that Markdown may interpret. A backslash is one only before ASCII punctuation, so `HKLM\SOFTWARE` stays.
 _SPECIAL = re.compile(r"([`*_\[\]<>|~#&$]|\\(?=[!-/:-@\[-`{-~]))")
@@ -45,15 +45,6 @@ def code_block(lines: tuple[str, ...]) -> Iterator[str]:
     yield from (fence, *shown, fence)
 
 
-def format_write_name(write: WriteVerdict) -> str:
-    """Return a write's display name: its label, or else its ID."""
-    return f"write {write.id}" if write.label is None else account.format_source(write.label, write.location)
-
-
-def format_write_fate(write: WriteVerdict) -> str:
-    return f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
-
-
 def _format_sentence(text: str) -> str:
     return escape_markdown(convert_long_times(text))
 
@@ -64,18 +55,14 @@ def _longest_run(text: str) -> int:
 
 def _lines(verdict: Verdict) -> Iterator[str]:
     begin, summary = verdict.begin, summarize_run(verdict)
-    yield from (f"# {escape_markdown(begin.scenario)}", "", *_outcome(summary, mark_run(verdict)))
-    seed = "" if begin.seed is None else f", seed {begin.seed}"
+    title = verdict.file if verdict.file and begin.scenario.startswith(DEFAULT_TITLE) else begin.scenario
+    yield from (f"# {escape_markdown(title)}", "", *_outcome(summary, mark_run(verdict)))
     where = f"{inline_code(verdict.file)}: " if verdict.file else ""
-    settings = f"{format_release(begin)}, policy {begin.policy}{seed}"
-    yield f"{where}{len(begin.nodes)} nodes, {settings}, {format_elapsed(find_settled_end(verdict.history))}."
+    yield f"{where}{account.describe_setup(verdict)}."
     for write in verdict.told:
         yield from ("", *_write(write))
-    if verdict.anomalies:
-        yield from ("", "## Anomalies", "")
-        for each in verdict.anomalies:
-            node = f" on {escape_markdown(each.node)}" if each.node else ""
-            yield f"- {each.kind} at {format_elapsed(each.at)}{node}: {escape_markdown(each.detail)}"
+    if anomalies := list(account.describe_anomalies(verdict)):
+        yield from ("", "## Anomalies", "", *(f"- {escape_markdown(line)}" for line in anomalies))
     yield from ("", "## Availability", "")
     for line in report_availability(verdict.availability, verdict.estimate):
         indent = "  " if line.startswith(" ") else ""
@@ -87,7 +74,7 @@ def _lines(verdict: Verdict) -> Iterator[str]:
 
 def _outcome(summary: Summary, result: MarkedResult) -> Iterator[str]:
     yield from (f"**{result.word}:** {_format_sentence(summary.reason)}", "")
-    if problems := (*summary.failures, *summary.causes, *summary.unresolved):
+    if problems := (*summary.problems, *summary.causes, *summary.unresolved):
         yield from (*(f"- {_format_sentence(problem)}" for problem in problems), "")
     for line in filter(
         None,
@@ -95,14 +82,14 @@ def _outcome(summary: Summary, result: MarkedResult) -> Iterator[str]:
             result.note,
             summary.next_step,
             *summary.estimates,
-            *(note.text for note in (*summary.shown, *summary.warnings)),
+            *(note.text for note in summary.select_notes().values()),
         ),
     ):
         yield from (escape_markdown(line), "")
 
 
 def _write(write: WriteVerdict) -> Iterator[str]:
-    yield from (f"## {escape_markdown(format_write_name(write))}: {format_write_fate(write)}", "")
+    yield from (f"## {escape_markdown(account.name_write(write))} is {write.outcome}", "")
     yield from (inline_code(write.command), "")
     yield from (f"- {_format_sentence(sentence)}" for sentence in write.why)
     if write.advice:

@@ -158,7 +158,8 @@ def _build_entry(reading: HistoryIndex, column: _Column, key: KeyPath, name: str
     labels = []
     for write in column.place.standing.get(cell(key, name), ()):
         _, event = reading.writes[write]
-        labels.append(reading.commands[event.command].label or f"write {write}")
+        command = reading.commands[event.command]
+        labels.append(command.label or f"step {command.step}")
     return Entry(ABSENT if value is None else value.show(), tuple(dict.fromkeys(labels)))
 
 

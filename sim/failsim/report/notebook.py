@@ -4,12 +4,13 @@ Never:    scenario text becomes markup. Invisible characters are spelled out (`e
 """
 
 from collections.abc import Iterable, Mapping
+from itertools import islice
 from typing import Any
 
 from failsim.history.fates import Fate
 from failsim.judge.loss_windows.loss_picture import LossPicture, read_picture
-from failsim.judge.verdict import Verdict, WriteGroup, WriteVerdict
-from failsim.judge.wording import RESULT_WORDS, format_clock, format_release
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.report.account import describe_anomalies, describe_setup, name_write
 from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_availability
 from failsim.report.colors import COLOURS
@@ -20,6 +21,7 @@ from failsim.report.page.document import read_asset
 from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import describe_region
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary, summarize_run
+from failsim.scenario.model import DEFAULT_TITLE
 
 Document = Mapping[str, Any]
 
@@ -30,16 +32,11 @@ MAX_ITEMS = 12
 
 def render_run(verdict: Verdict) -> str:
     """Render each write's fate, explanation and fix."""
-    begin = verdict.begin
-    seed = "" if begin.seed is None else f", seed {begin.seed}"
-    parts = [_title(begin.scenario, f"{format_release(begin)}, policy {begin.policy}{seed}")]
-    writes = [*(verdict.writes[label] for label in verdict.writes.labels)]
-    writes += [write for write in verdict.writes if write.label is None]
-    parts += [_write(write) for write in writes[:MAX_ITEMS]]
+    writes = verdict.told
+    parts = [_title(verdict.begin.scenario, describe_setup(verdict)), *map(_write, writes[:MAX_ITEMS])]
     if len(writes) > MAX_ITEMS:
         parts.append(f"<p>and {len(writes) - MAX_ITEMS} more</p>")
-    anomalies = [f"{each.kind} at {format_clock(each.at)}: {each.detail}" for each in verdict.anomalies]
-    parts += [f"<p>{escape_text(line)}</p>" for line in anomalies[:MAX_ITEMS]]
+    parts += [f"<p>{escape_text(line)}</p>" for line in islice(describe_anomalies(verdict), MAX_ITEMS)]
     parts += [f"<p>{escape_text(line)}</p>" for line in describe_availability(verdict.availability)]
     parts += _results(summarize_run(verdict))
     return "\n".join(parts)
@@ -109,15 +106,14 @@ def render_loss_map(document: Document) -> str:
 # --- parts --------------------------------------------------------------------------------------------------------
 
 
-def _write(write: WriteGroup | WriteVerdict) -> str:
-    writes = [write] if isinstance(write, WriteVerdict) else list(write)
-    name = write.label or f"write {writes[0].id}"
-    fates = sorted({each.fate for each in writes}, key=list(Fate).index)
-    cause = f" ({escape_text(write.cause)})" if write.cause else ""
-    parts = [f"<p><b>{escape_text(name)}</b>: {' and '.join(map(_fate, fates))}{cause}</p>", _list(write.why)]
-    if write.advice:
-        parts.append(f"<p>{escape_text(write.advised.heading(write.fate))}</p>")
-        parts.append(f"<pre>{_lines(write.advice, chr(10))}</pre>")
+def _write(write: WriteVerdict) -> str:
+    cause = f" ({write.cause})" if write.cause else ""
+    parts = [f"<p><b>{escape_text(name_write(write))}</b> is {_fate(write.fate)}{cause}</p>", _list(write.story)]
+    fix, commands = write.advised.format_simplest(write.fate)
+    if fix:
+        parts.append(f"<p>{escape_text(fix)}</p>")
+    if commands:
+        parts.append(f"<pre>{_lines(commands, chr(10))}</pre>")
     return "\n".join(parts)
 
 
@@ -126,13 +122,14 @@ def _picture(picture: LossPicture) -> str:
 
 
 def _title(title: str, settings: str) -> str:
-    return f"<p><b>{escape_text(title)}</b><br>{escape_text(settings)}</p>"
+    heading = "" if title.startswith(DEFAULT_TITLE) else f"<b>{escape_text(title)}</b><br>"
+    return f"<p>{heading}{escape_text(settings)}</p>"
 
 
 def _results(summary: Summary) -> list[str]:
-    parts = [f"<p><b>{RESULT_WORDS[summary.passed]}</b>: {escape_text(summary.reason)}</p>"]
-    parts.append(_list((*summary.failures, *summary.causes, *summary.unresolved, *summary.list_notes())))
-    if summary.failures and summary.next_step:
+    parts = [f"<p><b>{summary.word}</b>: {escape_text(summary.reason)}</p>"]
+    parts.append(_list((*summary.problems, *summary.causes, *summary.unresolved, *summary.list_notes())))
+    if (summary.failures or summary.has_unexpected_loss) and summary.next_step:
         parts.append(f"<p>{escape_text(summary.next_step)}</p>")
     if counted := _list(note.text for note in summary.counted):
         parts.append(f"<details><summary>{summary.describe_counted()}</summary>{counted}</details>")

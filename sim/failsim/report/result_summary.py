@@ -25,6 +25,7 @@ from failsim.history.expect import Expect
 from failsim.history.notes import (
     REJECTED_COMMAND,
     SCRIPT_ERROR,
+    UNCHECKED_LOSS,
     UNMEASURED_DURATION,
     ScenarioNote,
     make_assumption,
@@ -36,7 +37,7 @@ from failsim.judge.failures.failure import fail_warnings
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.upgrade_notes import explain_new_warnings
-from failsim.judge.findings.warnings import REJECTED_STEP_ADVICE, describe_losses
+from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE, describe_losses
 from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.outages.estimate_wording import (
@@ -46,14 +47,30 @@ from failsim.judge.outages.estimate_wording import (
     describe_coverage,
     describe_ranges,
 )
-from failsim.judge.shown_failures import merge_failures, name_misplaced_role, word_failure
+from failsim.judge.shown_failures import (
+    find_failing_write,
+    is_detail,
+    merge_failures,
+    name_misplaced_role,
+    state_failure,
+    state_write,
+    word_failure,
+)
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import RESULT_WORDS, format_count, inflect, join_with_and, summarize_names
+from failsim.judge.wording import (
+    MAX_LISTED,
+    begin_sentence,
+    format_count,
+    inflect,
+    join_with_and,
+    name_result,
+    summarize_names,
+)
 from failsim.report.account import describe_failing_warnings, note_assumptions
 from failsim.report.availability.document import get_availability, get_roles, read_ranges
 from failsim.report.entry_text import use_step_keys
 from failsim.report.headline import build_headline
-from failsim.report.last_line import count_expectations, get_run_result, summarize_scenario
+from failsim.report.last_line import count_expectations, get_run_result, has_unexpected_loss, summarize_scenario
 from failsim.report.next_step import list_causes, suggest_next_step
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
@@ -75,6 +92,7 @@ class Summary(Frozen):
     """A verdict, with everything that its reader must know.
 
     `unresolved`: why it is incomplete. `shown`: the assumptions and hints that can change it. `counted`: the others.
+    `problems`: the `failures` in plain sentences, except those that the reason or the story of a write has.
     `estimates`: how far its downtimes can be trusted. `background`: those that a terminal leaves to `--verbose`.
     """
 
@@ -89,10 +107,16 @@ class Summary(Frozen):
     causes: tuple[str, ...] = ()
     estimates: tuple[str, ...] = ()
     background: tuple[str, ...] = ()
+    problems: tuple[str, ...] = ()
+    has_unexpected_loss: bool = False
+
+    @property
+    def word(self) -> str:
+        return name_result(self.passed, has_unexpected_loss=self.has_unexpected_loss)
 
     @property
     def headline(self) -> str:
-        return f"{RESULT_WORDS[self.passed]}: {self.reason}"
+        return f"{self.word}: {self.reason}"
 
     def with_notes(self, notes: Iterable[ScenarioNote], deciding: Collection[ScenarioNote] = ()) -> Self:
         """Sort the notes into warnings, shown and counted. A deciding one replaces the others on its setting."""
@@ -122,6 +146,7 @@ class Summary(Frozen):
     def select_notes(self, *, verbose: bool = False) -> dict[str, ScenarioNote]:
         """The lines for the assumptions and the warnings, each with its note."""
         warnings = self.warnings if verbose else _merge_rejections(self.warnings)
+        warnings = [note for note in warnings if verbose or note.parts.advice != EXPECT_SURVIVAL]  # the reason has it
         # A search can find dozens of rejected steps, so only the last has the advice.
         repeated = [note for note in warnings if note.parts.advice == REJECTED_STEP_ADVICE][:-1]
         shortened = (note.with_parts(advice="") if note in repeated else note for note in warnings)
@@ -162,7 +187,7 @@ def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[
     clauses = [f"depends on {' and on '.join(doubts)}"] if doubts else []
     if warnings := _merge_rejections(summary.warnings):
         clauses.append(f"has {format_count(len(warnings), 'warning')}")
-    if not (summary.passed and clauses and expect and expect.stated):
+    if not (summary.passed and clauses and expect and expect.stated) or summary.has_unexpected_loss:
         return summary
     return replace(summary, reason=f"{summary.reason} This pass {', and '.join(clauses)}.")
 
@@ -171,6 +196,18 @@ def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
     """Say how to accept the warnings that fail `--strict`. Empty if there are none."""
     codes = ", ".join(dict.fromkeys(note.code for note in failing))
     return codes and f"If a warning is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
+
+
+def _advise_expecting(summary: Summary) -> Summary:
+    """Say how to make a loss fail, once for all losses."""
+    is_advised = summary.passed and any(note.parts.advice == EXPECT_SURVIVAL for note in summary.warnings)
+    return replace(summary, next_step=EXPECT_SURVIVAL) if is_advised else summary
+
+
+def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
+    """Word each failure with the first of the runs that has it."""
+    by_key = {failure.key: run for run in reversed(runs) for failure in run.failed}
+    return tuple(begin_sentence(state_failure(line, by_key.get(get_failure(line).key))) for line in lines)
 
 
 def is_specific(note: ScenarioNote) -> bool:
@@ -232,6 +269,9 @@ def summarize_run(verdict: Verdict) -> Summary:
         # After a failed step, the cluster is not as the later steps assume, so their remedies would mislead.
         if any(step < entry.step for step, _ in verdict.monitor.unmet):
             undecided = [line.removesuffix(f"; {entry.remedy}") for line in undecided]
+    unmet = [line for line in verdict.failure_lines if line not in verdict.strict_failures]
+    others = build_headline(verdict, unmet).others
+    others = tuple(line for line in others if not find_failing_write(verdict, get_failure(line)))
     summary = Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
@@ -241,7 +281,10 @@ def summarize_run(verdict: Verdict) -> Summary:
         unresolved=tuple(undecided),
         next_step=suggest_next_step(verdict) or _explain_acceptance(sole_reasons),
         causes=list_causes(verdict),
+        problems=_state_problems((*others, *verdict.strict_failures), [verdict]),
+        has_unexpected_loss=has_unexpected_loss(verdict),
     ).with_notes(notes, deciding)
+    summary = _advise_expecting(summary)
     if expect.depends_on_delays or not verdict.writes:
         summary = _add_estimates(summary, verdict.estimate.ranges, "total", expect)
     return _label_regression_limits(_qualify_pass(summary, expect, deciding), verdict.regression_keys)
@@ -287,9 +330,11 @@ def summarize_search(
         reason = f"{'; '.join(clauses)}."
 
     summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
+    has_loss = any(note.code == UNCHECKED_LOSS for note in warnings)
+    summary = replace(summary, problems=_state_problems(failures, ()), has_unexpected_loss=has_loss)
     notes = [*_list_search_notes(document), *(() if strict else warnings)]
     notes += explain_new_warnings(sole_reasons)
-    summary = summary.with_notes(notes, deciding)
+    summary = _advise_expecting(summary.with_notes(notes, deciding))
     if expect and (expect.depends_on_delays or not document.get("writes")):
         summary = _add_estimates(summary, read_ranges(document), "worst total", expect)
     return _qualify_pass(summary, expect, deciding)
@@ -315,22 +360,47 @@ def add_summary(
     failing: Iterable[Verdict] = (),
     warnings: Collection[ScenarioNote] = (),
 ) -> JsonObject:
-    """`failing`: runs that show the failures. The first gives the summary its headline, causes and next step."""
+    """`failing`: runs that show the failures, or else the losses. The first gives the summary its reason and causes."""
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
     summary = summarize_search(document, scenario.expect, deciding, role_of, warnings)
-    for run in islice(failing, 1):
-        if headline := str(build_headline(run, run.failure_lines)).removesuffix("."):
-            reason = f"{headline}; {summary.reason}" if len(summary.failures) > 1 else f"{headline}."
-            summary = replace(summary, reason=reason)
-        summary = replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
+    runs = list(islice(failing, MAX_LISTED))
     if (picture := read_picture(document)) and (explained := list_explained(picture, summary.failures)):
-        others = count_expectations([line for line in summary.failures if line not in explained])
-        more = f" {format_count(others, 'other expectation')} can fail." if others else ""
-        summary = replace(summary, reason=picture.window + more, next_step=picture.fix or summary.next_step)
+        others = [line for line in summary.failures if line not in explained]
+        summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
+        summary = replace(summary, next_step=picture.fix or summary.next_step)
+    elif runs and runs[0].failed:
+        summary = _lead_with_failure(summary, runs)
+    elif runs and summary.passed and summary.has_unexpected_loss:
+        summary = replace(summary, reason=_describe_loss(document, runs[0]) or summary.reason)
     summary = _label_regression_limits(summary, scenario.regression_keys)
     summarized = _SummarizedDocument(document, summary=summary.to_json())
     summarized.summary = summary
     return summarized
+
+
+def _lead_with_failure(summary: Summary, runs: Sequence[Verdict]) -> Summary:
+    """Lead with the earliest failure of the first run, and say in which timings it occurs."""
+    run = runs[0]
+    headline = build_headline(run, run.failure_lines)
+    same = [line for line in summary.failures if get_failure(line).key == get_failure(headline.failure).key][:1]
+    when = "".join(get_failure(line).condition for line in same)
+    summary = _lead_with(summary, headline.what + when, [line for line in summary.failures if line not in same], runs)
+    return replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
+
+
+def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Sequence[Verdict]) -> Summary:
+    more = f"; {format_count(len(others), 'other failure')} can occur" if others else ""
+    return replace(summary, reason=f"{sentence}{more}.", problems=_state_problems(others, runs))
+
+
+def _describe_loss(document: Document, run: Verdict) -> str:
+    """Name a loss in this run that nothing expects, and say if other timings differ."""
+    expected = run.begin.expect.writes
+    lost = (write for write in run.writes if not (write.survives or write.label in expected))
+    if (write := min(lost, key=is_detail, default=None)) is None:
+        return ""
+    is_always = len(fates_by_label(document).get(run.name_source(write.id), ())) == 1
+    return f"{'' if is_always else 'in some timings, '}{state_write(run, write)}."
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:
@@ -396,13 +466,13 @@ def _explain_pass(document: Document, expect: Expect | None) -> str:
         scope += f", except for the tolerated loss of {summarize_names(tolerated)}"
     if expect is None:
         return f"no failure {scope}."
-    if not expect.stated:
-        return "the scenario has no 'expect:' section, so no outcome counts as a failure."
 
     losses = describe_losses(fates_by_label(document))
     others = [*(loss for label, loss in losses.items() if label not in expect.writes), *document.get("unlabeled", ())]
     if others and expect.changes is None:
         return f"no failure {scope}, but {'; '.join(others)}, which 'expect:' does not cover."
+    if not expect.stated:
+        return "the scenario has no 'expect:', so nothing can fail."
     expected = [loss for label, loss in losses.items() if label in expect.writes and label not in tolerated]
     expected += [f"{name} is down at the end" for name, role in expect.roles.items() if role.online is False]
     expected += ["quorum is lost"] if expect.quorum == "lost" else []

@@ -154,6 +154,7 @@ def build_block(
         [*((line, "") for line in (*(each.note for each in changes), *advice) if line), *_advise(outcomes, failed)],
         clusters.pop() if len(clusters) == 1 else "",
         failed[0].file if failed else "",
+        any(each.has_unexpected_loss for each in results),
     )
 
 

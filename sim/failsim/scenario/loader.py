@@ -47,7 +47,7 @@ from failsim.scenario.loading.sql_server import Declared, expand_sql_server
 from failsim.scenario.loading.standard_checkpoints import StandardCheckpoints
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.matrix import SEPARATOR, expand_matrix, select_named, select_variant, split_variant
-from failsim.scenario.model import LimitKinds, Scenario
+from failsim.scenario.model import DEFAULT_TITLE, LimitKinds, Scenario
 from failsim.scenario.notes import read_cluster_origin, read_origin
 from failsim.scenario.renamed_choices import rename_choices
 from failsim.scenario.spelling import read_document
@@ -280,7 +280,7 @@ def _load_cluster(source: Source, document: YamlNode, replaced: list[str] | None
 
     inferred = tuple(entry.value for entry in entries(cluster_item.get("inferred")))
     scenario = Scenario(
-        title=f"Cluster with nodes {', '.join(plan.nodes)}",
+        title=DEFAULT_TITLE + ", ".join(plan.nodes),
         cluster=plan,
         registry=registries,
         origin=read_cluster_origin(document, cluster_item, plan),

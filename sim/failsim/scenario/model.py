@@ -230,6 +230,9 @@ class Step(Frozen, kw_only=True):
 
 ANY_NODE = "any"
 
+DEFAULT_TITLE = "Cluster with nodes "
+"""With the names of the nodes, the title of a scenario that states none."""
+
 
 def means_any_node(stated: object, nodes: Iterable[str]) -> bool:
     """Return whether this value of `node:` stands for one of the nodes. A node that is named `any` comes first."""

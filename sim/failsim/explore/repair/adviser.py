@@ -1,8 +1,8 @@
 """Verified advice: replacement commands for a step that lost a write, tested by rerunning the scenario.
 
-The rule-based advice (`failsim.judge.fixes.advice`) is tried first, because it follows the documentation. If it fails
-or breaks something, the commands from `scenario_candidates` are tried. If none helps, another time or a setting is
-described instead. In a scenario, moving the edit before the stop (`reordering`) is recommended ahead of commands.
+The simplest fix adds no command (`reordering`), and is recommended ahead of the commands. Of those, the rule-based
+advice (`failsim.judge.fixes.advice`) is tried first, because it follows the documentation. If it fails or breaks
+something, the commands from `scenario_candidates` are tried. If nothing helps, another time or a setting is described.
 
 `Adviser` decides which kind of advice a write gets, caches it, and limits the number of reruns. The functions below it
 search for the advice for one step (a `LossCase`).
@@ -21,9 +21,8 @@ from failsim.checkpoint.obligations import NEWER_SETTINGS
 from failsim.checkpoint.policy import Policy
 from failsim.commands.arguments import CommandError
 from failsim.commands.requests import RegistryRequest
-from failsim.explore.checker.strategy import CheckJob, get_search_bounds
 from failsim.explore.repair.counterfactual import ChangeResult, LossCase, RepeatableRun, ScenarioChange, find_step_index
-from failsim.explore.repair.reordering import suggest_edit_before_stop
+from failsim.explore.repair.reordering import suggest_simplest_fix
 from failsim.explore.repair.scenario_candidates import (
     NEAREST_TIMES,
     bisect_time,
@@ -37,6 +36,7 @@ from failsim.explore.repair.scenario_candidates import (
 from failsim.explore.repair.trial import place
 from failsim.explore.runs.alternatives import is_unsettled, names_checkpoint
 from failsim.explore.runs.deadline import OutOfTimeError
+from failsim.explore.runs.pinned_scenario import renumber_choices
 from failsim.files.text import get_indent
 from failsim.history import events
 from failsim.history.account import WRONG_KEY
@@ -46,11 +46,8 @@ from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MAX_LISTED
-from failsim.scenario.model import App, Do, Scenario, Script
+from failsim.scenario.model import After, App, Do, Scenario, Script, Step
 from failsim.syntax.errors import ParseError
-
-SCHEDULES = 100
-"""The limit on schedules in which advice is verified."""
 
 TRIED = 20
 """The limit on steps of one kind that are tested. Further ones get the rule-based advice, marked as untested."""
@@ -87,7 +84,8 @@ class Adviser:
     def __init__(self, scenario: Scenario, taken: dict[str, int], policy: Policy | None, until: int | None) -> None:
         self._scenario, self._taken, self._policy, self._until = scenario, taken, policy, until
         self._run: RepeatableRun | None = None
-        self._losses: dict[int, list[WriteVerdict]] = {}  # by step
+        self._split: Verdict | None = None
+        self._simplest: dict[int, str] = {}  # by step
         self._script_rules: dict[int, FixRules] = {}  # by step
 
         # For each kind of loss, whether each test so far has confirmed the rule-based advice.
@@ -128,12 +126,19 @@ class Adviser:
 
         index, steps = find_step_index(verdict, write), self._scenario.steps
         if index < len(steps) and isinstance(steps[index].act, Script):
-            return self._advise_script_line(verdict, write, index)
+            advice = self._advise_script_line(verdict, write, index)
+            # The recommendation for a procedure is that of `--fix`.
+            is_plain_loss = write.fate in LOSS_FATES and self._scenario.case is None
+            return replace(advice, fix=self._find_simplest(verdict, index) or advice.fix) if is_plain_loss else advice
+        if index < len(steps) and len(_split_list(steps[index])) > 1:
+            same = self._split_lists(verdict).writes.get(write.id)
+            if same is None or (place(same), same.outcome) != (place(write), write.outcome):
+                return verdict.rules.advice(write.id)
+            return same.advised  # type: ignore[no-any-return]
         if write.fate not in LOSS_FATES:
             return self._advise_unprotected(verdict, write, index)
         if write.id not in self._loss_advice:
-            self._losses = self._losses or self._get_run(verdict).losses()
-            lost = self._losses[index]
+            lost = self._get_run(verdict).losses()[index]
             for lost_write, advice in zip(lost, self._advise_losses(verdict, write, lost), strict=True):
                 self._loss_advice[lost_write.id] = advice
         return self._loss_advice[write.id]
@@ -143,18 +148,38 @@ class Adviser:
         rules = [verdict.rules.advice(lost_write.id) for lost_write in lost]
         rule_commands = [rule.commands for rule in rules]
 
+        case = LossCase(self._get_run(verdict), lost)
+        simplest = self._find_simplest(verdict, case.index)
+
         # Stop testing this kind of loss early if the rules have always been right about it.
         confirmations = self._confirmations.setdefault((write.fate, write.cause, write.node), [])
         limit = SAMPLES if all(confirmations) else TRIED
-        if len(confirmations) >= limit and all(rule_commands):
-            return rules
+        tested = rules
+        if len(confirmations) < limit or not all(rule_commands):
+            tested = _search_advice(case, rules, has_fix=bool(simplest))
+            follows_rules = [advice.commands for advice in tested] == rule_commands
+            confirmations.append(follows_rules and all(each.fate is Fate.KEPT and not each.costs for each in tested))
+        return [replace(advice, fix=simplest or advice.fix) for advice in tested]
 
-        case = LossCase(self._get_run(verdict), lost)
-        tested = _search_advice(case, rules)
-        follows_rules = [advice.commands for advice in tested] == rule_commands
-        confirmations.append(follows_rules and all(advice.fate is Fate.KEPT and not advice.costs for advice in tested))
-        reordering = _suggest_reordering(case)
-        return [replace(advice, fix=reordering or advice.fix) for advice in tested]
+    def _find_simplest(self, verdict: Verdict, index: int) -> str:
+        """Return the fix without commands for a step's lost writes, if it has one."""
+        if index not in self._simplest and len(self._simplest) < TRIED:
+            run = self._get_run(verdict)
+            self._simplest[index] = suggest_simplest_fix(LossCase(run, run.losses()[index]))
+        return self._simplest.get(index, "")
+
+    def _split_lists(self, verdict: Verdict) -> Verdict:
+        """Return the same run with a step for each command of a list that has other commands than edits."""
+        if self._split is None:
+            scenario, steps, numbers = self._get_run(verdict).scenario, list[Step](), dict[int, int]()
+            for number, step in enumerate(scenario.steps, 1):
+                numbers[number] = len(steps) + 1
+                steps += _split_list(step)
+            split = replace(scenario, steps=tuple(steps), choices=renumber_choices(scenario.choices, numbers.get))
+            result = self._get_run(verdict).repeat(split)
+            adviser = Adviser(split, result.taken, self._policy, self._until)
+            self._split = Verdict(result.history, adviser=adviser, monitor=result.monitor)
+        return self._split
 
     def _advise_script_line(self, verdict: Verdict, write: WriteVerdict, index: int) -> Advice:
         """Return the rule-based advice for a script line, in its shell's syntax, tested in place of the line."""
@@ -206,6 +231,17 @@ class Adviser:
         return self._run
 
 
+def _split_list(step: Step) -> list[Step]:
+    """A fix replaces a whole step, so one that mixes edits with other commands is divided first."""
+    act = step.act
+    if not isinstance(act, Do) or step.repeat > 1:
+        return [step]
+    if len({isinstance(command.request, RegistryRequest) for command in act.commands}) < 2:
+        return [step]
+    first, *others = (replace(step, act=replace(act, commands=(command,))) for command in act.commands)
+    return [first, *(replace(other, when=After()) for other in others)]
+
+
 def _test_script(run: RepeatableRun, changed: Scenario, write: WriteVerdict, rule: Advice) -> Advice:
     """Return the rule's advice, marked as tried if the changed scenario keeps the write and nothing else is worse."""
     try:
@@ -221,8 +257,11 @@ def _test_script(run: RepeatableRun, changed: Scenario, write: WriteVerdict, rul
     return rule
 
 
-def _search_advice(case: LossCase, rules: list[Advice]) -> list[Advice]:
-    """Return tested advice for each lost write of the step. `rules`: their rule-based advice."""
+def _search_advice(case: LossCase, rules: list[Advice], *, has_fix: bool) -> list[Advice]:
+    """Return tested advice for each lost write of the step. `rules`: their rule-based advice.
+
+    `has_fix`: a fix without commands is known, so no other change needs to be described.
+    """
     if rules[0].fix == USE_CLUSTER_COMMAND:
         return rules  # the search would repeat the edit of one node's hive, with a restart that spreads it
     rule_commands = [rule.commands for rule in rules]
@@ -236,7 +275,7 @@ def _search_advice(case: LossCase, rules: list[Advice]) -> list[Advice]:
         if by_search and (by_rules is None or by_search.rank < by_rules.rank):
             return [_make_advice(case, by_search, _format_lines(case, by_search.lines))] * len(rules)
     if by_rules is None:
-        return [Advice(tried=True, otherwise=_describe_other_change(case))] * len(rules)
+        return [Advice(tried=True, otherwise="" if has_fix else _describe_other_change(case))] * len(rules)
 
     # The lines were tested together, but each write is advised only its own part of them.
     advice = _make_advice(case, by_rules, ())
@@ -254,19 +293,6 @@ def _needs_foresight(case: LossCase, lines: _Lines) -> bool:
     moves = any(isinstance(line, str) and line.startswith(("Move-ClusterGroup", "cluster group")) for line in lines)
     edits_elsewhere = any(edit not in lines for edit in _list_edits(case, lost.node))
     return lost.cause is Cause.UNSAVED and is_node_fault and (moves or edits_elsewhere)
-
-
-def _suggest_reordering(case: LossCase) -> str:
-    """The fix that needs no extra command; none for a procedure, whose recommendation is that of `--fix`."""
-    is_procedure = case.verdict.begin.expect.changes is not None and not case.run.scenario.recorded
-    fix = "" if is_procedure else suggest_edit_before_stop(case)
-    return f"{fix} (tested with this timing only)" if fix and _has_other_schedules(case) else fix
-
-
-def _has_other_schedules(case: LossCase) -> bool:
-    """Whether the scenario has more schedules than this one."""
-    bounds = get_search_bounds(CheckJob(case.run.open), SCHEDULES)
-    return bool(bounds["windows"] or bounds["may"])
 
 
 def _list_rule_lines(case: LossCase, rule: Advice) -> _Lines:
@@ -339,7 +365,8 @@ def _list_edits(case: LossCase, node: str | None) -> _Lines:
 def _make_advice(case: LossCase, trial: _Trial, commands: tuple[str, ...]) -> Advice:
     """Return the advice to run `commands`, which are the trial's lines, or part of them, as the user sees them."""
     lines, result = trial
-    extent = _describe_extent(case, lines) if result.fate is Fate.KEPT else ""
+    timings = case.describe_extent(ScenarioChange(instead=lines)) if result.fate is Fate.KEPT else ""
+    extent = timings and f"works {timings}"
 
     # Cluster commands work from any node, but registries and files are local to one.
     local = (line for line in lines if isinstance(line, Do) and isinstance(line.commands[0].request, RegistryRequest))
@@ -349,16 +376,6 @@ def _make_advice(case: LossCase, trial: _Trial, commands: tuple[str, ...]) -> Ad
     if not all(isinstance(command.request, RegistryRequest) for command in own):
         return replace(advice, then="it replaces the whole step, and leaves out its cluster commands")
     return advice
-
-
-def _describe_extent(case: LossCase, lines: _Lines) -> str:
-    """Describe the schedules in which the lines keep the writes; empty if they do in all, or there is only one."""
-    if not _has_other_schedules(case):
-        return ""
-    verified = case.verified(ScenarioChange(instead=lines), SCHEDULES)
-    if verified.breaks is not None:
-        return "works with this timing, but not with every timing"
-    return "" if verified.complete else f"works with the {verified.schedules} timings tested; others were not checked"
 
 
 def _format_lines(case: LossCase, lines: _Lines) -> tuple[str, ...]:

@@ -20,6 +20,7 @@ from failsim.cluster.profile import Span, Window, shortest
 from failsim.commands.arguments import NeedsShellError
 from failsim.commands.parse import ClusterNames, FileReaders, parse_command
 from failsim.explore.checker.search import PathSearch
+from failsim.explore.checker.strategy import CheckJob, get_search_bounds
 from failsim.explore.repair.trial import Baseline, Place, Trial, place
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.deadline import is_out_of_time
@@ -38,8 +39,18 @@ EXTRA_TIME = 1_800_000_000
 """The reruns of a recording continue this long after its end."""
 
 
+SCHEDULES = 100
+"""The limit on schedules in which advice is verified."""
+
+NumberedSteps = list[tuple[int, Step]]
+"""Steps in their new order, each with the index of the original step that it stands for."""
+
+
 class ScenarioChange(Frozen, kw_only=True):
-    """A change to one step. `at`: the time of its write. `before`, `after`, `instead`: other commands."""
+    """A change to one step. `at`: the time of its write. `before`, `after`, `instead`: other commands.
+
+    `rearrange`: a function that moves or redirects steps.
+    """
 
     node: str | None = None
     at: int | None = None
@@ -48,6 +59,7 @@ class ScenarioChange(Frozen, kw_only=True):
     instead: tuple[str | Do, ...] = ()
     policy: Policy | None = None
     engine: tuple[str, ...] = ()
+    rearrange: Callable[[NumberedSteps], NumberedSteps] | None = None
 
     @property
     def size(self) -> int:
@@ -126,6 +138,10 @@ class RepeatableRun(Baseline):
 
     def losses(self) -> dict[int, list[WriteVerdict]]:
         """Return the lost or stranded writes by step, from 0."""
+        return self._losses
+
+    @cached_property
+    def _losses(self) -> dict[int, list[WriteVerdict]]:
         by_step: dict[int, list[WriteVerdict]] = {}
         for write in self.verdict.writes:
             if write.fate in LOSS_FATES:
@@ -144,7 +160,7 @@ class LossCase:
         self.index = find_step_index(self.verdict, lost[0])
         self.when = self.command(lost[0]).at
         self.runs = 0
-        self._other_steps = _OtherSteps(run.control, self.index, 1)
+        self._other_steps = _OtherSteps(run.control, self.index, range(len(run.scenario.steps)))
 
         # What the step wrote successfully. A change must not lose that instead.
         own = (write for write in self.verdict.writes if find_step_index(self.verdict, write) == self.index)
@@ -170,15 +186,16 @@ class LossCase:
             return None  # the step would have to start before the run
         self.runs += 1
         trial = self.run.trial(self.made(change, self.run.scenario), change.policy)
-        fate = self._find_new_fate(trial.verdict, change.steps)
+        origins = self._list_origins(change)
+        fate = self._find_new_fate(trial.verdict, origins)
         if fate is None or self._has_refused_command(trial.verdict, change):
             return None
         if trial.more_unresolved or trial.wipes or trial.outdates:
             return None
+        if change.rearrange and (trial.more_refused or trial.changes_last_word(map(place, self.lost))):
+            return None
 
-        worse_steps = self._other_steps.list_worse(
-            _OtherSteps(trial.verdict, self.index, change.steps), self.run.scenario
-        )
+        worse_steps = self._other_steps.list_worse(_OtherSteps(trial.verdict, self.index, origins), self.run.scenario)
         down = [f"{name}: {state}" for name, state in trial.down.items()]
         return ChangeResult(fate, (*worse_steps, *down), stops=bool(down))
 
@@ -187,16 +204,27 @@ class LossCase:
         changed = self.made(change, self.run.open)
         search = PathSearch(changed, policy=change.policy or self.run.policy, until=self.run.until)
         done, accounts = 0, MergedAccounts()
+        origins = self._list_origins(change)
         for done, leaf in enumerate(search, 1):
             if leaf.broken:
                 raise leaf.broken
             rerun = Verdict(leaf.history())
-            if self._find_new_fate(rerun, change.steps) is not Fate.KEPT or Trial(self.run.control, rerun).outdates:
+            if self._find_new_fate(rerun, origins) is not Fate.KEPT or Trial(self.run.control, rerun).outdates:
                 return Verification(schedules=done, complete=False, breaks=describe_deviations(changed, leaf.choices()))
             accounts.add(leaf.monitor)
             if done >= at_most or is_out_of_time():
                 break
         return Verification(schedules=done, complete=not (search.left or search.reasons or accounts.unresolved))
+
+    def describe_extent(self, change: ScenarioChange) -> str:
+        """Say with which timings the change keeps the writes; empty if it does with all, or there is only one."""
+        bounds = get_search_bounds(CheckJob(self.run.open), SCHEDULES)
+        if not (bounds["windows"] or bounds["may"]):
+            return ""
+        verified = self.verified(change, SCHEDULES)
+        if verified.breaks is not None:
+            return "with this timing, but not with every timing"
+        return "" if verified.complete else f"with the {verified.schedules} timings tested; others were not checked"
 
     def _has_refused_command(self, rerun: Verdict, change: ScenarioChange) -> bool:
         """Return whether a command that the change adds was refused, which disqualifies the change."""
@@ -207,15 +235,15 @@ class LossCase:
             command.error is not None and command.step in added_steps for command in rerun.reading.commands.values()
         )
 
-    def _find_new_fate(self, rerun: Verdict, step_count: int) -> Fate | None:
+    def _find_new_fate(self, rerun: Verdict, origins: Sequence[int]) -> Fate | None:
         """Return the new fate of the lost writes; None unless all survive, as do the step's writes that did before.
 
-        `step_count`: the number of steps that replace this one in the rerun.
+        `origins`: for each step of the rerun, the index of the original one.
         """
         new_writes: dict[Place, WriteVerdict] = {}
         deleted_keys: list[str] = []
         for write in rerun.writes:
-            if self.index <= find_step_index(rerun, write) < self.index + step_count:
+            if _find_origin(rerun, write, origins) == self.index:
                 new_writes[place(write)] = write
                 if write.change == "delete" and write.value is None:
                     deleted_keys.append(f"{write.key.lower()}\\")
@@ -234,7 +262,29 @@ class LossCase:
     # --- building the changed scenario ---
 
     def made(self, change: ScenarioChange, scenario: Scenario) -> Scenario:
-        """Return the scenario with the change applied. The following step keeps its original time."""
+        """Return the scenario with the change applied."""
+        steps = tuple(step for _, step in self._arrange(change, scenario))
+        origins = self._list_origins(change)
+
+        cluster = scenario.cluster
+        if change.engine:
+            switched = dict.fromkeys(change.engine, True)
+            cluster = replace(cluster, stated_engine={**cluster.stated_engine, **switched})
+
+        def renumber(number: int) -> int:
+            if number - 1 not in origins:  # an entry of `may:`
+                return number + len(steps) - len(scenario.steps)
+            return origins.index(number - 1) + 1 + (len(change.before) if number == self.index + 1 else 0)
+
+        choices = renumber_choices(scenario.choices, renumber)
+        expect = replace(scenario.expect, in_steps=scenario.expect.in_steps or any(step.expect for step in steps))
+        return replace(scenario, steps=steps, cluster=cluster, choices=choices, expect=expect)
+
+    def _list_origins(self, change: ScenarioChange) -> list[int]:
+        return [origin for origin, _ in self._arrange(change, self.run.scenario)]
+
+    def _arrange(self, change: ScenarioChange, scenario: Scenario) -> NumberedSteps:
+        """Return the steps with the change applied. The following step keeps its original time."""
         steps = list(scenario.steps)
         step = steps[self.index]
         if change.instead:
@@ -254,20 +304,9 @@ class LossCase:
         new_steps[0] = replace(new_steps[0], when=step.when if change.at is None else At(change.at - self._lead))
         if change.at is not None and self.index + 1 < len(steps):
             steps[self.index + 1] = self.at_its_time(self.index + 1, scenario)
-        steps[self.index : self.index + 1] = new_steps
-
-        cluster = scenario.cluster
-        if change.engine:
-            switched = dict.fromkeys(change.engine, True)
-            cluster = replace(cluster, stated_engine={**cluster.stated_engine, **switched})
-
-        def renumber(number: int) -> int:
-            if number <= self.index:
-                return number
-            return number + (len(change.before) if number == self.index + 1 else change.steps - 1)
-
-        choices = renumber_choices(scenario.choices, renumber)
-        return replace(scenario, steps=tuple(steps), cluster=cluster, choices=choices)
+        numbered = list(enumerate(steps))
+        numbered[self.index : self.index + 1] = [(self.index, each) for each in new_steps]
+        return change.rearrange(numbered) if change.rearrange else numbered
 
     def at_its_time(self, index: int, scenario: Scenario | None = None) -> Step:
         """Return the step with its delay counted from when its predecessor ended in the run. A window stays open."""
@@ -299,20 +338,15 @@ def _move_step(step: Step, node: str | None) -> Step:
 
 
 class _OtherSteps:
-    """The results of the other steps, in a run where `step_count` steps replace the one at `index`.
+    """The results of all steps but the one at `index`. `origins`: for each step of the run, its original index."""
 
-    Steps are identified by their index in the original scenario, so that two runs can be compared.
-    """
-
-    def __init__(self, verdict: Verdict, index: int, step_count: int) -> None:
+    def __init__(self, verdict: Verdict, index: int, origins: Sequence[int]) -> None:
         self.writing_steps: set[int] = set()
         self.failed_writes: set[tuple[int, Place]] = set()
         for write in verdict.writes:
-            other = find_step_index(verdict, write)
-            if index <= other < index + step_count:
+            other = _find_origin(verdict, write, origins)
+            if other == index:
                 continue
-            if other >= index:
-                other -= step_count - 1
             self.writing_steps.add(other)
             if write.fate in (*LOSS_FATES, Fate.REJECTED):
                 self.failed_writes.add((other, place(write)))
@@ -327,6 +361,12 @@ class _OtherSteps:
 def find_step_index(verdict: Verdict, write: WriteVerdict) -> int:
     """The number of the step that made a write, from 0."""
     return _get_command(verdict, write).step - 1
+
+
+def _find_origin(verdict: Verdict, write: WriteVerdict, origins: Sequence[int]) -> int:
+    """The original index of the step that made a write; -1 if no step did."""
+    index = find_step_index(verdict, write)
+    return origins[index] if 0 <= index < len(origins) else -1
 
 
 def _get_command(verdict: Verdict, write: WriteVerdict) -> events.Command:

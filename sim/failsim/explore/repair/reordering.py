@@ -1,69 +1,201 @@
-"""The least disruptive fix for a scenario's offline edit: make it before the step that stops the resource.
+"""The fixes that add no command: another order of the steps, an edit on the owner, or a wait.
 
-Invariant: the new order has been run, with every choice pinned. An edit moves only across steps that start, stop or
-           move something; the lost edits between those steps move with it and keep their order.
+Invariant: each fix has been run, with every other choice pinned, and nothing was worse. An edit moves ahead only of
+           waits, of other edits, and of steps that start, stop or move something. Lost edits keep their order.
 """
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import islice
 
 from msgspec.structs import replace
 
-from failsim.commands.requests import OnGroup, OnNode, OnResource, OnService
-from failsim.explore.repair.counterfactual import LossCase, find_step_index
+from failsim.cluster.generation import SECOND
+from failsim.cluster.profile import Span, Window, longest, shortest
+from failsim.commands.requests import CreateKey, DeleteValue, OnGroup, OnNode, OnResource, OnService, QueryKey, SetValue
+from failsim.explore.repair.counterfactual import LossCase, NumberedSteps, ScenarioChange, find_step_index
+from failsim.history import events
+from failsim.history.expect import Expect, ExpectedResource
 from failsim.history.fates import Cause, Fate
+from failsim.judge.fixes.advice import FIXABLE_CAUSES
 from failsim.judge.tracking.write_record import ONLINE
-from failsim.scenario.model import After, Do, Step
+from failsim.judge.wording import format_clock
+from failsim.scenario.model import After, At, Do, Fault, Script, Step
 
 AT_MOST = 5
-"""An edit is tried above this many earlier steps."""
+"""An edit is tried ahead of this many steps."""
+
+LONGEST_WAIT = 3600 * SECOND
+
+_MAY_BE_CROSSED = OnResource | OnGroup | OnNode | OnService | SetValue | CreateKey | DeleteValue | QueryKey
+
+_Candidates = Iterator[tuple[str, ScenarioChange]]
 
 
-def suggest_edit_before_stop(case: LossCase) -> str:
-    """The fix in words; empty if no earlier position keeps the step's writes without making something else worse."""
-    write, reading = case.lost[0], case.verdict.reading
+def suggest_simplest_fix(case: LossCase) -> str:
+    """Return the simplest fix in words; empty if none keeps the step's writes without making something else worse."""
+    write = case.lost[0]
     resource = case.verdict.judged(write.id).resource
-    if resource is None or write.cause not in (Cause.OFFLINE_EDIT, Cause.PENDING_EDIT):
+    if resource is None or not _only_edits(case):
         return ""
+    if write.cause is Cause.UNSAVED:
+        return _suggest_awaiting_save(case)
 
-    # The steps that begin while the resource is online on the node of the edit.
-    online_steps = set()
-    for command in reading.commands.values():
-        just_before = command.id - 1
-        if reading.state_at(resource, just_before) == ONLINE and reading.host_at(resource, just_before) == write.node:
-            online_steps.add(command.step - 1)
-
-    # Walk up from the edit. Collect the steps that move with it, and those that it crosses.
-    losses = case.run.losses()
-    edits: list[int] = []
-    crossed: list[int] = []
-    for index in range(case.index, -1, -1):
-        act = case.run.scenario.steps[index].act
-        if not isinstance(act, Do) or len(crossed) == AT_MOST:
-            break
-        if index in losses:
-            edits.insert(0, index)
-        elif all(isinstance(command.request, OnResource | OnGroup | OnNode | OnService) for command in act.commands):
-            crossed.insert(0, index)
-            if index in online_steps and _is_kept_if_moved(case, edits, crossed):
-                return f"make this change before '{act.commands[0].text}', while {resource} is still online"
-        else:
-            break
+    for words, change in _propose_fixes(case, resource) if write.cause in FIXABLE_CAUSES else ():
+        result = case.came(change)
+        if result is None or result.costs:
+            continue
+        if result.fate is Fate.SUPERSEDED:
+            return f"{words}. It is then kept until a later change overwrites it"
+        return f"{words}. It is then kept {case.describe_extent(change)}".rstrip()
     return ""
 
 
-def _is_kept_if_moved(case: LossCase, edits: list[int], crossed: list[int]) -> bool:
-    """Whether the edits survive when they come before the crossed steps, and nothing is worse."""
-    scenario, start = case.run.scenario, crossed[0]
+suggest_edit_before_stop = suggest_simplest_fix  # a released name
+
+
+def _only_edits(case: LossCase) -> bool:
+    """Whether the step can be moved as a whole."""
+    if isinstance(case.step.act, Script):
+        own = (command for command in case.verdict.reading.commands.values() if command.step == case.index + 1)
+        return all(command.names_registry_tool for command in own)
+    return isinstance(case.step.act, Do)
+
+
+def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
+    """Yield each candidate with its words, simplest first."""
+    reading, write = case.verdict.reading, case.lost[0]
+    role = reading.resources[resource].group
+    position, _ = reading.writes[write.id]
+    on_owner = ScenarioChange(rearrange=partial(_redirect, [case.index], role))
+
+    earlier = list(islice(_list_earlier_places(case, resource), AT_MOST))
+    for command, edits in earlier:
+        change = ScenarioChange(rearrange=partial(_move_ahead, edits, command.step - 1))
+        yield f"make the change before {command.text}, while {resource} is still online", change
+
+    owner = reading.host_at(resource, position)
+    yield f"make the change on {owner}, which owns {role} at that time", on_owner
+
+    for command, edits in earlier:
+        owner = reading.host_at(resource, command.id - 1)
+        change = ScenarioChange(rearrange=partial(_move_ahead, edits, command.step - 1, role=role))
+        yield f"make the change before {command.text}, and on {owner}, where {resource} is still online", change
+
+    # The control of a recording continues after its end.
+    last_step = case.index
+    for event in case.run.control.history[position:]:
+        if isinstance(event, events.Command) and 0 < event.step <= len(case.run.scenario.steps):
+            last_step = event.step - 1
+        elif isinstance(event, events.ResourceState) and (event.resource, event.state) == (resource, ONLINE):
+            change = ScenarioChange(rearrange=partial(_await_online, case.index, last_step, resource, role))
+            yield f"wait until {resource} is online on {event.node}, and make the change there", change
+            return
+
+
+def _list_earlier_places(case: LossCase, resource: str) -> Iterator[tuple[events.Command, list[int]]]:
+    """Yield the earlier commands that find the resource online, latest first, with the lost edits that follow them."""
+    reading, steps = case.verdict.reading, case.run.scenario.steps
+    own, losses = case.command(case.lost[0]), case.run.losses()
+    by_step: dict[int, list[events.Command]] = {}
+    for event in reading.history[: own.id - 1]:
+        if isinstance(event, events.Fault):  # nobody can foresee it
+            by_step.clear()
+        elif isinstance(event, events.Command) and 0 < event.step <= len(steps) and event.step != own.step:
+            by_step.setdefault(event.step - 1, []).append(event)
+
+    edits = [case.index]
+    for index, commands in reversed(by_step.items()):
+        if index in losses:
+            edits = [index, *edits]
+        elif not _may_cross(steps[index], commands):
+            return
+        elif reading.state_at(resource, commands[0].id - 1) == ONLINE:
+            yield commands[0], edits
+
+
+def _may_cross(step: Step, commands: Sequence[events.Command]) -> bool:
+    """A step that exports or copies a key would get other data, and one that changes a checkpoint has a purpose."""
+    if isinstance(step.act, Do):
+        return all(isinstance(command.request, _MAY_BE_CROSSED) for command in step.act.commands)
+    return isinstance(step.act, Script) and not any(command.names_registry_tool for command in commands)
+
+
+def _suggest_awaiting_save(case: LossCase) -> str:
+    """Say how long the save takes, as measured by a run in which nothing follows the edit."""
+    scenario, ends = case.run.scenario, case.run.step_ends
     steps = list(scenario.steps)
-    if case.index + 1 < len(steps):
-        steps[case.index + 1] = case.at_its_time(case.index + 1)
+    for index, step in enumerate(steps):
+        may_follow = index > case.index or isinstance(step.act, Fault)
+        if may_follow and ends.get(index, case.when) >= case.when:
+            steps[index] = Step(act=Do(()), when=step.when)
+    calm = case.run.trial(replace(scenario, steps=tuple(steps), may=(), failure_rates=())).verdict
 
-    # The first edit takes the time of the first crossed step, which now follows the edits directly.
-    reordered: list[Step] = [replace(steps[index], when=After()) for index in (*edits, start)]
-    reordered[0] = replace(reordered[0], when=steps[start].when)
-    steps[start : case.index + 1] = [*reordered, *(steps[index] for index in crossed[1:])]
-    trial = case.run.trial(replace(scenario, steps=tuple(steps)))
+    own = [calm.monitor.records[write.id] for write in calm.writes if find_step_index(calm, write) == case.index]
+    delays = [record.saved.at - record.event.at for record in own if isinstance(record.saved, events.Saved)]
+    if not own or len(delays) < len(own):
+        return ""
+    fix = f"wait until the cluster has saved the change, which takes {format_clock(max(delays))}"
+    has_fault = any(isinstance(event, events.Fault) and event.at >= case.when for event in case.verdict.history)
+    return f"{fix}. If a failure comes sooner, make the change again when the role is online" if has_fault else fix
 
-    new_index = start + len(edits) - 1  # the case's step is the last of the edits
-    moved = [write for write in trial.verdict.writes if find_step_index(trial.verdict, write) == new_index]
-    return (
-        any(write.fate is Fate.KEPT for write in moved) and all(write.survives for write in moved) and not trial.worse
-    )
+
+# --- rearranging the steps, each of which keeps its original index as its key
+
+
+def _redirect(edits: Sequence[int], role: str, steps: NumberedSteps) -> NumberedSteps:
+    """Let the edits run on the owner of the role, even if their commands name another node."""
+
+    def on_owner(step: Step) -> Step:
+        if not isinstance(step.act, Do):
+            return replace(step, act=replace(step.act, owner_of=role)) if isinstance(step.act, Script) else step
+        commands = []
+        for command in step.act.commands:
+            target = getattr(command.request, "target", None)
+            request = replace(command.request, target=replace(target, node=None)) if target else command.request
+            commands.append(replace(command, request=request))
+        return replace(step, act=Do(tuple(commands), owner_of=role))
+
+    return [(index, on_owner(step) if index in edits else step) for index, step in steps]
+
+
+def _move_ahead(edits: Sequence[int], target: int, steps: NumberedSteps, role: str = "") -> NumberedSteps:
+    """Let the edits take the time of the target, which then follows them. `role`: they also run on its owner."""
+    by_index = dict(_redirect(edits, role, steps) if role else steps)
+    others = _remove_steps(edits, steps)
+    position = list(dict(others)).index(target)
+    moved = [(index, replace(by_index[index], when=After())) for index in (*edits, target)]
+    moved[0] = edits[0], replace(by_index[edits[0]], when=others[position][1].when)
+    return [*others[:position], *moved, *others[position + 1 :]]
+
+
+def _await_online(edit: int, last_step: int, resource: str, role: str, steps: NumberedSteps) -> NumberedSteps:
+    """Let the edit follow `last_step`, wait until the resource is online, and run on its owner."""
+    step = dict(_redirect([edit], role, steps))[edit]
+    wait = Step(act=Do(()), expect=Expect(resources={resource: ExpectedResource(ONLINE)}), within=LONGEST_WAIT)
+    moved = edit, replace(step, when=After())
+    if last_step == edit:
+        return [*steps[:edit], (edit, replace(wait, when=step.when)), moved, *steps[edit + 1 :]]
+    others = _remove_steps([edit], steps)
+    position = list(dict(others)).index(last_step) + 1
+    return [*others[:position], (edit, wait), moved, *others[position:]]
+
+
+def _remove_steps(removed: Sequence[int], steps: NumberedSteps) -> NumberedSteps:
+    """A step that followed a removed one takes over its time or delay."""
+    others: NumberedSteps = []
+    inherited: At | After = After()
+    for index, step in steps:
+        when = step.when
+        if isinstance(when, After):
+            start = inherited.time if isinstance(inherited, At) else inherited.delay
+            when = type(inherited)(_add_spans(start, when.delay))
+        inherited = when if index in removed else After()
+        if index not in removed:
+            others.append((index, replace(step, when=when)))
+    return others
+
+
+def _add_spans(first: Span, second: Span) -> Span:
+    low, high = shortest(first) + shortest(second), longest(first) + longest(second)
+    return low if low == high else Window(low, high)

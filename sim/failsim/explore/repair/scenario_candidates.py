@@ -106,8 +106,7 @@ def _list_window_ends(scenario: Scenario) -> Iterator[int]:
 def propose_added_commands(case: LossCase, node: str | None = None) -> Iterator[ScenarioChange]:
     """Yield changes that add commands before and after the step on `node` (None: its own node), fewest first.
 
-    The commands bring its resources online there, make them save, or recreate their checkpoints. For a key in the
-    cluster database, they make a node save the database.
+    The commands bring its resources online there, make them save, or recreate their checkpoints.
     """
     changes = [
         ScenarioChange(node=node, before=before, after=after) for before, after in _list_surroundings(case, node)
@@ -122,10 +121,6 @@ def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple
     node = str(node or write.node)
     writer = CommandWriter(reading.begin.profile)
     is_node_down = reading.nodes[node].at(position) == "Down"
-
-    if reading.in_database(write.key):
-        for restarted in dict.fromkeys((node, *reading.begin.nodes)):
-            yield (), (writer.stop(restarted), writer.start(restarted))
 
     for resource, key in dict.fromkeys((span.resource, span.key) for span in reading.covering(write.key)):
         if resource not in reading.resources or resource in reading.deleted:

@@ -8,7 +8,7 @@ Invariant: a difference between the two runs comes from the change, because ever
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import cached_property
 
 from failsim.checkpoint.policy import Policy
@@ -102,6 +102,13 @@ class Trial:
         runs = self.verdict, self.original
         now, before = (len(find_unverified_copies(run.history, run.monitor)) for run in runs)
         return now > before
+
+    def changes_last_word(self, places: Iterable[Place]) -> bool:
+        """Whether the last write to one of these places now has other data, so that the steps mean something else."""
+        now, before = (
+            {place(write): write.event.data for write in run.writes} for run in (self.verdict, self.original)
+        )
+        return any(now.get(each) != before.get(each) for each in places)
 
     @property
     def worse(self) -> bool:

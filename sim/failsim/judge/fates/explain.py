@@ -3,7 +3,7 @@
 The events come from `failsim.judge.tracking.write_record`. There is no fallback: an event without a sentence is a bug.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from failsim.declarations.faults import DISK, kinds_of
 from failsim.history.events import (
@@ -15,7 +15,6 @@ from failsim.history.events import (
     ImageDamaged,
     NodeState,
     ProcessEnded,
-    ResourceState,
     Restored,
     RestoreFailed,
     Saved,
@@ -31,10 +30,28 @@ from failsim.judge.nodes.key_owners import find_service_resource, possible_owner
 from failsim.judge.outages.stops import Stops, describe_faults
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.tracking.write_record import ONLINE, LocalState, WriteRecord
+from failsim.judge.tracking.write_record import LocalState, WriteRecord
 from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.wording import format_clock, format_required_value, format_target
 from failsim.registry import as_typed, physical
+
+_STATES = {"Offline": "offline", "OnlinePending": "starting", "OfflinePending": "stopping"}
+
+_BRIEF_REASONS = {
+    Fate.PENDING: "the run ends before it is saved",
+    Fate.SUPERSEDED: "a later change replaces it, although the cluster saves neither",
+    Cause.FORCED_QUORUM: "the cluster formed again on a node that had missed it",
+    Cause.WATCH_ENDED: "the cluster no longer monitored its key after that was deleted",
+    Cause.UNSAVED: "the cluster had not saved it yet",
+    Cause.UNFLUSHED: "its node lost power before it was on disk",
+    Cause.SHARED_KEY: "another resource has an older checkpoint of the same key",
+    Cause.CHECKPOINT_DAMAGED: "its checkpoint was damaged",
+    Cause.RESTORE_FAILED: "the cluster could not restore its checkpoint",
+    Cause.CHECKPOINT_ROLLED_BACK: "older data replaced its checkpoint",
+    Cause.SAVE_FAILED: "the cluster could not save it",
+    Cause.PENDING_EDIT: "it was made during a start or a stop",
+    Cause.OFFLINE_EDIT: "it was made while the cluster was not running",
+}
 
 
 def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[str, ...]:
@@ -69,6 +86,40 @@ def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[
         case Fate.LOST | Fate.STRANDED | Fate.PENDING:
             story += _explain_loss(reading, record, judged)
     return tuple(story)
+
+
+def explain_briefly(reading: HistoryIndex, write: int, judged: Judgment) -> str:
+    """Say why a write does not survive, as a clause that follows "because"."""
+    monitor, resource = reading.ledger, judged.resource or ""
+    record = monitor.records[write]
+    event = record.event
+    made = "it was set" if event.change is Change.SET else "it was made"
+    match judged.cause or judged.fate:
+        case Cause.WRONG_NODE if resource and event.node in monitor.begin.nodes:
+            return f"{made} on {event.node} while {record.situation(resource)[1]} owned {resource}"
+        case Cause.WRONG_NODE:
+            return f"{made} only in the registry of {event.node}"
+        case Cause.OFFLINE_EDIT | Cause.PENDING_EDIT if resource:
+            return f"{made} while {resource} was {_STATES.get(record.situation(resource)[0], 'not online')}"
+        case Cause.UNSAVED if gone := record.outrun.get(resource):
+            return f"{_describe_interruption(reading, gone, resource)}, before the cluster saved it"
+        case Fate.REJECTED:
+            return f"its command failed with {monitor.refused[event.command].name}"
+        case Fate.UNPROTECTED:
+            return f"no checkpoint covers {as_typed(event.key)}"
+        case Fate.UNKNOWN:
+            return f"the contents of the checkpoint of {resource} are not known"
+    return _BRIEF_REASONS[judged.cause or judged.fate]
+
+
+def _describe_interruption(reading: HistoryIndex, gone: Event, resource: str) -> str:
+    """Name the fault that struck the node at that instant, or else what the cluster noticed."""
+    if not isinstance(gone, NodeState):
+        return f"{resource} failed at {format_clock(gone.at)}"
+    faults = Stops(reading.history, reading.ledger.run_setup.initial_votes).causes(gone)
+    if faults and all((fault.node, fault.at) == (gone.node, gone.at) for fault in faults):
+        return describe_faults(faults)
+    return f"the Cluster service on {gone.node} stopped at {format_clock(gone.at)}"
 
 
 def _who(monitor: Monitor, event: Write) -> str:
@@ -162,8 +213,10 @@ def _explain_loss(reading: HistoryIndex, record: WriteRecord, judged: Judgment) 
     elif judged.fate is Fate.STRANDED and judged.cause is not Cause.RESTORE_FAILED:
         node = record.event.node
         yield f"The change exists only on {node}. It will be reverted the next time {resource} comes online there."
+    elif judged.cause is Cause.UNSAVED and isinstance(record.undone, HiveReverted) and record.undone.to == "flush":
+        yield f"The change had not reached the disk of {record.undone.node} either, so no copy of it is left."
     elif record.undone is not None:
-        yield _describe_revert(record.undone, reading.history[record.undone.id :])
+        yield _describe_revert(record.undone)
         yield from _describe_backup(reading, record.event, record.undone)
 
 
@@ -249,14 +302,13 @@ def _accident(reading: HistoryIndex, record: WriteRecord, resource: str, cause: 
             yield "Assumed: checkpoints are part of that configuration (quorum: force_reverts_checkpoints)."
         case Cause.UNSAVED:
             gone = record.outrun.get(resource)
-            if isinstance(gone, NodeState):
-                yield (
-                    f"At {format_clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
-                )
-                yield from _name_faults(reading, gone)
-            elif gone is not None:
-                after = "" if reading.begin.engine["saves_on_failure"] else " A failure does not trigger a save."
-                yield f"At {format_clock(gone.at)}, {resource} failed before the change was saved.{after}"
+            if gone is not None:
+                interruption = _describe_interruption(reading, gone, resource)
+                yield f"The save had not finished when {interruption}."
+                if isinstance(gone, NodeState):
+                    yield from _name_faults(reading, gone, said=interruption)
+                elif not reading.begin.engine["saves_on_failure"]:
+                    yield "A failure does not trigger a save."
             else:
                 setting = cite_setting(reading.begin, "offline_waits_for_saves")
                 yield f"The resource stopped before the change was saved{setting}."
@@ -286,14 +338,13 @@ def _accident(reading: HistoryIndex, record: WriteRecord, resource: str, cause: 
             yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."
 
 
-def _name_faults(reading: HistoryIndex, event: Event) -> Iterator[str]:
-    """Name the faults that stopped a Cluster service or a save, if there are any."""
+def _name_faults(reading: HistoryIndex, event: Event, said: str = "") -> Iterator[str]:
+    """Name the faults that stopped a Cluster service or a save, unless they are already `said`."""
     stops = Stops(reading.history, reading.ledger.run_setup.initial_votes)
     faults = stops.causes(event)
     if isinstance(event, SaveFailed):
         faults = [fault for fault in faults if fault.fault in kinds_of(DISK)]
-    if faults:
-        reason = describe_faults(faults)
+    if faults and (reason := describe_faults(faults)) != said:
         if votes := stops.vote_counts.get(event.id - 1):
             reason += f", and {event.node} {votes}"
         yield f"This happened because {reason}."
@@ -322,13 +373,11 @@ def _describe_failed_restore(record: WriteRecord, failed: RestoreFailed) -> Iter
         yield f"At {format_clock(save.at)}, the cluster overwrote the checkpoint with that data."
 
 
-def _describe_revert(undoing: Event, later: Sequence[Event] = ()) -> str:
+def _describe_revert(undoing: Event) -> str:
     at, node = format_clock(undoing.at), undoing.node
     match undoing:
         case Restored(resource=name):
-            states = (event.state for event in later if isinstance(event, ResourceState) and event.resource == name)
-            started = "came online" if next(states, ONLINE) == ONLINE else "tried to start"
-            return f"At {at}, {name} {started} on {node}, and the cluster restored its checkpoint over the change."
+            return f"At {at}, the cluster restored its checkpoint over the change, to start {name} on {node}."
         case HiveReverted(to="flush"):
             return f"At {at}, {node} lost power before the change was written to disk."
         case HiveReverted():

@@ -165,6 +165,8 @@ def _is_by_operator(event: AnyEvent) -> bool:
 
 _IF_INTENDED = "If the step must fail, add 'fails: true' to it."
 _IF_TOLERATED = "If it may fail, set 'accept_warnings: [rejected]'."
+EXPECT_SURVIVAL = "To make a lost change fail, add 'changes: survive' under 'expect:'."
+
 REJECTED_STEP_ADVICE = f"{_IF_INTENDED} {_IF_TOLERATED}"
 
 
@@ -292,9 +294,10 @@ def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
 
     for lost in group_lost_settings(monitor) if expect.changes is None else ():
         subject = f"a setting of {lost[0].resource} that no step writes"
-        yield _warn_of_loss(f"{subject} is lost: {describe_lost_settings(lost)}")
+        yield make_warning(
+            UNCHECKED_LOSS, "expect", f"{subject} is lost: {describe_lost_settings(lost)}. {EXPECT_SURVIVAL}"
+        )
 
 
 def _warn_of_loss(loss: str) -> ScenarioNote:
-    advice = "To make that a failure, add 'changes: survive' under 'expect:'."
-    return make_warning(UNCHECKED_LOSS, "expect", f"{loss}. {advice}")
+    return make_warning(UNCHECKED_LOSS, "expect", f"{loss}.").with_parts(advice=EXPECT_SURVIVAL)

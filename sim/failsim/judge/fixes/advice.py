@@ -23,12 +23,14 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.declarations.faults import Impact, kinds_with
 from failsim.declarations.service_values import SERVICES, UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.history import events
 from failsim.history.events import Change
-from failsim.history.fates import Cause, Fate
+from failsim.history.fates import LOSSES, Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fates.fate import judge
@@ -47,7 +49,7 @@ from failsim.judge.tracking.history_index import ONLINE_OR_STARTING, HistoryInde
 from failsim.judge.tracking.monitor_state import is_local
 from failsim.judge.tracking.write_record import ONLINE, PENDING
 from failsim.judge.tracking.write_warnings import find_unknown_vendor_key
-from failsim.judge.wording import MAX_LISTED, summarize_names
+from failsim.judge.wording import MAX_LISTED, inflect, join_with_and, summarize_names
 from failsim.registry import KeyPath, Win32, as_typed, physical
 from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key
@@ -121,7 +123,7 @@ class Advice(Frozen, kw_only=True):
         """Return the line above the commands, for a write with this fate (None: writes with several fates)."""
         line = "Fix: to protect the change, run this" if fate is Fate.UNPROTECTED else "Fix: run this instead"
         if self.fix:
-            how = "Run this" if fate is Fate.UNPROTECTED else "If you cannot change the order, run this instead"
+            how = "Run this" if fate is Fate.UNPROTECTED else "Or run this instead"
             line = f"Fix: {self.fix}. {how}"
 
         if self.node is not None:
@@ -131,6 +133,14 @@ class Advice(Frozen, kw_only=True):
         if self.caveat:
             line += f" ({self.caveat})"
         return f"{line}:"
+
+    def format_simplest(self, fate: Fate | None) -> tuple[str, tuple[str, ...]]:
+        """Return the fix for a screen: its sentence, and its commands unless the sentence is enough."""
+        if self.commands and (fate is Fate.UNPROTECTED or not self.fix):
+            return self.heading(fate), self.commands
+        if self.fix or fate in LOSSES:
+            return " ".join(replace(self, commands=()).why_none()), ()
+        return "", ()
 
     def why_none(self) -> tuple[str, ...]:
         """Return the closing sentences for a lost write that has no suggested commands."""
@@ -359,11 +369,11 @@ def describe_next_step(reading: HistoryIndex, write: int, commands: Sequence[str
     following = next(
         (command for command in later if (command.step, command.label) != (replaced.step, replaced.label)), None
     )
-    left = f"{' and '.join(stopped)} {'is' if len(stopped) == 1 else 'are'} offline again afterward"
+    left = f"{join_with_and(stopped)} {inflect(len(stopped), 'is', 'are')} offline again afterward"
     if following is None:
         return left
-    in_procedure = reading.begin.expect.changes is not None  # whose labels are its lines
-    line = following.label if in_procedure and following.label else f"'{following.label or following.text}'"
+    label = following.label or ""
+    line = label if label.startswith("line") else f"'{following.text}'"
     return f"{left}; continue with {line}"
 
 

@@ -1,33 +1,32 @@
-"""Blame in the terminal: each loss, and the smallest change that would have kept it."""
+"""Blame in the terminal: each loss, its simplest fix, and the smallest change that would have kept it."""
 
 from collections.abc import Mapping
 
 from rich.console import Console
-from rich.text import Text
 
 from failsim.json_types import JsonObject
-from failsim.judge.failures.failure_wording import MASKED
 from failsim.judge.fixes.advice import LOSS_FATES
+from failsim.judge.shown_failures import is_detail, state_failure, state_write
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING, format_count
 from failsim.report.console.terminal import (
-    STYLES,
     choose_symbols,
-    make_printable,
     print_item,
     print_paragraph,
     print_warning,
     show_advice,
     show_command,
+    show_heading,
 )
 from failsim.report.entry_text import use_step_keys
 
 
-def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Console) -> None:
-    """Print each loss by label, with its fix. The values of `found` are the best fixes as JSON."""
-    sign = choose_symbols(out)
+def show_blame(
+    verdict: Verdict, found: Mapping[str, JsonObject | None], out: Console, *, verbose: bool = False
+) -> None:
+    """Print each loss with its simplest fix. The values of `found` are the smallest changes, by label, as JSON."""
     for write in find_masked_writes(verdict):
-        line = f"{sign['bad']} {verdict.name_source(write.id)}: {MASKED}; no fix was searched for"
+        line = f"{choose_symbols(out)['bad']} {state_write(verdict, write)}; no fix was searched for"
         print_paragraph(out, line, style="bold red", hang=2)
     for line in map(use_step_keys, verdict.undecided):
         print_warning(out, f"Inconclusive: {line}")
@@ -35,23 +34,27 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
         _show_no_loss(verdict, out)
     losses = [write for write in verdict.writes if write.fate in LOSS_FATES]
     for label, best in found.items():
-        lost = next(write for write in losses if verdict.name_source(write.id) == label)
-        cause, style = f" ({lost.cause})" if lost.cause else "", STYLES[lost.fate]
-        head = (f"{sign['dot']} ", style), (make_printable(label, out), "bold"), (f" {lost.fate}{cause}", style)
-        out.print(Text.assemble(*head), soft_wrap=True)
+        lost = min((write for write in losses if verdict.name_source(write.id) == label), key=is_detail)
+        show_heading(lost, out)
         show_command(out, lost.command, indent=2)
-        if best is None:
-            fix = verdict.rules.find_manual_fix(lost.id)
-            print_paragraph(out, f"Fix: {fix}." if fix else "No fix was found.", indent=2)
-        else:
-            print_item(out, f"The change would have been kept {best['change']}.")
-            print_item(out, describe_fix_scope(best["verified"]), style="dim")
-            if best["smaller"]:
-                smaller = f"It would also have been kept {best['smaller']}, but that is not verified for every timing."
-                print_item(out, smaller, style="dim")
-            if best["retimed"]:
-                print_item(out, "Do not rely on that time: it has no safety margin.")
-                show_advice(lost, out)
+        has_fix = bool(lost.advised.fix or lost.advice)
+        if has_fix:
+            show_advice(lost, out, verbose=verbose)
+        if best is None and not has_fix:
+            print_item(out, "No fix was found.")
+        # With several timings, the smallest change may be the only one that is verified for all of them.
+        elif best is not None and (verbose or not has_fix or best["verified"]["schedules"] > 1):
+            _show_smallest_change(best, "also " if has_fix else "", out)
+
+
+def _show_smallest_change(best: JsonObject, also: str, out: Console) -> None:
+    print_item(out, f"The change would {also}have been kept {best['change']}.")
+    print_item(out, describe_fix_scope(best["verified"]), style="dim")
+    if best["smaller"]:
+        smaller = f"It would also have been kept {best['smaller']}, but that is not verified for every timing."
+        print_item(out, smaller, style="dim")
+    if best["retimed"]:
+        print_item(out, "Do not rely on that time: it has no safety margin.")
 
 
 def _show_no_loss(verdict: Verdict, out: Console) -> None:
@@ -60,8 +63,8 @@ def _show_no_loss(verdict: Verdict, out: Console) -> None:
         print_paragraph(out, f"{choose_symbols(out)['ok']} No write is lost or stranded.", style="green")
         return
     print_paragraph(out, "No write is lost or stranded, but the scenario fails:", style="bold red")
-    for failure in verdict.failures:
-        print_item(out, failure)
+    for failure in verdict.failure_lines:
+        print_item(out, state_failure(failure, verdict))
     print_paragraph(out, "'blame' fixes only lost writes. Use 'failsim run' to see the cause of this failure.")
 
 

@@ -4,7 +4,8 @@ The input is the check's JSON document. A schedule is one timing. Its departures
 from the default timing. `bounds` says what the check varies: time ranges (`windows`) and optional faults (`may`).
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 from rich.console import Console
@@ -12,26 +13,27 @@ from rich.console import Console
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Failure, Subject
-from failsim.judge.failures.failure_wording import Found, Wanted
+from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.loss_windows.loss_picture import read_picture
-from failsim.judge.verdict import Verdict, WriteGroup
-from failsim.judge.wording import DEFAULT_TIMING, convert_long_times, describe_choice, format_count, format_seconds
+from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
+from failsim.judge.shown_failures import is_detail
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import convert_long_times, describe_choice, format_count, format_seconds, join_with_and
 from failsim.report.availability.document import get_roles
 from failsim.report.console import exploration_summary
-from failsim.report.console.exploration_summary import fate_style, is_expected_loss, show_departures
+from failsim.report.console.exploration_summary import is_expected_loss
 from failsim.report.console.lossmap import show_picture
-from failsim.report.console.summary import ReplayPrinter, show_summary
+from failsim.report.console.summary import ReplayPrinter, show_problems, show_summary
 from failsim.report.console.terminal import (
     choose_symbols,
     print_item,
     print_paragraph,
-    print_warning,
-    show_answer,
-    show_command,
+    show_advice,
+    show_heading,
     show_outages,
+    show_story,
+    show_title,
 )
-from failsim.report.headline import build_headline
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary
 
 Document = JsonObject
@@ -52,46 +54,57 @@ def show_check(
     has_commands: bool = True,
 ) -> None:
     """Print the result from its JSON document. `replay` replays a schedule to explain it."""
-    print_paragraph(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
-    print_paragraph(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
-    summary = get_summary(document, expect)
-    example = replay(document["counterexample"]) if document["counterexample"] else None
-    picture, failures = read_picture(document), summary.failures
+    show_title(out, document["scenario"], f"{file}{format_count(document['schedules'], 'timing')} checked")
+    summary, picture = get_summary(document, expect), read_picture(document)
     if picture:
-        unexplained = show_picture(picture, failures, out)
-        failures = failures if verbose else unexplained
-    if verbose or not picture:
-        summary = _show_opening(summary, None if picture else example, document, out)
+        show_picture(picture, summary.failures, out)
+    for line in describe_bounds(document["bounds"]) if verbose or not picture else ():
+        if line != DEFAULT_END:  # the summary counts that
+            print_item(out, convert_long_times(line), style="dim")
 
-    tokens = ReplayPrinter(out, verbose=verbose)
+    examples = _Examples(replay, ReplayPrinter(out, verbose=verbose), out, verbose)
     for label, writes in document["writes"].items():
-        if picture and picture.fix and label == picture.label and failures != summary.failures:
-            _show_typical(label, document["counterexample"], replay, tokens, out)
+        is_drawn = picture and picture.fix and label == picture.label and list_explained(picture, summary.failures)
+        if is_drawn and not verbose:
+            _show_typical(label, document["counterexample"], examples)
         # In a test of availability, a label can just name a step, such as a reboot.
         elif writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
             out.print()
-            _show_label(label, document, expect, replay, tokens, out)
-    _show_unlabeled(document, tokens, out)
+            _show_label(label, document, expect, examples)
 
     if has_commands:
         _explain_no_writes(document, expect, out)
     out.print()
     # The last line of a pass has the coverage.
     with_coverage = verbose or not (summary.passed and expect.depends_on_delays)
-    exploration_summary.show_availability(document, tokens, out, with_coverage=with_coverage)
-    _show_failures(failures, document, example, tokens, out)
+    exploration_summary.show_availability(document, examples.tokens, out, with_coverage=with_coverage)
+    show_problems(summary, out)
+    if document["counterexample"]:
+        _show_counterexample(document, examples)
     show_summary(_with_remedy(summary, document, expect, has_commands=has_commands), out, verbose=verbose)
+
+
+class _Examples(NamedTuple):
+    """What is needed to print the runs of a check."""
+
+    replay: ReplayFunction
+    tokens: ReplayPrinter
+    out: Console
+    verbose: bool
+
+    def show_token(self, token: str, departures: Sequence[str]) -> None:
+        """`failsim run` repeats the default timing, so that needs no token."""
+        if departures or self.verbose:
+            self.tokens.show(token, indent=2)
 
 
 def _explain_no_writes(document: Document, expect: Expect, out: Console) -> None:
     """Say why a check that is about writes shows none."""
-    shows_nothing = not (document["writes"] or expect.depends_on_delays or "unlabeled" in document)
     is_about_writes = document.get("changes") or not expect.stated
-    if document["schedules"] and shows_nothing and is_about_writes:
+    if document["schedules"] and is_about_writes and not (document["writes"] or expect.depends_on_delays):
         out.print()
-        unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
-        print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
+        print_paragraph(out, "No registry change was made.", style="yellow")
 
 
 def _with_remedy(summary: Summary, document: Document, expect: Expect, *, has_commands: bool) -> Summary:
@@ -101,20 +114,6 @@ def _with_remedy(summary: Summary, document: Document, expect: Expect, *, has_co
     roles = len(get_roles(document)) if expect.has_availability else 0
     if unfinished and (ways := list(suggest_smaller_search(document["bounds"], roles, has_commands=has_commands))):
         return replace(summary, next_step=f"To make the check finish, {', or '.join(ways)}.")
-    return summary
-
-
-def _show_opening(summary: Summary, example: Verdict | None, document: Document, out: Console) -> Summary:
-    """Print the headline of a failure, and what the check varies. Return the summary without what is now said."""
-    bounds = [line for line in describe_bounds(document["bounds"]) if line != DEFAULT_END]  # the summary counts that
-    if example is not None and example.failed:
-        headline = build_headline(example, example.failure_lines)
-        show_answer((headline.what, headline.story, *summary.causes, summary.next_step), out)
-        summary = replace(summary, causes=(), next_step="")
-        if bounds:
-            out.print()
-    for line in bounds:
-        print_item(out, convert_long_times(line), style="dim")
     return summary
 
 
@@ -167,54 +166,43 @@ def suggest_smaller_search(within: Document, roles: int = 0, *, has_commands: bo
         yield "check each half of the procedure separately"
 
 
-def _show_label(
-    label: str, document: Document, expect: Expect, replay: ReplayFunction, tokens: ReplayPrinter, out: Console
-) -> None:
-    """Print the fates of a label's writes, each with an example of a timing and the reason."""
-    writes = document["writes"][label]
+def _show_label(label: str, document: Document, expect: Expect, examples: _Examples) -> None:
+    """Print each fate of a label's writes, with an example of a timing, its story and its fix."""
+    writes, out = document["writes"][label], examples.out
     fates = writes["fates"]
-    expected = {fate for fate in fates if is_expected_loss(expect, label, fate, writes["causes"])}
-    is_uniform = len(fates) == 1 and not writes["without"]  # `without` counts the timings with no write
-
-    heading = f"{choose_symbols(out)['dot']} {label} {summarize_fates(writes, complete=document['complete'])}"
-    if is_uniform and expected:
-        heading += ", as expected"
-    print_paragraph(out, heading, style=fate_style(writes["always"] or ""))
+    if not fates:
+        outcome = summarize_fates(writes, complete=document["complete"])
+        print_paragraph(out, f"{choose_symbols(out)['dot']} {label} {outcome}", style="yellow")
 
     for fate, example in fates.items():
-        departures = example["departures"]
-        if not is_uniform:
-            outcome = f"{fate}, as expected" if fate in expected else fate
-            print_item(out, f"{outcome}, for example:", style=fate_style(fate))
-            departures = departures or [DEFAULT_TIMING]
-        show_departures(departures, out)
-        if token := example["replay"]:
-            verdict = replay(token)
-            _explain(verdict, label, out)
-            if verdict.failures:
-                tokens.show(token, indent=4)
+        verdict = examples.replay(example["replay"])
+        own = [write for write in verdict.told if verdict.name_source(write.id) == label]
+        failing = [write for write in own if not write.survives]
+        scope = "" if document["schedules"] == 1 and document["complete"] else " in the timings checked"
+        if writes["always"] and document["schedules"] > 1:
+            scope = " in every timing"
+        if len(fates) > 1 or writes["without"]:  # that counts the timings with no write
+            scope = " in some timings"
+        if is_expected_loss(expect, label, fate, writes["causes"]):
+            scope += ", as expected"
 
-    if fates and writes["without"]:
-        print_item(out, "makes no change in some timings")
+        shown = failing or [min(own, key=is_detail)]
+        for write in shown:
+            show_heading(write, out, scope)
+            if example["departures"]:
+                print_item(out, f"For example, if {join_with_and(example['departures'])}{':' if failing else '.'}")
+            if failing:
+                show_story(write, out)
+        show_advice(min(shown, key=is_detail), out, verbose=examples.verbose)
+        if verdict.failures:
+            examples.show_token(example["replay"], example["departures"])
 
 
-def _show_typical(label: str, token: str, replay: ReplayFunction, tokens: ReplayPrinter, out: Console) -> None:
+def _show_typical(label: str, token: str, examples: _Examples) -> None:
     """The picture has the fates, and a fix for every timing, so one example of the loss is enough."""
-    print_paragraph(out, "For example:")
-    for sentence in replay(token).writes[label].why:
-        print_item(out, f"{choose_symbols(out)['bullet']} {sentence}")
-    tokens.show(token, indent=2)
-
-
-def _show_unlabeled(document: Document, tokens: ReplayPrinter, out: Console) -> None:
-    """Print the losses of steps that have no label."""
-    for loss, example in document.get("unlabeled", {}).items():
-        out.print()
-        print_warning(out, f"{choose_symbols(out)['dot']} {loss}, for example:")
-        show_departures(example["departures"] or [DEFAULT_TIMING], out)
-        tokens.show(example["replay"], indent=4)
-    if "unlabeled" in document:
-        print_paragraph(out, "To check a step's changes for every timing, give it a label, such as 'as: edit'.")
+    print_paragraph(examples.out, "For example:")
+    show_story(min(examples.replay(token).writes[label], key=lambda write: write.survives), examples.out)
+    examples.tokens.show(token, indent=2)
 
 
 def summarize_fates(writes: Document, *, complete: bool) -> str:
@@ -228,42 +216,17 @@ def summarize_fates(writes: Document, *, complete: bool) -> str:
     return "depends on the timing"
 
 
-def _explain(verdict: Verdict, label: str, out: Console) -> None:
-    """Print why the label's writes do not survive in this run, and the fix."""
-    group = verdict.writes[label]
-    assert isinstance(group, WriteGroup), f"{label} is {group!r}"
-    if all(write.survives for write in group):
-        return
-    for sentence in group.why:
-        print_paragraph(out, f"{choose_symbols(out)['bullet']} {sentence}", indent=4, hang=2)
-    if group.advice:
-        print_paragraph(out, group.advised.heading(group.fate), indent=4, style="bold")
-        for line in group.advice:
-            show_command(out, line, indent=6)
-
-
 def _is_about_outage(failure: Failure) -> bool:
     is_of_step = bool(failure.step) or failure.kind is Wanted.COMPLETION
     return is_of_step or failure.subject in (Subject.ROLES, Subject.RESOURCES, Subject.QUORUM)
 
 
-def _show_failures(
-    failures: tuple[str, ...], document: Document, example_run: Verdict | None, tokens: ReplayPrinter, out: Console
-) -> None:
-    """Print the failures with a counterexample."""
-    examples = [line for line in document["failures"] if get_failure(line).finding is Found.DOWNTIME]
-    for failure in failures:
-        example = " in one run; other timings may be worse" if failure in examples else ""
-        print_paragraph(
-            out, f"{choose_symbols(out)['bad']} {convert_long_times(failure)}{example}", style="bold red", hang=2
-        )
-
-    if example_run is not None and _is_about_outage(get_failure(document["failures"][0])):
-        for failed in example_run.failed:
-            if failed.at is not None:
-                print_item(out, convert_long_times(f"For example, {failed}"))
-        if (holder := example_run.begin.quorum_owner) != example_run.begin.nodes[0]:
-            print_item(out, f"In this run, {holder} holds the witness at the start.")
-        if not build_headline(example_run, example_run.failure_lines).story:  # else the headline has the outage
-            show_outages(example_run, out, indent=2)
-    tokens.show(document["counterexample"] or "", indent=2)
+def _show_counterexample(document: Document, examples: _Examples) -> None:
+    """Print the outages of the run that the last line is about, and how to repeat it."""
+    token, departures = document["counterexample"], document["counterexample_departures"]
+    if _is_about_outage(get_failure(document["failures"][0])):
+        run = examples.replay(token)
+        if departures:
+            print_paragraph(examples.out, f"For example, if {join_with_and(departures)}:", hang=2)
+        show_outages(run, examples.out, indent=2 if departures else 0)
+    examples.show_token(token, departures)

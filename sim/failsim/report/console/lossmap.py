@@ -14,7 +14,8 @@ from failsim.json_types import JsonObject
 from failsim.judge.loss_windows.loss_picture import LossPicture, format_cell, list_explained, read_picture
 from failsim.judge.wording import format_seconds
 from failsim.report.console.exploration_summary import is_expected_loss
-from failsim.report.console.terminal import STYLES, choose_symbols, make_printable, print_item, print_paragraph
+from failsim.report.console.summary import show_problems
+from failsim.report.console.terminal import STYLES, make_printable, print_item, print_paragraph
 from failsim.report.regions import ANYWHERE, describe_region
 from failsim.report.result_summary import fates_by_label, get_summary
 
@@ -42,17 +43,16 @@ MAX_REGIONS = 12
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
     """Print each label's map, the regions, and any failures."""
     print_paragraph(out, document["scenario"], style="bold")
-    failures = get_summary(document, expect).failures
+    summary = get_summary(document, expect)
     if picture := read_picture(document):
-        failures = show_picture(picture, failures, out)
+        show_picture(picture, summary.failures, out)
     else:
         _show_grid(document, cells, expect, out, overlapping=overlapping)
-    for failure in failures:
-        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
+    show_problems(summary, out)
 
 
-def show_picture(picture: LossPicture, failures: Sequence[str], out: Console) -> tuple[str, ...]:
-    """Print the picture, and return the failures that it does not explain."""
+def show_picture(picture: LossPicture, failures: Sequence[str], out: Console) -> None:
+    """Print the picture. If it explains one of the failures, its sentences are left to the end of the result."""
     out.print()
     print_paragraph(out, picture.caption, style="dim")
     out.print()
@@ -62,10 +62,8 @@ def show_picture(picture: LossPicture, failures: Sequence[str], out: Console) ->
             text.highlight_regex(rf"(?<= ){format_cell((fate,))}\b", style)
         out.print(text, soft_wrap=True)
     out.print()
-    explained = list_explained(picture, failures)
-    for line in filter(None, () if explained else (picture.window, picture.fix)):  # else they end the result
+    for line in filter(None, () if list_explained(picture, failures) else (picture.window, picture.fix)):
         print_paragraph(out, line)
-    return tuple(line for line in failures if line not in explained)
 
 
 def _show_grid(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:

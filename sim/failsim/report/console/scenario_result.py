@@ -9,19 +9,19 @@ from rich.console import Console
 from failsim.history.notes import ACCEPTED_WARNING, DEFAULT_RELEASE, IGNORED_SETTING, RISKY_SETTING, ScenarioNote
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import convert_long_times
+from failsim.judge.wording import convert_long_times, name_result
 from failsim.report.console.summary import (
     STYLES,
     ReplayPrinter,
     show_expected_failure,
     show_last_line,
     show_notes,
+    show_problems,
     show_summary,
 )
 from failsim.report.console.terminal import print_item, print_paragraph, show_run
 from failsim.report.entry_text import use_step_keys
-from failsim.report.expected_failure import combine_marked
-from failsim.report.headline import build_headline
+from failsim.report.expected_failure import MarkedResult, combine_marked
 from failsim.report.last_line import mark_run, summarize_scenarios
 from failsim.report.result_summary import Summary, is_specific, summarize_run
 from failsim.scenario.notes import note_default_release
@@ -37,24 +37,18 @@ def show_scenario(
     token: bool = False,
 ) -> None:
     """Print the title, the timeline, each write, the notes and the last line. `token`: print that of a failure."""
-    summary, answer = _summarize(verdict), []
-    if verdict.failed:
-        headline = build_headline(verdict, verdict.failure_lines)
-        answer = [headline.what, *headline.explain(verdict), summary.next_step]
-        summary = replace(summary, failures=headline.others, causes=(), next_step="")
-    show_run(verdict, out, verbose=verbose, answer=answer)
+    show_run(verdict, out, verbose=verbose)
     for line in notes:
         print_paragraph(out, line, style="dim")
     if token and verdict.passed is False:
         ReplayPrinter(out, verbose=verbose).show(verdict.replay)
-    _show_failures(summary, out)
-    show_summary(summary, out, verbose=verbose)
+    show_outcome(verdict, out, verbose=verbose)
 
 
 def show_outcome(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """Print what was not as expected, what was not analyzed or is assumed, and the last line."""
     summary = _summarize(verdict)
-    _show_failures(summary, out)
+    show_problems(summary, out)
     show_summary(summary, out, verbose=verbose)
 
 
@@ -62,20 +56,18 @@ def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     """Print the result of one of several scenarios, with the notes that are its own."""
     summary = _summarize(verdict)
     if (marked := mark_run(verdict)).is_expected_failure:
-        show_expected_failure(out, marked, verdict.file, summary.failures)
+        show_expected_failure(out, marked, verdict.file, [summary.reason.removesuffix(".")])
         return
-    if len(summary.failures) == 1 and not verdict.strict_failures:  # the headline has it
-        summary = replace(summary, failures=())
     show_brief_result(verdict.file, summary, out, marked.note)
 
 
 def show_brief_result(file: str, summary: Summary, out: Console, mark: str = "") -> None:
     style = STYLES[summary.passed].removeprefix("bold ")
     print_paragraph(out, f"{file}: {convert_long_times(summary.headline)}", style=style, hang=4)
-    _show_failures(summary, out, indent=2)
+    show_problems(summary, out, indent=2)
     for line in filter(None, (*summary.causes, summary.next_step)):
         print_paragraph(out, line, indent=2, hang=2)
-    own = (note.short_text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
+    own = (note.short_text for note in summary.select_notes().values() if not _is_shared(note))
     for line in filter(None, (*summary.unresolved, *own, mark)):
         print_item(out, line, style="yellow")
 
@@ -109,7 +101,7 @@ def show_total(
         )
     for line in notes:
         print_paragraph(out, line, style="dim")
-    show_batch_result(out, combine_marked(list(map(mark_run, verdicts))), summarize_scenarios(verdicts), invalid)
+    show_batch_result(out, list(map(mark_run, verdicts)), summarize_scenarios(verdicts), invalid)
 
 
 def show_shared_notes(summaries: Mapping[str, Summary], out: Console, *, verbose: bool = False) -> None:
@@ -121,12 +113,14 @@ def show_shared_notes(summaries: Mapping[str, Summary], out: Console, *, verbose
     show_notes(Summary().with_notes(starmap(_add_scope, files_of.items())), out, verbose=verbose)
 
 
-def show_batch_result(out: Console, passed: bool | None, summary: str, invalid: Collection[str]) -> None:
+def show_batch_result(out: Console, results: Collection[MarkedResult], summary: str, invalid: Collection[str]) -> None:
     """Print the last line for several files. An invalid one prevents a pass."""
+    passed = combine_marked(results)
     if invalid:
         passed = combine_results(passed, None)
         summary += f" Not run because of errors: {', '.join(invalid)}."
-    show_last_line(out, passed, summary)
+    word = name_result(passed, has_unexpected_loss=any(each.has_unexpected_loss for each in results))
+    show_last_line(out, passed, summary, word)
 
 
 def _add_scope(note: ScenarioNote, files: Sequence[str]) -> ScenarioNote:
@@ -136,8 +130,3 @@ def _add_scope(note: ScenarioNote, files: Sequence[str]) -> ScenarioNote:
     more = f" and {len(files) - 1} more" if len(files) > 1 else ""
     line = note.text if note.code == RISKY_SETTING else note.brief  # a step of one scenario can set it
     return replace(note, brief=line and f"{files[0]}{more}: {line}")
-
-
-def _show_failures(summary: Summary, out: Console, *, indent: int = 0) -> None:
-    for failure in summary.failures:
-        print_paragraph(out, f"Not as expected: {convert_long_times(failure)}", style="bold red", indent=indent, hang=2)

@@ -123,6 +123,8 @@ def _reword_roles(reading: HistoryIndex) -> _Rewording:
                 is_whole_role = all(map(state.has_alternative, others)) and not is_the_story
                 if is_whole_role and event.state == "Online":
                     outage_ends.add(event.id)
+                # A network name is often named after its role.
+                names = [f"the resource {name}" if name == role else name for name in names]
                 subject = role if is_whole_role else summarize_names(names)
                 style = {"Online": "green", "Failed": "red"}.get(event.state, "")
                 yield event.id, Row(event.at, node, event.state, style, subject, True)
@@ -146,11 +148,14 @@ def _list_notable_waits(reading: HistoryIndex) -> Iterator[int]:
 def _reword_nodes(reading: HistoryIndex) -> _Rewording:
     """Omit the stages of a node's return, and a pause or resumption, which its command already shows."""
     members = "Up", "Paused"
+    struck = {(each.at, each.node) for each in reading.history if isinstance(each, events.Power | events.Fault)}
     for node, states in reading.nodes.items():
         for (before, old), (index, new) in pairwise(states.changes(-1)):
             event = reading.history[index]
             if old in members and new in members:
                 yield event.id, None
+            elif old in members and new == "Down" and (event.at, node) not in struck:
+                yield event.id, Row(event.at, node, "Cluster service stopped", "yellow", is_state=True)
             elif old == "Joining" and new in members:
                 if event.at - reading.history[before].at <= LONG_WAIT:
                     yield reading.history[before].id, None
@@ -223,7 +228,10 @@ def find_missed_writes(verdict: Verdict) -> dict[int, tuple[int, ...]]:
         elif isinstance(event, events.Restored):
             root = physical(event.key)
             absent = {each.write for each in waiting if root.covers(each.key)}.difference(event.writes)
-            missed[event.id] = tuple(sorted(absent.difference(event.undone)))
+            reverted = {each.cell for each in waiting if each.write in event.undone}
+            missed[event.id] = tuple(
+                each.write for each in waiting if each.write in absent and each.cell not in reverted
+            )
             waiting = [each for each in waiting if each.write not in absent]
     return missed
 

@@ -1,4 +1,4 @@
-"""The end of a result in the terminal: replay tokens, notes, and the last line with PASS, FAIL or INCONCLUSIVE."""
+"""The end of a result in the terminal: replay tokens, notes, and the last line with its verdict."""
 
 from collections.abc import Collection
 
@@ -6,7 +6,7 @@ from rich.console import Console
 from rich.text import Text
 
 from failsim.judge.wording import RESULT_WORDS, convert_long_times
-from failsim.report.console.terminal import make_printable, print_paragraph, print_warning, show_command
+from failsim.report.console.terminal import choose_symbols, make_printable, print_paragraph, print_warning, show_command
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.result_block import ResultBlock
 from failsim.report.result_summary import Summary
@@ -14,15 +14,17 @@ from failsim.report.result_summary import Summary
 STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}
 
 
-def show_last_line(out: Console, passed: bool | None, text: str) -> None:
-    """Print `PASS: text`, `FAIL: text` or `INCONCLUSIVE: text`. It is never wrapped, so it stays the last line."""
-    out.print(Text(make_printable(f"{RESULT_WORDS[passed]}: {text}", out), style=STYLES[passed]), soft_wrap=True)
+def show_last_line(out: Console, passed: bool | None, text: str, word: str = "") -> None:
+    """Print `PASS: text`, or the text after another word. It is never wrapped, so it stays the last line."""
+    usual = RESULT_WORDS[passed]
+    style = STYLES[passed if word in ("", usual) else None]
+    out.print(Text(make_printable(f"{word or usual}: {text}", out), style=style), soft_wrap=True)
 
 
 def show_block(out: Console, block: ResultBlock) -> None:
     for line in block.format(out.width):
         out.print(Text(make_printable(line, out)), soft_wrap=True)
-    show_last_line(out, block.passed, block.verdict)
+    show_last_line(out, block.passed, block.verdict, block.word)
 
 
 def show_expected_failure(out: Console, result: MarkedResult, file: str, failures: Collection[str]) -> None:
@@ -45,6 +47,12 @@ def show_notes(summary: Summary, out: Console, *, verbose: bool = False) -> None
         print_paragraph(out, f"{summary.describe_counted()} (--verbose)", style="dim")
 
 
+def show_problems(summary: Summary, out: Console, *, indent: int = 0) -> None:
+    """Print the failures that the last line only counts."""
+    for line in summary.problems:
+        print_paragraph(out, f"{choose_symbols(out)['bad']} {line}", style="bold red", indent=indent, hang=2)
+
+
 def show_summary(summary: Summary, out: Console, *, verbose: bool = False) -> None:
     """Print everything after the failures, which each command prints with its own examples."""
     for line in summary.unresolved:
@@ -52,7 +60,7 @@ def show_summary(summary: Summary, out: Console, *, verbose: bool = False) -> No
     for line in filter(None, (*summary.causes, summary.next_step)):
         print_paragraph(out, line, hang=2)
     show_notes(summary, out, verbose=verbose)
-    show_last_line(out, summary.passed, convert_long_times(summary.reason))
+    show_last_line(out, summary.passed, convert_long_times(summary.reason), summary.word)
 
 
 class ReplayPrinter:

@@ -9,12 +9,11 @@ from rich.table import Column, Table
 from failsim.history.expect import Expect
 from failsim.history.notes import FEW_OUTAGES
 from failsim.json_types import JsonObject
-from failsim.judge.shown_failures import merge_failures
-from failsim.judge.wording import convert_long_times, format_count
+from failsim.judge.wording import MAX_LISTED, format_count
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
-from failsim.report.console.summary import ReplayPrinter, show_summary
-from failsim.report.console.terminal import choose_symbols, make_printable, print_item, print_paragraph
+from failsim.report.console.summary import ReplayPrinter, show_problems, show_summary
+from failsim.report.console.terminal import make_printable, print_item, print_paragraph, show_title
 from failsim.report.result_summary import get_summary
 
 Document = JsonObject
@@ -25,14 +24,13 @@ def show_sweep(
 ) -> None:
     """Print the result from its JSON document. `replays`: the token of the first run with each failure."""
     runs = format_count(document["seeds"], "run")
-    print_paragraph(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
     guided = "guided toward rare outcomes, so the percentages are not probabilities"
     is_estimate = bool(tabulate_uptime(document))
     has_intervals = is_estimate or any(document.get(key) for key in ("writes", "unlabeled", "anomalies"))
     intervals = "; 95% confidence intervals in brackets" if has_intervals else ""
     drawn = guided if document["guided"] else f"with random timing{intervals}"
-    print_paragraph(out, f"{file}{runs} {drawn}", style="dim")
+    show_title(out, document["scenario"], f"{file}{runs} {drawn}")
     if "folder_note" in document:
         print_paragraph(out, document["folder_note"], style="yellow")
     out.print()
@@ -58,10 +56,9 @@ def show_sweep(
     if not is_estimate:
         exploration_summary.show_availability(document, tokens, out)
     summary = get_summary(document, expect)
-    for index, failure in zip(merge_failures(document["failures"]), summary.failures, strict=True):
-        print_paragraph(out, f"{choose_symbols(out)['bad']} {convert_long_times(failure)}", style="bold red", hang=2)
-        if index < len(replays):  # a warning has none
-            tokens.show(replays[index], indent=2)
+    show_problems(summary, out)
+    for token in replays[:MAX_LISTED]:
+        tokens.show(token)
 
     warnings = tuple(note for note in summary.warnings if note.code != FEW_OUTAGES)  # shown beside its estimate
     show_summary(replace(summary, warnings=warnings), out, verbose=verbose)

@@ -7,8 +7,9 @@ only if rich detects a terminal and NO_COLOR is not set.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator
 from functools import partial
+from itertools import groupby
 from math import ceil
 from typing import IO, Any
 
@@ -18,19 +19,17 @@ from rich.text import Text
 from failsim.declarations.faults import describe_fault
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.history.fates import LOSSES, Fate
+from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.outages.stops import Stops, find_settled_end
+from failsim.judge.outages.stops import Stops
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import (
     MAX_LISTED,
     convert_long_times,
     describe_bad_value,
     format_clock,
-    format_count,
     format_elapsed,
-    format_release,
     inflect,
     summarize_names,
 )
@@ -40,6 +39,7 @@ from failsim.registry.unknown_text import show_unknown
 from failsim.report import account
 from failsim.report.availability.run import describe_availability
 from failsim.report.console.story import Row, condense, find_missed_writes, reword_events
+from failsim.scenario.model import DEFAULT_TITLE
 from failsim.syntax import lazy_re as re
 
 STYLES = {
@@ -94,30 +94,23 @@ def choose_symbols(out: Console) -> dict[str, str]:
     return unicode
 
 
-def show_answer(lines: Sequence[str], out: Console) -> None:
-    """Print the headline of a failure, and the lines that explain it."""
-    for number, line in enumerate(filter(None, lines)):
-        if number:
-            print_item(out, line)
-        else:
-            out.print()
-            print_paragraph(out, f"Not as expected: {line}", style="bold red", hang=2)
+def show_title(out: Console, title: str, subtitle: str) -> None:
+    """A scenario without a title of its own is named by its file, which the subtitle has."""
+    if not title.startswith(DEFAULT_TITLE):
+        print_paragraph(out, title, style="bold")
+    print_paragraph(out, subtitle, style="dim")
 
 
-def show_run(verdict: Verdict, out: Console, *, verbose: bool = False, answer: Sequence[str] = ()) -> None:
-    """Print the title, `answer`, timeline, writes, anomalies, and the resources that are not online at the end."""
-    print_paragraph(out, verdict.begin.scenario, style="bold")
-    print_paragraph(out, format_subtitle(verdict), style="dim")
-    show_answer(answer, out)
+def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
+    """Print the title, timeline, writes, anomalies, and the resources that are not online at the end."""
+    show_title(out, verdict.begin.scenario, format_subtitle(verdict, verbose=verbose))
     out.print()
     show_timeline(verdict, out, verbose=verbose)
     out.print()
-    show_writes(verdict.told, out)
+    show_writes(verdict.told, out, verbose=verbose)
 
-    for anomaly in verdict.anomalies:
-        node = f" on {anomaly.node}" if anomaly.node else ""
-        text = f"Anomaly ({anomaly.kind}) at {format_elapsed(anomaly.at)}{node}: {anomaly.detail}"
-        print_warning(out, text)
+    for line in account.describe_anomalies(verdict, verbose=verbose):
+        print_warning(out, line)
     for (name, traceback), at in verdict.tracebacks.items():
         print_paragraph(out, f"The application of {name} failed at {format_elapsed(at)}:", style="red")
         for line in traceback.splitlines():
@@ -156,17 +149,11 @@ def describe_end_state(verdict: Verdict) -> Iterator[str]:
         yield f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} at the end.{why}"
 
 
-def format_subtitle(verdict: Verdict) -> str:
+def format_subtitle(verdict: Verdict, *, verbose: bool = False) -> str:
     """Summarize the run's file and settings in one line."""
-    begin = verdict.begin
-    seed = "" if begin.seed is None else f", seed {begin.seed}"
     file = f"{verdict.file}: " if verdict.file else ""
-    policy = "" if begin.policy == "overwrite" else f", policy {begin.policy}"
-    settings = f"{format_release(begin)}{policy}{seed}"
-    nodes = format_count(len(begin.nodes), "node")
-    settled = find_settled_end(verdict.history)
-    idle = f", then idle until {format_elapsed(verdict.ended_at)}" if settled < verdict.ended_at else ""
-    return f"{file}{nodes}, {settings}, {format_elapsed(settled)} simulated{idle}"
+    length = f", {format_elapsed(verdict.ended_at)} simulated" if verbose else ""
+    return f"{file}{account.describe_setup(verdict)}{length}"
 
 
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
@@ -276,35 +263,44 @@ def _fold_text(text: str, width: int) -> Iterator[str]:
 # --- writes -----------------------------------------------------------------------------------------------------
 
 
-def show_writes(found: Collection[WriteVerdict], out: Console) -> None:
-    """Print each write with its fate, explanation and fix."""
-    shared = Counter(write.label for write in found)
-    for write in found:
-        source = account.format_source(write.label or "", write.location)
-        _show_write(write, account.distinguish_write(write, source, shared), out)
+def show_writes(found: Collection[WriteVerdict], out: Console, *, verbose: bool = False) -> None:
+    """Print each write with its fate and explanation. Writes in a row that have the same fix share it."""
+    for _, alike in groupby(found, lambda write: _format_fix(write, verbose=verbose)):
+        for write in alike:
+            show_heading(write, out)
+            show_story(write, out)
+        show_advice(write, out, verbose=verbose)
+        out.print()
 
 
-def _show_write(write: WriteVerdict, name: str, out: Console) -> None:
-    sign = choose_symbols(out)
+def show_heading(write: WriteVerdict, out: Console, scope: str = "") -> None:
+    """Such as `Port = 8080 is LOST (offline-edit)`. `scope`: the timings in which it is."""
+    style = STYLES[write.fate]
     cause = f" ({write.cause})" if write.cause else ""
-    fate, style = f"{write.fate.upper()}{cause}", STYLES[write.fate]
-    head = Text.assemble((f"{sign['dot']} ", style), (make_printable(name, out), "bold"), " ", (fate, style))
-    out.print(head, soft_wrap=True)
-    for sentence in write.why:
-        print_item(out, f"{sign['bullet']} {convert_long_times(sentence)}")
-    if write.advice or write.fate not in LOSSES:  # their explanation ends with the fix
-        show_advice(write, out, indent=4)
-    out.print()
+    name, outcome = make_printable(account.name_write(write), out), f" is {write.fate.upper()}{cause}{scope}"
+    out.print(
+        Text.assemble((f"{choose_symbols(out)['dot']} ", style), (name, "bold"), (outcome, style)), soft_wrap=True
+    )
 
 
-def show_advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
-    """Print the fix for one write, with its commands if it has any."""
-    if write.advice:
-        print_paragraph(out, write.advised.heading(write.fate), indent=indent, style="bold")
-        for line in write.advice:
-            show_command(out, line)
-    elif write.advised.fix:
-        print_paragraph(out, f"Fix: {write.advised.fix}.", indent=indent, style="bold")
+def show_story(write: WriteVerdict, out: Console) -> None:
+    for sentence in write.story:
+        print_item(out, f"{choose_symbols(out)['bullet']} {convert_long_times(sentence)}")
+
+
+def show_advice(write: WriteVerdict, out: Console, *, indent: int = 2, verbose: bool = False) -> None:
+    """Print the simplest fix for one write. `verbose`: also the commands that would replace it."""
+    sentence, commands = _format_fix(write, verbose=verbose)
+    if sentence:
+        print_paragraph(out, convert_long_times(sentence), indent=indent, style="bold")
+    for line in commands:
+        show_command(out, line)
+
+
+def _format_fix(write: WriteVerdict, *, verbose: bool) -> tuple[str, tuple[str, ...]]:
+    if verbose and write.advice:
+        return write.advised.heading(write.fate), write.advice
+    return write.advised.format_simplest(write.fate)
 
 
 # --- the timeline -----------------------------------------------------------------------------------------------

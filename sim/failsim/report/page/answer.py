@@ -19,10 +19,10 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
     `opening`: what the picture below shows.
     """
     tone = "expected" if summary.passed and (has_loss or summary.warnings) else RESULT_WORDS[summary.passed].lower()
-    headline, lines = summary.headline, [*summary.failures, *summary.causes, *summary.unresolved]
+    headline, lines = summary.headline, [*summary.problems, *summary.causes, *summary.unresolved]
     # Below a failure or a doubt, an unrelated outage would read as its reason.
     story = f"{opening.what} {opening.why}".strip() if opening and summary.passed else ""
-    if summary.passed and not has_expectations:
+    if summary.passed and not (has_expectations or summary.has_unexpected_loss):
         tone, headline = "", "The scenario has no expectations to check."
     if opening and opening.what and (opening.is_failure or not tone):
         prefix = f"{RESULT_WORDS[summary.passed]}: " if tone else "No expectations. "
@@ -33,8 +33,7 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
     next_step = summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"
     # Only a failure folds its notes. They cannot make it worse, but they can make a pass doubtful.
     if summary.passed is False and opening and opening.is_failure:
-        others = [line for line in summary.failures if line != opening.failure]
-        shown = render_list(map(convert_long_times, others[:MAX_OTHER_FAILURES]))
+        shown = render_list(summary.problems[:MAX_OTHER_FAILURES])
         rest += render_notes(summary)
         folded = f'<details class="note"><summary>{_count_details(summary)}</summary>{rest}</details>\n'
         rest = shown + next_step + folded
@@ -50,7 +49,7 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
 
 def _count_details(summary: Summary) -> str:
     counts = {
-        "failure": len(summary.failures),
+        "other failure": len(summary.problems),
         "doubt": len(summary.unresolved),
         "warning": len(summary.warnings),
         "assumption": sum(note.is_assumption for note in (*summary.shown, *summary.counted)),

@@ -34,11 +34,15 @@ def render_result(document: Document, *, has_loss: bool) -> str:
     summary, rest, picture = get_summary(document), "", read_picture(document)
     if document.get("counterexample"):
         count = 0 if picture or _is_explained_outage(document) else MAX_HEADLINE_FAILURES
-        failures, others = summary.failures[:count], summary.failures[count:]
+        failures, others = summary.problems[:count], summary.problems[count:]
         lines = filter(None, (*others, *summary.causes[1:], *summary.unresolved, summary.next_step))
         rest = render_list(map(convert_long_times, lines)) + render_notes(summary)
         summary = Summary(
-            summary.passed, summary.reason, failures, causes=summary.causes[:1], next_step=_describe_periods(document)
+            summary.passed,
+            summary.reason,
+            problems=failures,
+            causes=summary.causes[:1],
+            next_step=_describe_periods(document),
         )
 
     answer = render_answer(summary, has_loss=has_loss, has_expectations=document["expected"])

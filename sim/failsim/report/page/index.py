@@ -49,7 +49,7 @@ def render_index(rows: Sequence[IndexRow], block: ResultBlock | None = None) -> 
         f"Some limits are {REGRESSION_LIMITS}.": any(row.has_regression_limits for row in rows),
     }
     advice = (f"<p>{escape_html(text)} <code>{escape_html(command)}</code></p>" for text, command in block.advice)
-    word = RESULT_WORDS[block.passed]
+    word = block.word
     return fill_template(
         "index.html",
         "".join(read_asset(f"{name}.js") for name in ("symbols", "cluster", "outage-bar", "printout", "index")),

@@ -9,6 +9,7 @@ from failsim.history.expect import ExpectedRole
 from failsim.history.fates import LOSSES
 from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.judge.outages.availability import RoleAvailability
+from failsim.judge.shown_failures import state_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect, summarize_names
 from failsim.report.expected_failure import MarkedResult
@@ -66,7 +67,7 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
     roles = {name: role for name, role in verdict.availability.roles.items() if role.outages}
     down = [name for name, role in roles.items() if not role.serves_clients]
 
-    what = _summarize(summary.failures or summary.unresolved)
+    what = _summarize([state_failure(line, verdict) for line in summary.failures] or summary.unresolved)
     why = "".join(summary.causes[:1])
     if opening.is_failure:
         more = len(summary.failures) - 1

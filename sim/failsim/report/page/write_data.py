@@ -8,8 +8,10 @@ from bisect import bisect_right
 from collections import Counter
 
 from failsim.json_types import JsonObject
+from failsim.judge.shown_failures import state_failure
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import convert_long_times, format_elapsed
+from failsim.report.account import name_write
 from failsim.report.availability.run import describe_availability
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.page.interned import InternTable
@@ -25,11 +27,10 @@ def stories(verdict: Verdict) -> JsonObject:
     """Writes with their fates, stories, anomalies and the outcome, as plain data."""
     writes = tuple(verdict.writes)
     kinds: InternTable[tuple[str, str, str]] = InternTable()
-    shared = Counter(write.label for write in writes)
     rows = []
     for write in writes:
         kind = kinds.number((write.label or "", write.fate, write.cause or ""))
-        rows.append([write.id, verdict.reading.writes[write.id][0], kind, escape_invisible(_name(write, shared))])
+        rows.append([write.id, verdict.reading.writes[write.id][0], kind, escape_invisible(name_write(write))])
     return {
         "writes": rows,
         "kinds": [[escape_invisible(label), fate, cause] for label, fate, cause in kinds.all()],
@@ -40,7 +41,7 @@ def stories(verdict: Verdict) -> JsonObject:
             for each in verdict.anomalies
         ],
         "outages": [_format(line) for line in describe_availability(verdict.availability)],
-        "failures": [_format(failure) for failure in verdict.failures],
+        "failures": [_format(state_failure(line, verdict)) for line in verdict.failure_lines],
         **({"undecided": True} if verdict.undecided else {}),
         "expected": verdict.begin.expect != type(verdict.begin.expect)(),
     }  # fmt: skip
@@ -48,15 +49,6 @@ def stories(verdict: Verdict) -> JsonObject:
 
 def _format(sentence: str) -> str:
     return escape_invisible(convert_long_times(sentence))
-
-
-def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
-    """Return the write's label, plus its value or key if other writes share the label."""
-    if write.label is None:
-        return f"write {write.id}"
-    if shared[write.label] == 1:
-        return write.label
-    return f"{write.label}: {write.key.rpartition(chr(92))[2] if write.value is None else write.value or '(default)'}"
 
 
 def _writes_to_explain(writes: tuple[WriteVerdict, ...]) -> list[WriteVerdict]:

@@ -13,15 +13,23 @@ from failsim.json_types import Frozen
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.outages import Outage, OutageCause
-from failsim.judge.outages.parts import describe_parts, walk_parts
-from failsim.judge.shown_failures import state_failure, word_failure
+from failsim.judge.outages.parts import Phrase, describe_parts, walk_parts
+from failsim.judge.shown_failures import find_failing_write, is_detail, state_failure, word_failure
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import convert_long_times, format_duration, format_elapsed, inflect, summarize_names
-
-MAX_QUOTED = 24
-"""A sentence leaves a longer value to the picture."""
+from failsim.judge.wording import (
+    begin_sentence,
+    convert_long_times,
+    format_duration,
+    format_elapsed,
+    inflect,
+    name_change,
+    summarize_names,
+)
 
 PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)
+
+_SUBJECTS = dict.fromkeys((Phrase.MOVED, Phrase.DRAINED, Phrase.TAKEN_OFFLINE, Phrase.FAILED_BACK), "it was ")
+"""The phrases that lack a subject."""
 
 _TIME = attrgetter("at")
 
@@ -59,7 +67,7 @@ def find_opening(verdict: Verdict, lines: Container[str] | None = None) -> Openi
         # An entry in the event log is only a symptom, so any other failure says more.
         first, failure = min(failing, key=lambda each: (each[1].subject is Subject.EVENTS, each[0].position))
         line = word_failure(verdict, str(failure))
-        what = first.what if failure.subject is Subject.WRITES else f"{state_failure(line)}."
+        what = first.what if failure.subject is Subject.WRITES else f"{begin_sentence(state_failure(line))}."
         if failure.subject is Subject.EVENTS and first.roles:
             what = f"{first.roles[0]}: {what}"
         opening = replace(first, what=what, failure=line)
@@ -84,18 +92,13 @@ def is_edit(verdict: Verdict, write: events.Write) -> bool:
 def _find_first_write(verdict: Verdict) -> int | None:
     """Prefer a value to the keys that its command creates on the way."""
     made = [record.event for record in verdict.monitor.records.values() if is_edit(verdict, record.event)]
-    return min(made, key=_is_detail).write if made else None
-
-
-def _is_detail(write: events.Write | WriteVerdict) -> bool:
-    """A new key usually only holds the value that matters, but a deleted key matters more than its values."""
-    return (write.value is None) != (write.change == events.Change.DELETE)
+    return min(made, key=is_detail).write if made else None
 
 
 def _open_incident(verdict: Verdict) -> Opening | None:
     """A lost change matters more than an outage, and one that a command has planned matters least."""
     lost = (write for write in verdict.writes if write.fate in LOSSES)
-    if first := min(lost, key=lambda write: (_is_detail(write), write.undone_at or write.at), default=None):
+    if first := min(lost, key=lambda write: (is_detail(write), write.undone_at or write.at), default=None):
         return _open_write(verdict, first)
     down = [(outage, name) for name, role in verdict.availability.roles.items() for outage in role.outages]
     if not down:
@@ -110,8 +113,12 @@ def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
     if failure.subject is Subject.QUORUM and availability.quorum_losses:
         return _open_outage(verdict, availability.quorum_losses[0], "")
     if failure.subject is Subject.WRITES:
-        write = _find_unexpected_loss(verdict, failure)
-        return None if write is None else _open_write(verdict, write)
+        write = find_failing_write(verdict, failure) or verdict.writes.get(failure.write or "")
+        is_loss = write is not None and not write.survives and failure.kind is not Wanted.CAUSE
+        return _open_write(verdict, write) if is_loss else None
+    if failure.subject is Subject.COMMANDS:
+        refused = (each for each in verdict.monitor.refused if verdict.monitor.commands[each].label == failure.name)
+        return next((Opening(each - 1, write=_find_first_write(verdict)) for each in refused), None)
     if failure.subject is Subject.EVENTS and not verdict.begin.expect.events:
         return _open_log_entry(verdict)
 
@@ -177,14 +184,6 @@ def includes(outage: Outage, time: int) -> bool:
     return outage.start <= time and (outage.end is None or time < outage.end)
 
 
-def _find_unexpected_loss(verdict: Verdict, failure: Failure) -> WriteVerdict | None:
-    expected = verdict.begin.expect.writes.get(failure.name)
-    accepted = (Fate.REJECTED, *(expected.fates if expected else ()))
-    named = (write for write in verdict.writes if failure.write == write.id or failure.name == write.label)
-    doomed = (write for write in named if not write.survives and write.fate not in accepted)
-    return min(doomed, key=_is_detail, default=None)
-
-
 def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
     event = verdict.monitor.records[write.id].event
     reverts = [each.id for each in verdict.history if write.id in getattr(each, "undone", ())]
@@ -193,11 +192,8 @@ def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
     roles = (span.resource for span in verdict.reading.spans if span.physical.covers(event.key))
     groups = (verdict.begin.resources[name].group for name in roles if name in verdict.begin.resources)
 
-    name = write.key if write.value is None else write.value or "(default)"
-    data = "" if event.data is None else event.data.show()
-    verb = "deletion of" if event.change is events.Change.DELETE else "change to"
-    change = f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"The {verb} {name}"
-    what = f"{change} on {write.node} is {write.fate}."
+    change = name_change(event)
+    what = f"{begin_sentence(change)} on {write.node} is {write.fate}."
     why = " ".join(verdict.story(write.id, advice=False)[1:])  # the first sentence only repeats the change
     return Opening(shown - 1, what, convert_long_times(why), write.id, tuple(dict.fromkeys(groups)))
 
@@ -214,8 +210,16 @@ def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:
     is_later = verdict.history[position].at > outage.start
     caption = f"{role or 'The cluster'} has been down since {start}." if is_later else ""
     roles = (role,) if role else ()
-    write, trigger = _find_first_write(verdict), convert_long_times(describe_parts(outage.parts[:1]))
+    write, trigger = _find_first_write(verdict), describe_trigger(outage)
     return Opening(position, what, why, write, roles, caption, is_permanent=outage.end is None, trigger=trigger)
+
+
+def describe_trigger(outage: Outage) -> str:
+    """Return what began an outage, as a clause that follows "after"; empty if it was there from the start."""
+    if not outage.parts or outage.parts[0].kind is Phrase.FAILED_AT_START:
+        return ""
+    subject = _SUBJECTS.get(outage.parts[0].kind, "")
+    return subject + convert_long_times(describe_parts(outage.parts[:1]))
 
 
 def _explain(verdict: Verdict, outage: Outage) -> str:

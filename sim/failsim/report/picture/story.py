@@ -9,11 +9,11 @@ from failsim.history.events import AnyEvent
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import Stops, explain_faults
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import join_with_and
+from failsim.judge.wording import MAX_QUOTED, join_with_and
 from failsim.report.event_text import describe_event
 from failsim.report.picture.follower import Follower
 from failsim.report.picture.model import Picture
-from failsim.report.picture.opening import MAX_QUOTED, is_edit
+from failsim.report.picture.opening import is_edit
 from failsim.report.picture.values import EXISTS
 from failsim.report.quorum import name_witness
 
