@@ -14,6 +14,7 @@ from click.testing import CliRunner, Result
 
 import failsim
 from failsim.cli import main
+from failsim.cli.init import _configure_pytest
 from failsim.files.path_patterns import to_relative
 from failsim.gate import suite_update
 from failsim.scenario.editor_schema import schema
@@ -464,3 +465,28 @@ def test_a_new_suite_expects_each_way_to_fail_and_a_report_shows_the_unexpected_
 
     TABLE.write_text("".join(f"{row}\n" for row in read_rows() if "nodes: A" not in row), "utf-8")
     assert "First failure: step 4: nodes: A: expected Up" in CliRunner().invoke(main, command).stdout
+
+
+@pytest.mark.parametrize(
+    ("name", "section"),
+    [
+        ("pytest.ini", "pytest"),
+        ("tox.ini", "pytest"),
+        ("setup.cfg", "tool:pytest"),
+        ("pyproject.toml", "tool.pytest.ini_options"),
+        ("pyproject.toml", "tool.pytest"),
+        ("pytest.toml", "pytest"),
+    ],
+)
+def test_pytest_accepts_the_advised_settings(
+    pytester: pytest.Pytester, capsys: pytest.CaptureFixture[str], name: str, section: str
+) -> None:
+    if name.endswith(".toml") and "ini_options" not in section and pytest.version_tuple < (9,):
+        pytest.skip("needs pytest 9")
+    Path(name).write_text(f"[{section}]\n", encoding="utf-8")
+    _configure_pytest([])
+    settings = (line.strip() for line in capsys.readouterr().out.splitlines()[1:])
+    Path(name).write_text("\n".join((f"[{section}]", *settings)), encoding="utf-8")
+    config = pytester.parseconfig()
+    found = [config.getini(f"failsim_{key}") for key in ("scenarios", "strict", "check", "budget")]
+    assert found == [["scenarios"], True, True, "80000"]

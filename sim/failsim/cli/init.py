@@ -50,7 +50,12 @@ failsim_strict = true
 failsim_check = true
 failsim_budget = {USUAL_BUDGET}
 """
-_PYTEST_FILES = ("pytest.ini", ".pytest.ini", "pytest.toml", ".pytest.toml", "pyproject.toml", "tox.ini", "setup.cfg")
+_PYTEST_TOML_SETTINGS = f"""failsim_scenarios = ["scenarios"]
+failsim_strict = true
+failsim_check = true
+failsim_budget = "{USUAL_BUDGET}"
+"""
+_PYTEST_FILES = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini", "setup.cfg")
 
 
 def _parse_nodes(text: str) -> tuple[str, ...]:
@@ -372,7 +377,8 @@ def _configure_pytest(created: list[str]) -> None:
         if b"failsim_scenarios" in (data := Path(name).read_bytes()):
             return
         if "pytest" in name or re.search(rb"\[(tool.)?pytest", data):
-            _print_list(f"{name} is unchanged. In its pytest section, set:", _PYTEST_SETTINGS.splitlines())
+            settings = _PYTEST_TOML_SETTINGS if name.endswith(".toml") else _PYTEST_SETTINGS
+            _print_list(f"{name} is unchanged. In its pytest section, set:", settings.splitlines())
             return
     _create("pytest.ini", f"[pytest]\n{_PYTEST_SETTINGS}", created)
 
