@@ -124,3 +124,29 @@ def test_the_machine_finds_the_problems_of_a_program(program, line, message):
     machine = type("Orders", (ClusterMachine,), {"cluster": ORDERS, "applications": applications})()
     with pytest.raises(AssertionError, match=message):
         machine.check_updates()
+
+
+MISTYPED = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Order Port 81"
+
+
+@pytest.mark.parametrize(
+    ("command", "options", "codes"),
+    [
+        (MISTYPED, {}, ["rejected"]),
+        (MISTYPED, {"fails": True}, []),
+        ("Resume-ClusterNode NODE1", {}, []),
+    ],
+)
+def test_an_unexpected_rejected_edit_is_a_warning(command, options, codes):
+    sim = failsim.Simulation(ORDERS)
+    assert sim.do(command, **options).status == 1
+    for result in (sim.result(), failsim.run(failsim.loads(sim.to_yaml()))):
+        assert [warning.code for warning in result.all_warnings] == codes
+        assert result.passed is True
+        assert result.as_strict().passed is (not codes)
+
+
+def test_a_rejected_edit_that_a_script_handles_is_no_warning():
+    sim = failsim.Simulation(ORDERS)
+    sim.script(f"try {{ {MISTYPED} -ErrorAction Stop }} catch {{ 'missing' }}")
+    assert sim.result().all_warnings == ()

@@ -209,8 +209,12 @@ def _warn_of_script_error(monitor: Monitor, step: int, why: str) -> ScenarioNote
 def _is_expected(monitor: Monitor, command: Command) -> bool:
     """Whether the scenario says that the command may be rejected."""
     expected = monitor.begin.expect.writes.get(command.label or "")
-    is_expected_fate = expected is not None and Fate.REJECTED in expected.fates and command.id in monitor.attempts
-    return command.must_fail or monitor.is_disturbed or is_expected_fate
+    is_edit = command.id in monitor.attempts
+    if command.must_fail or (is_edit and expected is not None and Fate.REJECTED in expected.fates):
+        return True
+    if monitor.begin.expect.changes is Invariant.SO_FAR:  # a test can read a status, but rarely does after an edit
+        return not (is_edit and _is_by_operator(command))
+    return monitor.is_disturbed
 
 
 def _is_accounted_for(monitor: Monitor, command: Command) -> bool:
