@@ -108,3 +108,9 @@ def test_a_crashed_node_is_not_edited():
     machine.crash("B")
     machine.edit_on("Port", "B")
     assert list(machine.sim.result().writes) == []
+
+
+def test_its_edit_is_not_named_after_a_line():
+    machine = machine_class("A", "B")()
+    machine.edit_on("Port", "B")
+    assert [(write.label, write.location.line) for write in machine.sim.result().writes] == [("edit", 0)]

@@ -98,7 +98,7 @@ def test_every_name_and_value_is_exported(sim, value):
 
 def test_a_request_keeps_its_location_and_a_failed_one_is_no_step(sim):
     assert sim._session.request("NODE1", DeleteValue(TARGET, "Missing")) is Win32.FILE_NOT_FOUND
-    sim._session.request("NODE2", DeleteValue(TARGET, "Port"), location=Location(7, "tool.py"))
+    sim._session.request("NODE2", DeleteValue(TARGET, "Port"), label="tool.py line 7", location=Location(7, "tool.py"))
     assert [(write.label, write.location) for write in sim.result().writes] == [
         ("tool.py line 7", Location(7, "tool.py"))
     ]

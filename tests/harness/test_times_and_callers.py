@@ -1,6 +1,7 @@
 """File times, uptimes, locks that serve as signals, and the user's line behind a library's write."""
 
 import os
+import sys
 import time
 
 import pytest
@@ -161,3 +162,38 @@ before = os.path.getmtime(name)
 with open(name, 'wb') as out: out.write(b'new')
 assert os.path.getmtime(name) >= before"""
     assert run(service(text)).passed
+
+
+LIBRARY = r"""
+import subprocess
+from failsim import winreg
+def by_call():
+    winreg.SetValue(winreg.HKEY_LOCAL_MACHINE, "SOFTWARE", winreg.REG_SZ, "x")
+def by_child():
+    subprocess.run(r"reg add HKLM\SOFTWARE /v Port /d 1 /f")
+def serve(process):
+    by_call()
+    yield process.sleep("1d")
+"""
+
+
+@pytest.fixture
+def library():
+    names = {"__name__": "library"}
+    exec(compile(LIBRARY, "/env/site-packages/library.py", "exec"), names)
+    return names
+
+
+@pytest.mark.parametrize("function", ["by_call", "by_child"])
+def test_an_edit_by_a_library_is_named_after_the_users_line(library, function):
+    sim = failsim.Simulation(CLUSTER)
+    with sim.on("N1"):
+        library[function]()
+        line = sys._getframe().f_lineno - 1
+    (write,) = sim.result().writes
+    assert write.label.endswith(f"test_times_and_callers.py line {line}")
+
+
+def test_an_edit_by_an_installed_application_is_named_after_its_resource(library):
+    sim = failsim.Simulation(CLUSTER, applications={"A": library["serve"]})
+    assert [(write.label, write.location.line) for write in sim.result().writes] == [("A", 0)]

@@ -247,7 +247,7 @@ class CrashSimulation(Simulation):
                 if write.step in self._world.scripts:
                     self._child_commands[event.id] = write
                 else:
-                    self._add_write(write._replace(line=write.line + describe_outer_caller()))
+                    self._add_write(write._replace(line=write.line + describe_outer_caller(of_author=True)))
             elif isinstance(event, events.Write) and not event.rejected and event.command in self._child_commands:
                 self._add_write(self._child_commands.pop(event.command))
         point = self._point

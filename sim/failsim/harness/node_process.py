@@ -24,6 +24,9 @@ from failsim.scenario.loading.registry_calls import RegistryCall
 from failsim.winreg.conversion import to_error
 from failsim.winreg.process import is_standard_library
 
+_DRIVERS = ("failsim.harness.applications", "failsim.harness.machine", "_pytest.runner")
+"""The modules that call an application or a test, or make their own edits. Their callers are no authors."""
+
 
 @dataclass
 class Mark:
@@ -129,17 +132,23 @@ class NodeProcess:
         return (self.read(self.node, key) or EMPTY).value(name)
 
     def write(self, request: RegistryCall) -> None:
-        location, key, reread = find_caller(), request.target.key, False
+        key = request.target.key
+        reread = False
         # `reread`: the code has read this value since it last wrote it, and the value is still what it read.
         if isinstance(request, SetValue | DeleteValue) and cell(key, request.name) in self._seen:
             reread = self._seen.pop(cell(key, request.name)) == self._get_value(key, request.name)
         elif isinstance(request, DeleteKey) and (tree := self.read(self.node, key)) is not None and tree.values:
             reread = all(self._seen.get(cell(key, name)) == value for name, value in tree.values.items())
+        location = find_author()
+        label = self.name_edit(location)
         error = self.session.request(
-            self.node, request, application=self.application, label=self.label, location=location, reread=reread
+            self.node, request, application=self.application, label=label, location=location, reread=reread
         )
         if error is not None:
             raise to_error(error)
+
+    def name_edit(self, location: Location | None) -> str | None:
+        return self.label or (str(location) if location else self.application)
 
 
 def find_caller() -> Location:
@@ -147,19 +156,40 @@ def find_caller() -> Location:
     return _locate(_find_user_frame())
 
 
-def describe_outer_caller() -> str:
+def find_author() -> Location | None:
+    """Return the line after which an edit is named, which is never a library's. None if the user's code has no part."""
+    frame = _find_own_frame(sys._getframe())
+    return _locate(frame) if frame else None
+
+
+def describe_outer_caller(*, of_author: bool = False) -> str:
     """Name the user's line that called the current library, or else the caller of the current helper function."""
     inner = _find_user_frame()
+    if of_author:
+        inner = _find_own_frame(inner) or inner
     outer = inner.f_back
     if is_installed(inner.f_code.co_filename):
         # A library's own thread has no line of the user's.
         main = sys._current_frames().get(getattr(current_thread(), "failsim_main", 0), inner)
         for relation, top in (("called from", inner), ("while the main thread is at", main)):
-            for frame, _ in walk_stack(top):
-                file = frame.f_code.co_filename
-                if _is_user_code(frame) and not is_installed(file) and not file.startswith("<"):
-                    return f" ({relation} {_locate(frame)})"
+            if frame := _find_own_frame(top):
+                return f" ({relation} {_locate(frame)})"
     return f" (called from {_locate(outer)})" if outer and _is_user_code(outer) else ""
+
+
+def _find_own_frame(top: FrameType) -> FrameType | None:
+    """Return the innermost frame that is neither failsim's nor a library's."""
+    is_in_library = False
+    for frame, _ in walk_stack(top):
+        file = frame.f_code.co_filename
+        if frame.f_globals.get("__name__") in _DRIVERS:
+            break
+        is_generated = is_in_library and file.startswith("<")
+        if _is_user_code(frame):
+            if not (is_installed(file) or is_generated):
+                return frame
+            is_in_library = True
+    return None
 
 
 def _find_user_frame() -> FrameType:

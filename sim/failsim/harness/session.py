@@ -158,7 +158,7 @@ class Session:
     ) -> Win32 | None:
         """Make one registry call on a node, at this instant, and return its error.
 
-        `application`: the resource whose process makes it, instead of the operator. `label`: by default the location.
+        `application`: the resource whose process makes it, instead of the operator.
         `reread`: the application has read the current value.
         A call that fails changes nothing and is no step: the caller gets the error.
         """
@@ -174,7 +174,7 @@ class Session:
         command = Command("", Shell.REG, request, is_call=True)
         outcome = resolve_outcome(self.world, request.target.node or node, act, command)
         if outcome.error is None:
-            self.start(step, label or str(location or ""), location, (application, node) if application else None)
+            self.start(step, label, location, (application, node) if application else None)
         return outcome.error
 
     def start(

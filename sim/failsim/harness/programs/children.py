@@ -27,7 +27,7 @@ from typing import Any, cast
 
 from failsim.commands.arguments import Word, split_arguments
 from failsim.commands.parse import normalize_program_name
-from failsim.harness.node_process import NodeProcess, find_caller
+from failsim.harness.node_process import NodeProcess, find_author, find_caller
 from failsim.harness.programs.patches import keep_real, replace
 from failsim.harness.programs.process import current, outside
 from failsim.scripts.batch.builtins import BUILTINS
@@ -119,6 +119,7 @@ class _Child:
         parent.mark()  # raises an error if no code can run
         self.args, self.pid = options["args"], 8000 + 4 * len(parent.session.steps)
         self._route, self._options, self._caller, self._step = route, options, find_caller(), None
+        self._label = parent.name_edit(find_author())
         self._encoding = options.get("encoding") or "utf-8"
         self._targets = [options.get(name) for name in ("stdin", "stdout", "stderr")]
         self.stdin, self.stdout, self.stderr = map(self._open, range(3))
@@ -127,7 +128,7 @@ class _Child:
             step: dict[str, Any] = {"script": route, "shell": "process", "on": parent.node, "app": parent.application}
             step |= {"env": self._select_variables(route), "has_read": self._reads}
             step = {key: each for key, each in step.items() if each}
-            self._step = parent.session.start(step, parent.label or str(self._caller))
+            self._step = parent.session.start(step, self._label)
         if self._targets[0] not in (None, PIPE, subprocess.DEVNULL):
             self.doubt("gets standard input, which is not simulated")
 
