@@ -19,6 +19,7 @@ from hashlib import blake2b
 from typing import Any
 
 from failsim.scenario.times import format_time
+from failsim.syntax.yaml_document import suggest_closest
 
 ChoiceSource = Callable[[str, int, int], int]
 """A function (name, low, high) -> value that decides a choice. `low` is the default."""
@@ -156,7 +157,10 @@ class Choices:
             if name in self.refused:
                 return f"choice '{name}' was {self.refused[name]}"
             subject, _, count = name.rpartition("/")
-            if not count.isdecimal() or not 0 < int(count) <= self._counts.get(subject, 0):
+            if not count.isdecimal() or name in self._counts:
+                hint = suggest_closest(name, list(self.offered())) or "; a choice has a name such as 'step/1/1'"
+                return f"choice '{name}' does not exist{hint}"
+            if not 0 < int(count) <= self._counts.get(subject, 0):
                 return f"choice '{name}' no longer exists"
         return None
 
