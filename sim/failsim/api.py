@@ -47,6 +47,7 @@ from failsim.inventory.model import ClusterError, is_collected
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.tracking.monitor import Monitor
 from failsim.limits.time_limit import Limits, check_within
+from failsim.report.result_observers import report_result
 from failsim.results import Check, LossMap, Run, Sweep
 from failsim.scenario import loader
 from failsim.scenario.cases import with_case
@@ -258,7 +259,7 @@ def check_procedure(
     )
     with procedure.limits.applied():
         result = accept(procedure, procedure.check(), strict=strict, others=other_options)
-        return procedure.recommend(result, thorough=fix) if fix or recommend else result
+        return report_result(procedure.recommend(result, thorough=fix) if fix or recommend else result)
 
 
 def owner_conditions(file: str | Path, cluster: ScenarioOrPath, **options: Any) -> tuple[OwnerCondition, ...]:
@@ -284,7 +285,8 @@ def run(
     """Run a scenario once. The same arguments always give the same run, byte for byte.
 
     - `seed`: pick at random the times and faults that the scenario leaves open.
-    - `choices`: set them by name instead. Any that are not named take their default.
+    - `choices`: set them by name instead, such as `step/3/1`. Any that are not named take their default. One that
+      cannot be applied prevents a pass, as in a scenario file.
     - `policy`: how a restore treats local changes. The default is the scenario's.
     - `profile`: `nt4` or `wsfc`, instead of the scenario's. Settings that the scenario states explicitly are kept.
     - `until`: the time at which the run ends.
@@ -295,7 +297,8 @@ def run(
     """
     until = _parse_until(until)
     result, _ = _run_shown_case(_with_profile(scenario, profile), seed, policy, until, choices=choices, naive=naive)
-    return result.as_strict() if strict else result
+    result.unapplied_choice = result.diverged
+    return report_result(result.as_strict() if strict else result)
 
 
 def _run_shown_case(
@@ -375,7 +378,7 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     scenario = _scenario_to_replay(recipe, scenario)
     result = replay_recipe(recipe, scenario)
     job = Job(_with_profile(scenario, recipe.profile), recipe.policy, recipe.until)
-    return _to_run(job, result, result.taken, recipe.seed)
+    return report_result(_to_run(job, result, result.taken, recipe.seed))
 
 
 def blame(
@@ -445,7 +448,7 @@ def sweep(
         progress=progress,
     )
     result = Sweep(**asdict(swept))
-    return result.as_strict() if strict else result
+    return report_result(result.as_strict() if strict else result)
 
 
 def check(
@@ -484,7 +487,7 @@ def check(
     result = check_cases(
         scenario, reruns, policy, until, progress, at_most=at_most, jobs=jobs, only_expected=not details
     )
-    return result.as_strict() if strict else result
+    return report_result(result.as_strict() if strict else result)
 
 
 def check_cases(
@@ -562,7 +565,7 @@ def survive(
         for each in designs
     )
     ranked = (with_risks(each, accept, only_failures=bool(classes) and not strict) for each in found)
-    return [with_requirement(each, classes, limit, strict=strict) for each in ranked]
+    return report_result([with_requirement(each, classes, limit, strict=strict) for each in ranked])
 
 
 def load_designs(cluster: ScenarioOrPath | Design) -> list[Design]:
@@ -606,7 +609,7 @@ def loss_map(
     )
     if drawing.interrupted:
         raise KeyboardInterrupt
-    return LossMap(**asdict(drawing))
+    return report_result(LossMap(**asdict(drawing)))
 
 
 def images(

@@ -6,7 +6,8 @@ into a new pyplot figure, and returns the axes. It needs matplotlib (the `report
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property, partial
 from textwrap import shorten
 from typing import TYPE_CHECKING
@@ -22,14 +23,17 @@ from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import list_own_limits
 from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages import Diagnosis
 from failsim.judge.outages.estimate import Estimate
-from failsim.judge.verdict import Verdict
+from failsim.judge.result import decide
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
+from failsim.registry.unknown_text import show_unknown
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import to_microseconds
 
@@ -45,6 +49,7 @@ class Run(Verdict):
     find_chances: Callable[[], tuple[Chance, ...]] = tuple
     find_deciding: Callable[[], tuple[ScenarioNote, ...]] = tuple
     diagnose: Callable[[Verdict], Diagnosis] | None = None
+    unapplied_choice: str | None = None
     _estimate: Deferred[Estimate] | None = None
 
     def defer_estimate(self, scenario: Scenario, find: Callable[[], Estimate]) -> None:
@@ -75,6 +80,21 @@ class Run(Verdict):
         """The choices that decided an expectation, such as a tie-breaker. Finding them repeats the run."""
         return self.find_chances()
 
+    @cached_property
+    def undecided(self) -> tuple[str, ...]:
+        """One line for each entry of `unresolved`, and for a choice that was not applied."""
+        if self.unapplied_choice:
+            return (
+                *super().undecided,
+                f"the run diverged from 'choices', so correct or remove them: {self.unapplied_choice}",
+            )
+        return super().undecided
+
+    @property
+    def passed(self) -> bool | None:
+        """True for a pass, False for a failure, and None if nothing failed but something is `undecided`."""
+        return decide(failures=self.failures, unresolved=self.unresolved, incomplete=bool(self.unapplied_choice))
+
     @property
     def reasons(self) -> tuple[str, ...]:
         """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
@@ -96,8 +116,7 @@ class Run(Verdict):
         return Moment(self, to_microseconds(time, "time"))
 
     def __repr__(self) -> str:
-        fates = (f"{label} {fate}" for label, found in self.fates.items() for fate, _ in found)
-        return _summary(self, f"run of {self.file or self.begin.scenario!r}", _first_few(fates))
+        return _summary(self, f"run of {self.file or self.begin.scenario!r}", _fates(self))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_run  # noqa: PLC0415 - for notebooks
@@ -135,7 +154,7 @@ class Check(check.Check, kw_only=True):
 
     def __repr__(self) -> str:
         count = format_count(self.schedules, "schedule")
-        return _summary(self, f"check of {_name(self.scenario)}", count, _fates(self.writes))
+        return _summary(self, f"check of {_name(self.scenario)}", count, _fates(self))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
@@ -158,7 +177,7 @@ class Sweep(sweep.Sweep, kw_only=True):
         return outcome_shares(self.to_json()["writes"], ax, title=self.scenario.title)
 
     def __repr__(self) -> str:
-        return _summary(self, f"sweep of {_name(self.scenario)}", format_count(self.seeds, "run"), _fates(self.writes))
+        return _summary(self, f"sweep of {_name(self.scenario)}", format_count(self.seeds, "run"), _fates(self))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
@@ -232,8 +251,37 @@ def _name(scenario: Scenario) -> str:
     return repr(scenario.file or scenario.title)
 
 
-def _fates(writes: Mapping[str, check.CheckedWrites] | Mapping[str, sweep.SweptWrites]) -> str:
-    return _first_few(f"{label} {' or '.join(each.fates) or 'makes no write'}" for label, each in writes.items())
+def _fates(result: Run | Check | Sweep) -> str:
+    fates = collect_fates(result)
+    names = dict.fromkeys((*describe_losses(fates), *fates))  # the losses come first
+    return _first_few(f"{name} {' or '.join(fates[name]) or 'makes no write'}" for name in names)
+
+
+def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
+    """Return the fates of each edit, by its label or else its value. Several in one run are joined: `kept+lost`."""
+    if isinstance(result, Run):
+        found: defaultdict[str, set[Fate]] = defaultdict(set)
+        for write in result.writes:
+            found[_name_edit(write, result)].add(write.fate)
+        return {name: ["+".join(fate for fate in Fate if fate in own)] for name, own in found.items()}
+
+    # A search knows an edit without a label only by its step. An example run has the value.
+    labels = {f"step {number}" for number, _ in enumerate(result.scenario.steps, 1)}
+    fates = {label: list(each.fates) for label, each in result.writes.items() if label not in labels}
+    tokens = [each.replay for label in result.writes if label in labels for each in result.writes[label].fates.values()]
+    tokens += [each.replay for each in result.unlabeled.values()]
+    for token in dict.fromkeys(filter(None, tokens)):
+        for name, own in collect_fates(_replay(token, result.scenario)).items():
+            fates[name] = list(dict.fromkeys((*fates.get(name, ()), *own)))
+    return fates
+
+
+def _name_edit(write: WriteVerdict, run: Run) -> str:
+    source = run.name_source(write.id)
+    data = write.event.data
+    if write.value and data and source == f"step {run.monitor.commands[write.event.command].step}":
+        return shorten(show_unknown(f"{write.value} = {data.show()}"), 40, placeholder=" ...")
+    return source
 
 
 def _first_few(items: Iterable[str], limit: int = 3) -> str:
@@ -256,19 +304,25 @@ def summarize(result: check.Check | sweep.Sweep) -> JsonObject:
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
     """Yield a run for each failure."""
-    scenario = result.scenario
     for token in dict.fromkeys(each.replay for each in result.failing.values() if each.replay):
-        recipe = decode_token(token, scenario)
-        replayed = replay_recipe(recipe, scenario)
-        run = Run(replayed.history, monitor=replayed.monitor, file=scenario.file)
-        # A fix that helps only this timing would fail the next search, so it must also pass with the slowest timers.
-        timings = PinnedSource(replayed.taken), PinnedSource(scenario.choices, lambda _name, _low, high: high)
-        run.diagnose = partial(diagnose, Job(scenario, recipe.policy, recipe.until), timings)
-        yield run
+        yield _replay(token, result.scenario)
+
+
+def _replay(token: str, scenario: Scenario) -> Run:
+    recipe = decode_token(token, scenario)
+    replayed = replay_recipe(recipe, scenario)
+    run = Run(replayed.history, monitor=replayed.monitor, file=scenario.file)
+    # A fix that helps only this timing would fail the next search, so it must also pass with the slowest timers.
+    timings = PinnedSource(replayed.taken), PinnedSource(scenario.choices, lambda _name, _low, high: high)
+    run.diagnose = partial(diagnose, Job(scenario, recipe.policy, recipe.until), timings)
+    return run
 
 
 def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str) -> str:
     """Build a one-line repr. An inconclusive result shows its first reason instead of the details."""
+    word = RESULT_WORDS[result.passed]
+    if result.passed and any(warning.code == UNCHECKED_LOSS for warning in result.all_warnings):
+        word = "UNCHECKED LOSS"
     if result.passed is None:
         details = (_first_few((shorten(each, 120, placeholder="...") for each in result.reasons), 1),)
-    return f"<{subject}: {'; '.join(filter(None, (RESULT_WORDS[result.passed], *details)))}>"
+    return f"<{subject}: {'; '.join(filter(None, (word, *details)))}>"

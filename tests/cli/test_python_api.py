@@ -10,6 +10,7 @@ import pytest
 
 import failsim
 from tests.library import ROOT
+from tests.support.builder import do, nodes
 
 OFFLINE = ROOT / "scenarios" / "offline-edit.yaml"
 EDIT = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
@@ -63,3 +64,47 @@ def test_a_repr_stays_short_with_many_writes():
     run = failsim.run(failsim.runbook("change.txt", OFFLINE, text="\n".join([EDIT] * 30)))
     assert run.reasons == ()
     assert repr(run).endswith(": PASS; line 1 kept, line 2 kept, line 3 kept and 27 more>")
+
+
+SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
+SET_PORT = r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81"
+
+
+@pytest.mark.parametrize(
+    ("label", "expect", "word", "name"),
+    [
+        ({}, {}, "UNCHECKED LOSS", "Port = 81"),
+        ({"as_": "edit"}, {}, "UNCHECKED LOSS", "edit"),
+        ({"as_": "edit"}, {"writes": {"edit": "lost"}}, "PASS", "edit"),
+        ({}, {"changes": "survive"}, "FAIL", "Port = 81"),
+    ],
+)
+def test_a_repr_names_a_loss(label, expect, word, name):
+    scenario = SHOP.steps("Stop-ClusterResource Till", do(SET_PORT, **label), "Start-ClusterResource Till")
+    scenario = scenario.expect(**expect) if expect else scenario
+    results = {
+        "": failsim.run(scenario),
+        "1 schedule; ": failsim.check(scenario),
+        "1 run; ": failsim.sweep(scenario, seeds=1, jobs=1),
+    }
+    for count, result in results.items():
+        assert repr(result).endswith(f": {word}; {count}{name} lost>")
+        assert result.passed is (word != "FAIL")
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize(
+    ("choices", "problem"),
+    [
+        ({"step/1": 2_000_000}, "choice 'step/1' does not exist; did you mean 'step/1/1'?"),
+        ({"edit": 2_000_000}, "choice 'edit' does not exist; a choice has a name such as 'step/1/1'"),
+        ({"step/1/1": 9_000_000}, "choice 'step/1/1' was 9s, but must now be between 1s and 5s"),
+    ],
+)
+def test_a_choice_that_is_not_applied_prevents_a_pass(choices, problem, strict):
+    scenario = SHOP.steps(do(SET_PORT, at={"between": ["1s", "5s"]}, as_="edit")).expect(changes="survive")
+    in_file = scenario.having(choices={name: f"{value}us" for name, value in choices.items()})
+    for run in (failsim.run(scenario, choices=choices, strict=strict), failsim.run(in_file, strict=strict)):
+        assert run.passed is None
+        assert run.reasons == (f"the run diverged from 'choices', so correct or remove them: {problem}",)
+    assert failsim.run(scenario, choices={"step/1/1": 2_000_000}, strict=strict).passed is True

@@ -130,8 +130,6 @@ class ReportedRun(Run):
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
-        if self.diverged is not None:
-            return *self.run.undecided, f"the run diverged from 'choices': {self.diverged}; correct or remove them"
         if self._unchecked and not self.run.failures:
             return *self.run.undecided, f"no failure in one timing, but {self._unchecked}"
         if self.run.undecided or self.check is None or self.check.passed is not None:
