@@ -94,7 +94,9 @@ def test_a_scenario_that_expects_nothing_warns(project: Project) -> None:
     project.write("scenarios/one.yaml", EDIT.split("expect:", maxsplit=1)[0])
     result = project.run("scenarios")
     result.assert_outcomes(passed=1, warnings=1)
-    result.stdout.fnmatch_lines(["*scenarios/one.yaml has no expectations; add 'expect:', *--failsim-update*"])
+    result.stdout.fnmatch_lines(
+        ["*scenarios/one.yaml has no expectations, and edit is lost; add 'expect:', *--failsim-update*"]
+    )
     project.run("scenarios", "--failsim-update")
     project.run("scenarios").assert_outcomes(passed=1, warnings=0)
 
@@ -274,9 +276,7 @@ def test_failing_test_shows_the_timelines_of_its_runs(project: Project) -> None:
     )
     result = project.run()
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(
-        ["*- failsim: near.yaml -*", "edit: lost (offline-edit)", "  Fix: make this change before *"]
-    )
+    result.stdout.fnmatch_lines(["*- failsim: result -*", "near.yaml: *", "* LOST (offline-edit)", "*Fix: make *"])
 
 
 @pytest.mark.parametrize("call", ["run", "load", "check", "Simulation"])

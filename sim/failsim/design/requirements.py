@@ -54,7 +54,8 @@ def with_requirement(survival: Survival, classes: Sequence[str], limit: int | No
     if limit is not None and (missed := [row for row in list_required_rows(survival) if row.top > limit]):
         survival = replace(survival, limit_warnings=(_warn_of_slow_end(survival, missed, limit),))
     survival = replace(survival, is_strict=strict)
-    return replace(survival, passed=combine_results(*(passed for passed, _ in list_unmet(survival, classes, limit))))
+    unmet = {why: passed for passed, why in list_unmet(survival, classes, limit)}
+    return replace(survival, passed=combine_results(*unmet.values()), reasons=tuple(unmet))
 
 
 def list_required_rows(survival: Survival) -> list[SlowRow]:

@@ -190,7 +190,7 @@ class Survival(Frozen, dict=True):
     """The failures that one design survives. Single failures come before pairs, and within each the worst first.
 
     `is_interrupted`: Ctrl-C ended the review, so the remaining cells are inconclusive.
-    `margins`, `limit_warnings` and `passed`: see `failsim.design.requirements.with_requirement`.
+    `margins`, `limit_warnings`, `passed` and `reasons`: see `failsim.design.requirements.with_requirement`.
     `risks`: the ranked findings; see `failsim.design.risks.with_risks`. It also sets `edits`, which is None if
     no edits were tried. `untried`: the failures that the command's default budget did not cover.
     """
@@ -205,6 +205,7 @@ class Survival(Frozen, dict=True):
     risks: tuple[Risk, ...] = ()
     edits: tuple[KeyEdits, ...] | None = None
     untried: tuple[Combination, ...] = ()
+    reasons: tuple[str, ...] = ()
 
     def __repr__(self) -> str:
         return (

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+from collections import deque
 from collections.abc import Generator
 from pathlib import Path
 from shutil import get_terminal_size
@@ -18,13 +20,14 @@ from failsim.pytest_plugin.runbooks import SUPPRESSED, RunbookFile
 from failsim.pytest_plugin.scenarios import EXPECTED, ONCE, TIMINGS, UPDATED, ScenarioFile, ScenarioItem
 from failsim.pytest_plugin.selection import SELECTION, Selection
 from failsim.pytest_plugin.simulations import UsedSimulations
+from failsim.report.result_observers import RESULT_OBSERVERS
 
 if TYPE_CHECKING:
-    from failsim.judge.verdict import Verdict
+    from failsim.results import Run
     from failsim.scenario.model import Scenario
 
 _OUTCOME = "failsim_outcome"
-_RUNS = pytest.StashKey["list[Verdict]"]()
+_LAST_RESULT = pytest.StashKey[deque[object]]()
 _SIMULATIONS = pytest.StashKey[UsedSimulations]()
 
 
@@ -153,13 +156,11 @@ class Failsim:
     def __init__(
         self,
         folders: tuple[Path, ...],
-        runs: list[Verdict],
         properties: list[tuple[str, object]] | None = None,
         *,
         strict: bool = False,
     ) -> None:
         self._folders = folders
-        self._runs = runs
         self._strict = strict
         self._properties = [] if properties is None else properties
 
@@ -176,14 +177,13 @@ class Failsim:
         with ShortErrors():
             return load(near(find_file(str(file), [*self._folders, Path.cwd()]) or self._folders[0] / file))
 
-    def run(self, scenario: str | Path | Scenario, **how: Any) -> Verdict:
+    def run(self, scenario: str | Path | Scenario, **how: Any) -> Run:
         """Run a scenario once, as `failsim.run` does and with its options (`seed`, `policy`, ...)."""
         from failsim.api import run  # noqa: PLC0415
 
         __tracebackhide__ = True
         how.setdefault("strict", self._strict)
         verdict = run(self.load(scenario) if isinstance(scenario, str | Path) else scenario, **how)
-        self._runs.append(verdict)
         self._properties += list_properties(verdict)
         return verdict
 
@@ -191,21 +191,23 @@ class Failsim:
 @pytest.fixture
 def failsim(request: pytest.FixtureRequest) -> Failsim:
     """Run scenarios within a test: `failsim.run("file.yaml").writes["edit"].fate`. A failure shows their results."""
-    runs = request.node.stash.setdefault(_RUNS, [])
     folders = (request.path.parent, request.config.rootpath)
-    return Failsim(folders, runs, request.node.user_properties, strict=is_enabled(request.config, "strict"))
+    return Failsim(folders, request.node.user_properties, strict=is_enabled(request.config, "strict"))
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    """Note the simulations that a test and its fixtures use."""
+    """Note the simulations that a test and its fixtures use, and their last result."""
     item.stash[_SIMULATIONS] = used = UsedSimulations()
+    item.stash[_LAST_RESULT] = last = deque[object](maxlen=1)
     OBSERVERS.append(used.note)
+    RESULT_OBSERVERS.append(last.append)
     try:
         return (yield)
     finally:
         OBSERVERS.remove(used.note)
-        del item.stash[_SIMULATIONS], used
+        RESULT_OBSERVERS.pop()
+        del item.stash[_SIMULATIONS], item.stash[_LAST_RESULT], used, last
         for function in AFTER_TEST:
             function()
 
@@ -214,7 +216,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Append the verdicts of a failed test's runs, and the timelines of its simulations, to its report."""
+    """Append the results of a failed test, and the timelines of its simulations, to its report."""
     while ANNOUNCEMENTS:
         item.user_properties.append((NOTED, f"{item.name}: {ANNOUNCEMENTS.pop(0)}"))
     report = yield
@@ -226,10 +228,12 @@ def pytest_runtest_makereport(
         report.sections += render_notes(item.user_properties, verbose=item.config.option.verbose > 0)
     if report.failed and _SIMULATIONS in item.stash:
         shown = report.capstderr + (call.excinfo.exconly() if call.excinfo else "")
-        report.sections += item.stash[_SIMULATIONS].render_sections(shown)
-    if report.failed and report.when == "call" and _RUNS in item.stash:
-        from failsim.report.failure_text import render_golden  # noqa: PLC0415
+        simulations = list(item.stash[_SIMULATIONS].render_sections(shown))
+        report.sections += simulations
+        if "failsim.api" in sys.modules and not isinstance(item, FailsimItem):  # those explain themselves
+            from failsim.pytest_plugin.results import render_results  # noqa: PLC0415
 
-        for verdict in item.stash[_RUNS]:
-            report.sections.append((f"failsim: {verdict.file or verdict.begin.scenario}", render_golden(verdict)))
+            # The variables of a test with a simulation would repeat its result.
+            traceback = call.excinfo.tb if call.excinfo and not simulations else None
+            report.sections += render_results(item.stash[_LAST_RESULT], traceback)
     return report

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from difflib import unified_diff
 from functools import cached_property
+from itertools import islice
 from pathlib import Path
 from shutil import get_terminal_size
 from typing import TYPE_CHECKING, Any
@@ -102,8 +103,10 @@ class ScenarioItem(FailsimItem):
         from failsim.driver.core.budget import use_budget  # noqa: PLC0415
         from failsim.gate.scenario_tests import RunSettings, build_outcome  # noqa: PLC0415
         from failsim.gate.suite_parts import judge_test  # noqa: PLC0415
+        from failsim.judge.findings.warnings import describe_losses  # noqa: PLC0415
         from failsim.limits.time_limit import Limits  # noqa: PLC0415
         from failsim.report.failure_text import render_golden  # noqa: PLC0415
+        from failsim.results import collect_fates  # noqa: PLC0415
 
         # The time limit starts with the first scenario.
         values = dict(self.config.stash[SELECTION].values)
@@ -124,7 +127,9 @@ class ScenarioItem(FailsimItem):
             self.user_properties += [(NOTED, line) for line in self.scenario.remarks]
             self.user_properties += list_properties(result, verbose=self.config.option.verbose > 0)
         if not (verdict.begin.expect.stated or self.scenario.problems or self.golden.exists()):
-            said = f"{verdict.file} has no expectations; add 'expect:', or save its result with --failsim-update"
+            losses = describe_losses(collect_fates(result.check or verdict)).values()
+            problem = ", and ".join((f"{verdict.file} has no expectations", *islice(losses, 1)))
+            said = f"{problem}; add 'expect:', or save its result with --failsim-update"
             self.warn(pytest.PytestWarning(said))
 
         self.user_properties += [(TIMINGS, result.timings)] if result.timings else []

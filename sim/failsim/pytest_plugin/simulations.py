@@ -71,5 +71,5 @@ def _render(simulation: Simulation) -> str:
             terminal.print_paragraph(out, line.lstrip(), indent=2 if line.startswith(" ") else 0, hang=2)
     problems = result.monitor.end.problems if result.monitor.end else ()
     upgrade = suggest_upgrade(simulation._session.scenario)
-    warnings = (each.text for each in (*result.application_warnings, upgrade) if each)
+    warnings = (each.text for each in (*result.all_warnings, upgrade) if each)
     return "\n".join([terminal.format_subtitle(result), *timeline, "", *problems, *warnings, captured.get()])
