@@ -85,6 +85,6 @@ def test_other_remark_is_no_outage(remark: str) -> None:
 def test_start_without_a_stop_is_a_condition_of_the_pass(start: str) -> None:
     edit = f"reg add {KEY} /v Threads /t REG_DWORD /d 2 /f"
     (assumed,) = run("a.ps1", f"{edit}\n{start}").assumptions
-    assert assumed.text == "Biller is online before the script runs"
+    assert assumed.text == "Biller is online before the first command"
     assert not run("a.ps1", f"{start}\n{edit}").assumptions
     assert not run("a.ps1", f"{edit}\nStop-ClusterResource Biller\n{start}").assumptions

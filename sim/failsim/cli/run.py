@@ -192,7 +192,8 @@ def _list_hints(path: str) -> list[str]:
 
 def _show_run(path: str, scenario: Scenario, run: Run, *, verbose: bool, **settings: Any) -> None:
     """Print the timeline and the result of the only scenario, with notes. `settings`: those of `api.run`."""
-    notes = [] if run.chances or run.failures else _note_other_timings([scenario])
+    has_race = run.monitor.facts.has_open_timing and not scenario.scripted
+    notes = [] if run.chances or run.failures else _note_other_timings([scenario], is_open=has_race)
     notes += filter(None, [suggest_accepting(scenario, run.failure_lines)])
     if verbose:
         notes += list_run_dependencies(scenario, run, partial(api.run, **settings))
@@ -209,9 +210,9 @@ def _to_json(run: Run) -> JsonObject:
     return run.to_json() | ({"chances": chances} if chances else {}) | {"summary": summarize_run(run).to_json()}
 
 
-def _note_other_timings(scenarios: Sequence[Scenario]) -> list[str]:
-    """Return a note if the scenarios allow more timings than the one that was run."""
-    varies = any(map(open_choices.open_choice_names, scenarios))
+def _note_other_timings(scenarios: Sequence[Scenario], *, is_open: bool = False) -> list[str]:
+    """Return a note if the scenarios allow more timings than the one that was run. `is_open`: the run shows that."""
+    varies = is_open or any(map(open_choices.open_choice_names, scenarios))
     return ["Other timings are possible. Use 'failsim check' to test them all."] if varies else []
 
 

@@ -10,7 +10,7 @@ from itertools import islice
 
 from failsim.cluster.components.health import HEALTH_CHECK, LEASE
 from failsim.cluster.profile import Profile
-from failsim.driver.core.choices import ASSUMED_SUBJECTS, PinnedSource
+from failsim.driver.core.choices import ASSUMED_SUBJECTS, EARLY_POLL, PinnedSource
 from failsim.driver.core.witness_holder import SPLITTING, list_acts
 from failsim.explore.parts.own import find_exact_part
 from failsim.explore.runs.deviations import describe_deviations
@@ -31,6 +31,7 @@ class ChanceKind(StrEnum):
     WITNESS_HOLDER = "witness-holder"
     NOTICES_FIRST = "notices-first"
     ASSUMPTION = "assumption"
+    HEALTH_CHECK = "health-check"
 
 
 _PREFIXES: dict[ChanceKind, str | tuple[str, ...]] = {
@@ -38,6 +39,7 @@ _PREFIXES: dict[ChanceKind, str | tuple[str, ...]] = {
     ChanceKind.WITNESS_HOLDER: ("witness-holder/", "next-holder/"),
     ChanceKind.NOTICES_FIRST: "order/HearNode/",
     ChanceKind.ASSUMPTION: ASSUMED_SUBJECTS,
+    ChanceKind.HEALTH_CHECK: EARLY_POLL,
 }
 
 _OF_QUORUM = ChanceKind.TIE_BREAKER, ChanceKind.WITNESS_HOLDER
@@ -47,6 +49,7 @@ _QUESTIONS = {
     ChanceKind.WITNESS_HOLDER: "which node holds the witness",
     ChanceKind.NOTICES_FIRST: "which side notices the network failure first",
     ChanceKind.ASSUMPTION: "an assumption",
+    ChanceKind.HEALTH_CHECK: "timing",
 }
 
 
@@ -82,16 +85,16 @@ def describe_outcome(failures: Sequence[str]) -> str:
 def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:
     """Return an example for each kind of chance that decided an expectation of this run."""
     scenario = job.scenario
-    if scenario.cluster.profile is Profile.NT4 or not scenario.expect.stated:
-        return ()
     fault_kinds = {act.kind for act in list_acts(scenario) if isinstance(act, Fault)}
-    if not fault_kinds and not scenario.expect.depends_on_delays:
+    may_matter = scenario.cluster.profile is not Profile.NT4 and (fault_kinds or scenario.expect.depends_on_delays)
+    kinds = list(ChanceKind) if may_matter else [ChanceKind.HEALTH_CHECK]
+    if not scenario.expect.stated or not (may_matter or result.monitor.facts.has_open_timing):
         return ()
 
     original_failures = _index_failures(result)
     part = None if original_failures else find_exact_part(scenario, job.policy)
     chances = []
-    for kind in ChanceKind:
+    for kind in kinds:
         if kind is ChanceKind.NOTICES_FIRST and fault_kinds.isdisjoint(SPLITTING):
             continue
         for name, option in islice(_list_other_options(scenario, result, kind), MAX_RUNS):
@@ -133,8 +136,8 @@ def _index_failures(result: RunResult) -> dict[str, str]:
 
 
 def _describe_option(scenario: Scenario, kind: ChanceKind, name: str, option: int) -> str:
-    if kind is ChanceKind.ASSUMPTION and not option:
+    if kind in (ChanceKind.ASSUMPTION, ChanceKind.HEALTH_CHECK) and not option:
         return f"the choice '{name}' has its default"
-    if kind in (ChanceKind.WITNESS_HOLDER, ChanceKind.ASSUMPTION):
+    if kind in (ChanceKind.WITNESS_HOLDER, ChanceKind.ASSUMPTION, ChanceKind.HEALTH_CHECK):
         return describe_deviations(scenario, {name: option})[0]
     return "another node gives up its vote" if kind is ChanceKind.TIE_BREAKER else "another node notices first"

@@ -252,6 +252,16 @@ class Entry(Frozen, order=True):
         """Whether the commands were analyzed, and it is the real cluster that is not known well enough."""
         return self.code in (DISPUTED, GUESSED, CONDITIONAL, UNNOTICED_FAULT, FAILURE_RATES, SECOND_CLUSTER)
 
+    @property
+    def is_plain_step(self) -> bool:
+        """Whether it is about a step of a scenario that is not a script."""
+        return bool(self.step) and not self.location.script
+
+    @property
+    def source(self) -> str:
+        """Its line in a script, or else its step."""
+        return f"step {self.step}" if self.is_plain_step else str(self.location)
+
     def to_unresolved(self, why: Reason) -> Entry:
         """The same command, unresolved for this reason."""
         return Entry(Status.UNRESOLVED, self.location, self.text, why, why.remedy, self.step)
@@ -263,7 +273,7 @@ class Entry(Frozen, order=True):
         if self.code in (NOTHING_CHECKED, TOO_MANY_CASES, RECORDED, UNCHECKED_HANDLER):
             return f"{self.location} did not run: {self.text} ({self.why})" if self.location.line else self.why
         analyzed = "fully analyzed" if ran else "analyzed"
-        return f"{self.location} was not {analyzed}: {self.text} ({self.why})"
+        return f"{self.source} was not {analyzed}: {self.text} ({self.why})"
 
     def describe_doubt(self) -> str:
         """An entry about the cluster as one line."""
@@ -275,7 +285,7 @@ class Entry(Frozen, order=True):
             return f"{self.text}, but {self.why}; {self.remedy}"
         if self.code == CONDITIONAL:
             return f"{self.location if self.location.line else self.text}: {self.why}; {self.remedy}"
-        subject = f"the result of {self.location}" if self.location.line else self.text
+        subject = f"the result of {self.source}" if self.location.line else self.text
         return f"{subject} depends on checkpoints that are not known ({self.why}); {self.remedy}"
 
     def to_json(self) -> JsonObject:

@@ -150,7 +150,7 @@ class RunFacts(Frozen, kw_only=True):
     """Whether a script did not wait for a start or stop, or only briefly."""
 
     has_open_timing: bool = False
-    """Whether a script then went on, or let the cluster choose a destination."""
+    """Whether a script then went on, or let the cluster choose a destination, or a change raced with a poll."""
 
     found_data: frozenset[tuple[str, str]] = frozenset()
     """The unlisted values that a script has found equal to a constant: `NODE:` and the identity, and the `repr`."""

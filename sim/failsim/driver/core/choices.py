@@ -32,6 +32,12 @@ ASSUMED_SUBJECTS = (
 )  # fmt: skip
 """The choices between behaviors that the documentation leaves open."""
 
+EARLY_POLL = "early-poll/"
+"""The choice whether the health check notices a stopped service just before a change."""
+
+NUMBERED_SUBJECTS = (*QUORUM_SUBJECTS, *ASSUMED_SUBJECTS, EARLY_POLL)
+"""The choices whose other options a single run tries, to tell whether they decide its result."""
+
 
 def default_choice(name: str, low: int, high: int) -> int:
     """Pick the first option, as an unseeded run does."""
@@ -81,7 +87,7 @@ class Choices:
         self.source = source
         self.taken: dict[str, int] = {}  # the values that are not the default, in order; enough to replay the run
         self.refused: dict[str, str] = {}  # the choices whose pinned value was out of range, each with the reason
-        self.options: dict[str, int] = {}  # the number of alternatives, for `QUORUM_SUBJECTS` and `ASSUMED_SUBJECTS`
+        self.options: dict[str, int] = {}  # the number of alternatives, for `NUMBERED_SUBJECTS`
         self._counts: dict[str, int] = {}  # how often each subject has occurred
 
     def copy(self) -> Choices:
@@ -99,7 +105,7 @@ class Choices:
         if options == 1:
             return 0
         picked = self._choose(subject, 0, options - 1, str, drawn)
-        if subject.startswith(QUORUM_SUBJECTS + ASSUMED_SUBJECTS):
+        if subject.startswith(NUMBERED_SUBJECTS):
             self.options[f"{subject}/{self._counts[subject]}"] = options
         return picked
 

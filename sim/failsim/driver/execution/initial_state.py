@@ -84,12 +84,12 @@ def note_needless_start(world: World, index: int, command: requests.Command, loc
         name for name, resource in world.recorder.begin.resources.items() if resource.state == State.ONLINE
     ]
     to_start = tuple(name for name in to_start if name in initially_online and name in current)
-    if any(current[name].state != State.ONLINE for name in to_start):
+    if not all(current[name].is_running for name in to_start):
         return  # the start undoes a stop
 
     for name in to_start:
         roots = [physical(key).folded for key in world.plan.resources[name].checkpoints]
         if any(key[: len(root)] == root for root in roots for key in written_keys):
-            text, why = f"{name} is online before the script runs", INITIAL_STATE
+            text, why = f"{name} is online before the first command", INITIAL_STATE
             remedy = f"if that is wrong, give {name} 'state: Offline' or 'state: Failed' in the cluster file"
             ledger.note(Entry(Status.ASSUMED, location, text, why, remedy, index + 1))

@@ -4,6 +4,8 @@ A script starts at any phase of the health poll (fact 63), so the poll can come 
 moment is just before a change to a checkpointed key: the resource is then Failed, and its restart reverts the change.
 So that is the only moment at which the question is asked.
 
+The cases of a script answer it. For a scenario's own commands it is a choice, which a check tries both ways.
+
 A stopped service that the key's resource does not need matters only if its role fails over. That can also happen after
 a restart that fails, or at a second stop, so the search over timings is always asked to try it.
 """
@@ -11,17 +13,21 @@ a restart that fails, or at a second stop, so the search over timings is always 
 from failsim.cluster.conditions import ProcessGone
 from failsim.cluster.properties import resource_property
 from failsim.cluster.resource import RESTART_THEN_FAIL_OVER, HandleFailure, PollClosely, PollResource, may_restart
+from failsim.commands.requests import OnService
+from failsim.driver.core.choices import EARLY_POLL
 from failsim.driver.core.world import World
+from failsim.driver.handlers.varied_times import has_running_script
 from failsim.history.account import SEARCH_CASES, Location
 from failsim.history.questions import FALSE, TRUE, Question, QuestionKind
 from failsim.registry import KeyPath, physical
+from failsim.scenario.model import Do
 
 
 def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: int) -> None:
     """Ask about each stopped service whose failure could lose a command's change to `key`, and apply the answers."""
     ledger = world.ledger
-    if not world.is_procedure or ledger.is_disturbed:  # a disturbance already fails the service at every moment
-        return
+    # A disturbance already fails the service at every moment.
+    is_plain_procedure = world.is_procedure and not ledger.is_disturbed
 
     # A resource that watches the key goes offline if it fails, if a dependency fails, or if its role fails over.
     watchers = [watch.resource for watch in world.machines[node].watches if physical(watch.key).covers(key)]
@@ -30,19 +36,35 @@ def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: 
     critical = [name for role in roles for name in role.resources if _fails_over(world, name)]
 
     for name in dict.fromkeys([*needed, *critical]):
-        if not _has_stopped_unnoticed(world, name):
+        if not _has_stopped_unnoticed(world, name) or not (is_plain_procedure or _is_controlled_directly(world, name)):
             continue
         if name not in needed:
             ledger.learn(has_open_timing=True)  # the change races with a failover
             if may_restart(world.cluster, name, node, len(world.cluster.resources[name].failures) + 1):
                 continue
-        answer = world.ask(Question(QuestionKind.POLL, Location(0), name, answers=(FALSE, TRUE)))
+        answer = _decide(world, name, is_drawn=is_plain_procedure)
         if answer is None:  # the cases are not searched
             why = f"the change may be lost if the cluster's health check notices first that {name} has stopped"
             ledger.doubt(command, why, SEARCH_CASES)
         elif answer == TRUE:
             ledger.learn(has_other_answer=True)
             world.start(HandleFailure(node, name), ())
+
+
+def _decide(world: World, name: str, *, is_drawn: bool) -> str | None:
+    """Return whether the poll comes before the change; None if a script asks, and its cases are not searched."""
+    question = Question(QuestionKind.POLL, Location(0), name, answers=(FALSE, TRUE))
+    if has_running_script(world) or question.name in world.ledger.run_setup.answers:
+        return world.ask(question)
+    world.ledger.learn(has_open_timing=True)
+    drawn = None if is_drawn else 0  # the stored seeds of other scenarios keep their runs
+    return question.answers[world.choices.pick(EARLY_POLL + name, 2, drawn)]
+
+
+def _is_controlled_directly(world: World, name: str) -> bool:
+    """Return whether a step has a command such as Stop-Service for the resource's service."""
+    requests = (command.request for step in world.steps if isinstance(step.act, Do) for command in step.act.commands)
+    return any(isinstance(request, OnService) and request.resource == name for request in requests)
 
 
 def _has_stopped_unnoticed(world: World, name: str) -> bool:

@@ -26,6 +26,7 @@ FIXED_LINES = {
 
 _RESOURCE_LINES = {
     "brings-along": "{} stays offline when a resource that depends on it comes online",
+    "early-poll": "the health check notices before the change that {} has stopped",
     "heartbeat-early": "{} falls silent shortly before a heartbeat to another site or subnet, and is missed sooner",
     "outlasts_wait": "{} then stays pending until the script stops waiting",
     "start-fails": "the start of {} fails at once on its hung instance",

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from failsim.cluster.profile import Window
-from failsim.driver.core.choices import ASSUMED_SUBJECTS, QUORUM_SUBJECTS
+from failsim.driver.core.choices import NUMBERED_SUBJECTS
 from failsim.driver.execution.failure_rates import time_at_quantile
 from failsim.json_types import JsonObject
 from failsim.scenario.model import means_any_node
@@ -22,7 +22,7 @@ from failsim.scenario.times import MAX_MTBF, format_time, parse_time
 
 Document = JsonObject
 
-ALTERNATIVES = ("order/", "may/", "heartbeat-", "mtbf/", "repair/", *QUORUM_SUBJECTS, *ASSUMED_SUBJECTS)
+ALTERNATIVES = ("order/", "may/", "heartbeat-", "mtbf/", "repair/", *NUMBERED_SUBJECTS)
 """Name prefixes of the choices that are not times."""
 
 

@@ -6,6 +6,8 @@ from functools import partial
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
+from failsim.driver.core.choices import EARLY_POLL
+from failsim.explore.chance import find_chances
 from failsim.explore.check import Check, Shown
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import find_script_error
@@ -47,6 +49,8 @@ def run_all_cases(
     )
     shown.add_findings(uncertainty=replace(shown.uncertainty, cases=cases), case_warnings=warnings)
     shown.defer_estimate(scenario, partial(_estimate_worst_case, decision))
+    if any(name.startswith(EARLY_POLL) for name in main.run.options):  # a timing, which no case stands for
+        shown.find_chances = partial(find_chances, Job(main.scenario, policy, until), main.run)
     return shown, main.scenario
 
 
