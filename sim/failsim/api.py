@@ -1,8 +1,8 @@
 """The Python API. The command line is a thin layer over these functions.
 
 Wherever a function takes a scenario or a cluster, it also takes the path of a scenario file, or of a collected cluster
-(a folder or a `.zip`), or a dictionary with the keys of a scenario file. A time is a string such as `"10min"`, or an
-integer number of microseconds.
+(a folder or a `.zip`), or a dictionary with the keys of a scenario file. A `Time` is a string such as `"10min"`, a
+`datetime.timedelta`, or an integer number of microseconds.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ from failsim.scenario.model import Scenario, UnknownCheckpoints
 from failsim.scenario.notes import Origin
 from failsim.scenario.renamed_choices import rename_choices
 from failsim.scenario.script_protocol import InputError
-from failsim.scenario.times import to_microseconds
+from failsim.scenario.times import Time, to_microseconds
 from failsim.scripts.runbook.options import ProcedureOptions, with_settings
 from failsim.simulated.run import collect_final_images, start_run
 from failsim.syntax import yaml_writer
@@ -173,7 +173,7 @@ def runbook(
     *,
     text: str | bytes | None = None,
     on: str | None = None,
-    pace: int | str | None = None,
+    pace: Time | None = None,
     arguments: Iterable[object] = (),
     call: str | None = None,
     env: Mapping[str, object] | None = None,
@@ -277,7 +277,7 @@ def run(
     choices: Mapping[str, int] | None = None,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
     naive: bool = False,
     strict: bool = False,
 ) -> Run:
@@ -347,7 +347,7 @@ def stream(
     seed: int | None = None,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
     naive: bool = False,
 ) -> Iterator[AnyEvent]:
     """Run a scenario and yield its events as they happen, without keeping them.
@@ -384,7 +384,7 @@ def blame(
     seed: int | None = None,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
     at_most: int = SCHEDULES,
 ) -> dict[str, Cure | None]:
     """Find the smallest change that would have kept each lost or stranded write. The result is keyed by step label.
@@ -411,7 +411,7 @@ def sweep(
     seeds: int,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
     executor: Executor | None = None,
     jobs: int | None = None,
     out: str | Path | None = None,
@@ -453,12 +453,12 @@ def check(
     *,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
     at_most: int = AT_MOST,
     jobs: int = 1,
     progress: Callable[[int, int], None] | None = None,
     strict: bool = False,
-    tolerate: int | str | None = None,
+    tolerate: Time | None = None,
     details: bool = True,
 ) -> Check:
     """Explore every possible timing of a scenario, and report what can happen to each labeled write.
@@ -491,7 +491,7 @@ def check_cases(
     scenario: Scenario,
     reruns: Reruns,
     policy: str | None,
-    until: int | str | None,
+    until: Time | None,
     progress: Callable[[int, int], None] | None,
     **options: Any,
 ) -> Check:
@@ -514,9 +514,9 @@ def survive(
     classes: str | Sequence[str] = (),
     redundant: str | Sequence[str] = (),
     roles: str | Sequence[str] = (),
-    max_downtime: int | str | None = None,
+    max_downtime: Time | None = None,
     strict: bool = False,
-    within: int | str | None = None,
+    within: Time | None = None,
     at_most: int = AT_MOST,
     progress: Callable[[int, int], None] | None = None,
     jobs: int = 1,
@@ -592,7 +592,7 @@ def loss_map(
     *windows: str,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
     at_most: int = AT_MOST,
 ) -> LossMap:
     """Compute the exact regions of one or two time ranges in which each write is kept or lost.
@@ -615,7 +615,7 @@ def images(
     seed: int | None = None,
     policy: str | None = None,
     profile: str | None = None,
-    until: int | str | None = None,
+    until: Time | None = None,
 ) -> dict[str, bytes]:
     r"""Run a scenario and return the files on the quorum disk at the end, keyed by their path below `Q:\MSCS`.
 
@@ -658,7 +658,7 @@ def _parse_policy(name: str | None) -> Policy | None:
     return None if name is None else Policy(name)
 
 
-def _parse_until(until: int | str | None) -> int | None:
+def _parse_until(until: Time | None) -> int | None:
     return None if until is None else to_microseconds(until, "until")
 
 

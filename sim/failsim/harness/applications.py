@@ -38,7 +38,7 @@ from failsim.harness.session import Interrupted, Session, SimulationError
 from failsim.harness.views import CommandResult
 from failsim.history import events
 from failsim.json_types import Frozen
-from failsim.scenario.times import MAX_TIME, format_time, to_microseconds
+from failsim.scenario.times import MAX_TIME, Time, format_time, to_microseconds
 
 SHORTEST_SLEEP = 1000
 """A shorter sleep is probably meant in seconds, and would make a simulation seem to hang."""
@@ -64,7 +64,7 @@ class Process:
     def __init__(self, resource: str, node: str, now: int) -> None:
         self.resource, self.node, self.now = resource, node, now
 
-    def sleep(self, time: int | str) -> Sleep:
+    def sleep(self, time: Time) -> Sleep:
         """Return what an application yields to let this time pass."""
         try:
             length = to_microseconds(time, "time")

@@ -34,7 +34,7 @@ from failsim.history import events
 from failsim.history.notes import ScenarioNote
 from failsim.registry import physical
 from failsim.results import Run
-from failsim.scenario.times import format_time
+from failsim.scenario.times import Time, format_time
 from failsim.syntax.quoting import quote_powershell
 
 MAX_POINTS = 1000
@@ -260,7 +260,7 @@ class CrashSimulation(Simulation):
                 process.exit(Interrupted())
             raise Interrupted
 
-    def _drive(self, during: int | str | Callable[[Simulation], object], expected: list[_Write] | None) -> None:
+    def _drive(self, during: Time | Callable[[Simulation], object], expected: list[_Write] | None) -> None:
         """Run up to the chosen write, and check that the writes are those of the first run."""
         with suppress(Interrupted):
             self._count_writes()
@@ -280,7 +280,7 @@ class CrashSimulation(Simulation):
                     "'applications' that resets files and other state, and returns the dictionary"
                 )
 
-    def _wait(self, condition: Callable[[], object], time: int | str, name: str = "within") -> bool:
+    def _wait(self, condition: Callable[[], object], time: Time, name: str = "within") -> bool:
         return self._session.advance(self._deadline(time, name), condition)
 
     def _crash(self, point: _Point, title: str) -> None:
@@ -325,14 +325,14 @@ class CrashSimulation(Simulation):
         unsynced = tuple(map(hash, self._list_unsynced(node).values()))
         return point.write.resource, nodes, images, unsynced, session.storage.fingerprint()
 
-    def _restart(self, first: _Point, second: _Point | None, within: int | str, time: int | str) -> None:
+    def _restart(self, first: _Point, second: _Point | None, within: Time, time: Time) -> None:
         """Run the recovery from the first crash, up to the second."""
         self._aim(second, self._world.recorder.last)
         with suppress(Interrupted):
             self._recover(first.write, within)
             self._wait(lambda: False, time, "recovery")
 
-    def _recover(self, write: _Write, within: int | str) -> None:
+    def _recover(self, write: _Write, within: Time) -> None:
         """Wait for the writer's role."""
         role = self._world.plan.resources[write.resource].group
 
@@ -374,11 +374,11 @@ def crashes(
     cluster: ScenarioOrPath,
     *,
     applications: ApplicationsByResource | Callable[[], ApplicationsByResource],
-    during: int | str | Callable[[Simulation], object],
-    within: int | str = "5min",
+    during: Time | Callable[[Simulation], object],
+    within: Time = "5min",
     sample: int | None = None,
     only: int | str | tuple[int | str, int | str] | None = None,
-    recovery: int | str | None = None,
+    recovery: Time | None = None,
     **options: Unpack[SimulationKeywords],
 ) -> Iterator[CrashSimulation]:
     """Yield a simulation for each crash point, once the role is back or has had the time `within` to return.
@@ -473,7 +473,7 @@ def crashes(
         tried.add(state)
         return not was_tried
 
-    def crash_recovery(first: _Point, title: str, time: int | str) -> Iterator[CrashSimulation]:
+    def crash_recovery(first: _Point, title: str, time: Time) -> Iterator[CrashSimulation]:
         # The write's time is part of a state, because stand-ins may have recorded more work by then.
         circumstances = first.write.at, first.reverses_uptimes
         with crash(first, title, first.name) as sim:

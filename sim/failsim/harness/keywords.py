@@ -4,6 +4,7 @@ At run time, the scenario schema validates a step, and also accepts other spelli
 """
 
 from collections.abc import Mapping, Sequence
+from datetime import timedelta
 from os import PathLike
 from typing import Literal, TypedDict
 
@@ -20,7 +21,7 @@ FaultName = Literal[
 NodeOrOwner = str | Mapping[str, str]
 """A node's name, or `{"owner_of": ROLE}`."""
 
-TimeOrRange = str | Mapping[str, Sequence[str]]
+TimeOrRange = str | timedelta | Mapping[str, Sequence[str | timedelta]]
 """A time such as `"5s"`, or `{"between": ["5s", "10s"]}`."""
 
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, as_typed, physical
+from failsim.registry.lookup import HKLM_PREFIX, NameDict
 
 Data = int | str | list[str] | bytes
 
@@ -37,19 +38,19 @@ class CommandResult(Frozen):
 
 
 class RegistryView(Mapping[str, dict[str, Data]]):
-    r"""The values of each key, by a path such as `HKLM\SOFTWARE\Contoso`. The default value has the name ""."""
+    r"""The values of each key, by a path such as `HKLM:\SOFTWARE\Contoso`, in any case. The default value is ""."""
 
     def __init__(self, root: KeyTree) -> None:
         self._root = root
 
     def __getitem__(self, path: str) -> dict[str, Data]:
         try:
-            key = self._root.at(physical(KeyPath.parse_hklm(path)))
+            key = self._root.at(physical(KeyPath.parse_hklm(HKLM_PREFIX.sub(r"HKLM\\", path))))
         except ValueError:
             key = None
         if key is None:
             raise KeyError(path)
-        return {name: value.data if (plain := value.plain()) is None else plain for name, value in key.values}
+        return NameDict({name: value.data if (plain := value.plain()) is None else plain for name, value in key.values})
 
     def __iter__(self) -> Iterator[str]:
         return (as_typed(KeyPath(names)) for names, _ in self._root.walk() if names)

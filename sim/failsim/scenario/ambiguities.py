@@ -7,7 +7,8 @@ and each becomes a note with the code `ambiguous-input`. Each says how to write 
 from collections.abc import Collection, Iterator
 from difflib import get_close_matches
 
-from failsim.scenario.loading.source import HKLM_PREFIX, as_item_list
+from failsim.registry.lookup import HKLM_PREFIX
+from failsim.scenario.loading.source import as_item_list
 from failsim.scenario.times import parse_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_document import YamlNode, quoted

@@ -1,9 +1,13 @@
 """Parsing and formatting of durations such as `250ms`, `1min30s` and `3d`, stored as microseconds."""
 
 import re
+from datetime import timedelta
 
 UNITS = {"d": 86_400_000_000, "h": 3_600_000_000, "min": 60_000_000, "s": 1_000_000, "ms": 1_000, "us": 1}
 TIME_PATTERN = r"^(\d+(\.\d+)?(d|h|min|s|ms|us))+$"
+
+Time = int | str | timedelta
+"""A time in the Python API: a number of microseconds, a string such as `10min`, or a `timedelta`."""
 
 _PART = re.compile(r"(\d+)(?:\.(\d+))?(d|h|min|ms|us|s)")
 _WHOLE = re.compile(TIME_PATTERN)
@@ -16,7 +20,7 @@ MAX_MTBF = 100 * MAX_TIME
 
 
 def parse_time(text: str, limit: int = MAX_TIME) -> int:
-    """Parse a duration into microseconds. Raises ValueError with a hint."""
+    """Parse a duration into microseconds, rounding any fraction of one. Raises ValueError with a hint."""
     text = normalize_time(text)
     if not _WHOLE.match(text) or len(text) > 60:
         raise ValueError(suggest_time(text))
@@ -26,23 +30,22 @@ def parse_time(text: str, limit: int = MAX_TIME) -> int:
         scale = UNITS[unit]
         total += int(whole) * scale
         if fraction:
-            part, rest = divmod(int(fraction) * scale, 10 ** len(fraction))
-            if rest:
-                raise ValueError("the smallest unit of time is one microsecond (1us)")
-            total += part
+            total += round(int(fraction) * scale / 10 ** len(fraction))
     if total > limit:
         raise ValueError(f"the maximum time is {limit // UNITS['d'] // 365:,} years")
     return total
 
 
-def to_microseconds(time: int | str, name: str) -> int:
-    """Convert an API argument: a number of microseconds, or a string such as `10min`. Raises ValueError."""
+def to_microseconds(time: Time, name: str) -> int:
+    """Convert an API argument. Raises ValueError."""
     try:
         microseconds = parse_time(time) if isinstance(time, str) else time
     except ValueError as error:
         raise ValueError(f"{name}={time!r}: {error}") from None
+    if isinstance(time, timedelta):
+        microseconds = time // timedelta.resolution
     if isinstance(microseconds, bool) or not isinstance(microseconds, int):
-        raise ValueError(f"{name}={time!r}: expected a number of microseconds, or a string such as '10min'")
+        raise ValueError(f"{name}={time!r}: expected a number of microseconds, a timedelta, or text such as '10min'")
     if not 0 <= microseconds <= MAX_TIME:
         raise ValueError(f"{name}={time!r}: the time must be between 0 and 100 years")
     return microseconds
@@ -69,6 +72,7 @@ def normalize_time(text: str, *, is_length: bool = False) -> str:
     if _WHOLE.match(text) or len(text) > 60:
         return text
     time = re.sub(r"^(\d+):([0-5]\d):([0-5]\d)$", r"\1h\2min\3s", text) if is_length else text
+    time = re.sub(r"^\d(\.\d+)?e-\d+", lambda number: f"{float(number[0]):.12f}", time)  # Python's small floats
     # Remove thousands separators. Any other comma in a number is a decimal comma.
     time = re.sub(r"(?<![\d.,])[1-9]\d{0,2}([,_\s]\d{3})+(?!\d)", lambda number: re.sub(r"\D", "", number[0]), time)
     time = re.sub(r"(?<!\d)\s*(\d+(?:[.,]\d+)?)\s*([^\W\d]+),?(?: and)?\s*", _normalize_part, time)

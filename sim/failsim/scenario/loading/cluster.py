@@ -30,6 +30,7 @@ from failsim.commands.arguments import find_name
 from failsim.declarations.resource_types import SHARED_VOLUME, find_resource_type
 from failsim.declarations.settings import ObjectKind
 from failsim.registry import KeyPath
+from failsim.registry.lookup import HKLM_PREFIX
 from failsim.scenario.loading.auxiliary import find_auxiliary
 from failsim.scenario.loading.properties import (
     load_number,
@@ -40,7 +41,6 @@ from failsim.scenario.loading.properties import (
 )
 from failsim.scenario.loading.sites import check_preferred_sites, load_sites
 from failsim.scenario.loading.source import (
-    HKLM_PREFIX,
     NO_SETTINGS,
     Source,
     alike,

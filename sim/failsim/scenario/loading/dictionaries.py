@@ -1,7 +1,9 @@
 """Converts a scenario that is given as a Python dictionary to YAML, and locates its errors by key."""
 
 from collections.abc import Iterator, Mapping
+from datetime import timedelta
 
+from failsim.scenario.times import format_time
 from failsim.syntax.yaml_document import DEPTH_LIMIT, ScenarioError, YamlNode, combine_errors
 
 ROOT = "scenario"
@@ -15,6 +17,8 @@ def to_plain(value: object, path: str = ROOT, depth: int = 0) -> object:
         return {str(key): to_plain(child, f"{path}[{key!r}]", depth + 1) for key, child in value.items()}
     if isinstance(value, list | tuple):
         return [to_plain(child, f"{path}[{index}]", depth + 1) for index, child in enumerate(value)]
+    if isinstance(value, timedelta):
+        return format_time(value // timedelta.resolution)
     if value is None or isinstance(value, str | int | float):
         return value
     raise ScenarioError(path, 0, 0, f"unsupported type {type(value).__name__}; use a string, number, list or dict")

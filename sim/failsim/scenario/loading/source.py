@@ -17,6 +17,7 @@ from failsim.files.supplied import ALL_SCRIPTS, MAY_READ_FILES
 from failsim.files.text import WESTERN_CODE_PAGE
 from failsim.registry import KeyPath, Value, physical, upcase
 from failsim.registry.files import remarks_on
+from failsim.registry.lookup import HKLM_PREFIX
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.loading.script_files import find_named_files, find_root
 from failsim.scenario.script_protocol import SHELL_BY_SUFFIX
@@ -29,9 +30,6 @@ from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, 
 # dword:00001f90, hex:01,02 or hex(7):61,00
 _REG_FILE_DATA = re.compile(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*", re.IGNORECASE)
 _SCRIPT_SUFFIXES = (*SHELL_BY_SUFFIX, ".psm1", ".psd1")
-
-HKLM_PREFIX = re.compile(r"^(Computer\\|Registry::)?(HKLM|HKEY_LOCAL_MACHINE):?\\", re.IGNORECASE)
-"""The root of a key, as reg.exe, PowerShell and the address bar of Registry Editor write it."""
 
 NO_SETTINGS = YamlNode({}, 1, 1)
 """The substitute for a mapping that the file leaves out. It must not be modified."""

@@ -6,7 +6,7 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.scenario.cases import with_all_cases
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import InputError, Inputs
-from failsim.scenario.times import to_microseconds
+from failsim.scenario.times import Time, to_microseconds
 from failsim.scripts.runbook.failover import choose_failing_node
 from failsim.scripts.runbook.hosts import resolve_host
 from failsim.scripts.runbook.loading.line_by_line import parse_pace
@@ -23,7 +23,7 @@ def build_procedure_scenario(
     *,
     on: str | None = None,
     each_node: bool = False,
-    pace: int | str | None = None,
+    pace: Time | None = None,
     failing: str | None = None,
 ) -> Scenario:
     """Raises ScenarioError and InputError. `failing`: a guess at the node that fails afterward, which saves a run."""

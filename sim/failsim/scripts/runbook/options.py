@@ -6,7 +6,7 @@ from typing import Any
 
 from failsim.checkpoint.policy import Policy
 from failsim.scenario.script_protocol import InputError
-from failsim.scenario.times import to_microseconds
+from failsim.scenario.times import Time, to_microseconds
 from failsim.syntax.yaml_document import did_you_mean
 
 
@@ -15,7 +15,7 @@ class ProcedureOptions:
     """The options of `failsim runbook` that affect the result. `every` is `--check`; times are in microseconds."""
 
     on: str | None = None
-    pace: int | str | None = None
+    pace: Time | None = None
     arguments: tuple[str, ...] = ()
     call: str | None = None
     env: Mapping[str, str] = field(default_factory=dict)

@@ -29,7 +29,7 @@ from failsim.report.availability.run import describe_interruptions
 from failsim.scenario.cases import get_failing_node
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import InputError, Inputs
-from failsim.scenario.times import format_time
+from failsim.scenario.times import Time, format_time, to_microseconds
 from failsim.scripts.detect import is_script
 from failsim.scripts.input_validation import validate_inputs
 from failsim.scripts.report.acceptance import list_suppressed, list_used
@@ -554,7 +554,7 @@ def describe_fix(fixed: Correction) -> str:
     return f"Fix: {'; '.join(steps)}. --fix prints the corrected procedure." if steps else ""
 
 
-def _in_words(pace: int | str) -> str:
+def _in_words(pace: Time) -> str:
     """`5s-10min` as `5 s to 10 min`."""
-    pace = pace if isinstance(pace, str) else format_time(pace)
+    pace = pace if isinstance(pace, str) else format_time(to_microseconds(pace, "pace"))
     return re.sub(r"(?<=\d)(?=[a-z])", " ", pace).replace("-", " to ")
