@@ -48,7 +48,7 @@ def test_a_guess_does_not_hide_the_choices() -> None:
 
 
 def test_a_key_that_is_too_far_out_is_shown_in_its_place() -> None:
-    assert "roles: {NAME: {max_downtime: ...}}" in error_of(("writes: {edit: lost}", "max_downtime: 5s")).problem
+    assert "roles: {ROLE: {max_downtime: 5s}}" in error_of(("writes: {edit: lost}", "max_downtime: 5s")).problem
 
 
 def test_each_error_of_a_dictionary_is_located_by_key() -> None:

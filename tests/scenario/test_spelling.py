@@ -66,7 +66,7 @@ def test_keywords_are_normalized_and_names_and_data_are_not(standard, typed):
         (r"[SOFTWARE\A]", "none", "expected a list"),
         ("fault: heal", "fault: disconnect, node: N1", "For an unplugged cable, use 'unplug'"),
         ("fault: heal", "fault: crash, node: Witness", "use 'fault: witness-offline'"),
-        ("{roles: {", "{changes: lost, roles: {", "'writes: {edit: lost}'"),
+        ("{roles: {", "{changes: lost, roles: {", "{writes: {edit: lost}}"),
         ("[N1, N2]", "[{name: N1, site: East}]", "Sites go under 'sites:"),
         ("[N1, N2]", "[N1, N2]\n  sites: {A: [N1, N2], B: []}", "is an empty list; .* omit a site that has neither"),
         ("{roles: {", "{nodes: {N1: Quarantined}, roles: {", r"'events: \[1672\]'"),

@@ -80,7 +80,7 @@ def test_an_error_leads_to_the_step_that_works(step, hint):
 @pytest.mark.parametrize(
     ("expected", "hint"),
     [
-        ("kept", "expected a mapping"),
+        ("kept", "changes: survive"),
         ("{cluster: Up}", "'quorum: kept'.*'nodes:"),
         ("{events: {1135: 0}}", r"events: \[\]"),
         ("{events: [{id: 1135, count: 0}]}", r"events: \[\]"),

@@ -67,6 +67,8 @@ def _widen(described: Schema, path: str, key: str = "") -> Schema:
 def _find_text_pattern(described: Schema, key: str) -> str:
     """Return the pattern of the texts that `spelling.normalize` or a suite turns into such a value, if any."""
     match described:
+        case {"properties": {"do": _}}:
+            return "."
         case {"properties": known}:
             words = [word for name in MAIN_KEYS for word in list_words(known.get(name, {}))]
             return _spell(words) if words else ""

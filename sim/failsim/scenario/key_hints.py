@@ -1,9 +1,8 @@
 """Hints for an unknown key: where it belongs, or which key or Windows property does the job."""
 
-import re
-
 from failsim.commands.arguments import find_name
 from failsim.declarations.settings import ObjectKind
+from failsim.scenario.fault_hints import find_guess, suggest_step
 from failsim.scenario.property_spelling import HOLDERS, describe_misplaced, list_names
 from failsim.scenario.schema import (
     CLUSTER,
@@ -15,19 +14,28 @@ from failsim.scenario.schema import (
     ROLE_STATE,
     SCENARIO,
     SQL_SERVER,
+    STEP,
     STEP_EXPECT,
     STORAGE,
     Schema,
     list_alternatives,
 )
 from failsim.scenario.synonyms import fold
-from failsim.syntax.yaml_document import did_you_mean
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, suggest_closest
 
 FAILBACK = "write 'properties: {AutoFailbackType: 1, FailbackWindowStart: 22, FailbackWindowEnd: 5}' in the role"
 _AFFINITY = "to keep roles apart, give each of them 'properties: {AntiAffinityClassNames: [NAME]}'"
 _VOTES = "each node has one vote; to remove it, write 'quorum: {without_vote: [NODE1]}' under 'cluster'"
 _VOLUME = "declare each volume as a role: 'roles: {NAME: {type: Cluster Shared Volume, owner: NODE1}}'"
 _STORAGE = "declare it as 'storage: {NAME: {holds: [...]}}' under 'cluster'"
+_STATES = {
+    "state|status": "write 'roles: {ROLE: {state: <value>}}'",
+    r".*\n(online|offline)": "for a role, write 'roles: {<key>: {state: <value>}}'",
+    r".*\n(up|down|paused)": "for a node, write 'nodes: {<key>: <value>}'",
+    "owner|node": "write 'roles: {ROLE: {node: <value>}}'",
+    r".*\n.*\d": "for a role's owner, write 'roles: {<key>: {node: <value>}}'",
+}
+STEP_FORMS = "a step is a command, or a mapping such as {at: 10s, on: NODE, do: COMMAND} or {fault: crash, node: NODE}"
 
 _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
     (
@@ -99,11 +107,41 @@ _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
         EXPECT,
         {
             "cluster|witness": "use 'quorum: kept' or 'quorum: lost' for the whole run, or "
-            "'nodes: {NAME: Up}' for its end"
+            "'nodes: {NAME: Up}' for its end",
+            r".*\n(kept|lost)": "write 'writes: {<key>: <value>}', and add 'as: <key>' to the step that writes",
+            "kept|lost": "write 'writes: {<value>: <key>}', and add 'as: <value>' to the step that writes",
+            "downtime|outage": "write 'roles: {ROLE: {max_<key>: <value>}}'",
+            "max(downtime|outages?|failovers)": "write 'roles: {ROLE: {<key>: <value>}}'",
+            "event": "write 'events: [<value>]'",
+            r".*\n\d+": r"for a value, write 'registry: {NODE: {HKLM\SOFTWARE\KEY: {<key>: <value>}}}'",
+            **_STATES,
+        },
+    ),
+    (STEP_EXPECT, _STATES),
+    (
+        STEP,
+        {
+            r"time|when|start\n\d.*": "write 'at: <value>'",
+            "after": "write 'at: +<value>', which counts from the previous step",
+            "until": "for the length of a fault, write 'for', as in 'for: 30s'",
+            "action|cmd|powershell|exec(ute)?|step": "write 'do: <value>'",
+            "host|server|computer|target": "write 'on: <value>'",
+            "role|group": "name it in the command, as in 'do: Move-ClusterGroup <name>'; a fault takes a 'resource'",
+            "comment|description|note": "write '# <value>'",
+            r"\d+[a-z]+": "write 'at: <key>' and 'do: <value>'",
+        },
+    ),
+    (
+        SCENARIO,
+        {
+            "events|actions|commands|faults|timeline": "list what happens under 'steps:'. For the IDs that must be "
+            "logged, write 'expect: {events: [1135]}'",
+            "assert(ions)?|checks?|verify": "write 'expect:', as in 'expect: {changes: survive}'",
+            "duration|end": "write 'until: <value>'",
         },
     ),
 )
-"""The keys that people guess in each mapping. A pattern matches the whole key, in lowercase and without separators."""
+"""The keys that people guess in each mapping, for `find_guess`."""
 
 _OUTER = ((GROUP, "a role"), (CLUSTER, "'cluster'"), (SCENARIO, "the top level"))
 """Where a key can belong that was written too far in, innermost first."""
@@ -114,13 +152,18 @@ def spell_key(key: str) -> str:
     return "roles" if key == "groups" else key
 
 
-def suggest_key(key: str, described: Schema) -> str:
-    """Return the end of the error message for an unknown key. Only without a hint does it list the valid keys."""
-    hint = _find_hint(key, described) or _find_place(key, described)
-    return f"; {hint}" if hint else did_you_mean(key, map(spell_key, described["properties"]))
+def suggest_key(key: str, described: Schema, item: YamlNode | None = None) -> str:
+    """Return the end of the error for an unknown key with the value `item`. A list of keys is the last resort."""
+    known = described["properties"]
+    value = str(item.value) if item and isinstance(item.value, str | int) else ""
+    if hint := _find_hint(key, described, value) or _find_place(key, described):
+        return f"; {hint}"
+    if described is STEP:  # it has too many keys to list
+        return suggest_closest(key, known) or f"; {STEP_FORMS}"
+    return did_you_mean(key, map(spell_key, known))
 
 
-def _find_hint(key: str, described: Schema) -> str:
+def _find_hint(key: str, described: Schema, value: str) -> str:
     known, word = described["properties"], fold(key)
     guesses = {
         "expect": "make it a step, or move it to the top level, where it is checked at the end",
@@ -136,8 +179,12 @@ def _find_hint(key: str, described: Schema) -> str:
         )
     if described is RESOURCE and (name := find_name(word, list_names(ObjectKind.PRIVATE))):
         guesses[".*"] = f"write 'parameters: {{{name}: ...}}'"
+    if "do" in known and " " in key:
+        command = f"{key}: {value}".replace("'", "''")
+        return f"a command with a colon needs quotes: - '{command}'" if value else "write 'do: ' before the command"
     guesses |= next((each for place, each in _GUESSES if place is described), {})
-    return next((hint for pattern, hint in guesses.items() if re.fullmatch(pattern, word)), "")
+    hint = find_guess(guesses, key, value)
+    return hint or (suggest_step(key, value) if "do" in known else "")
 
 
 def _find_place(key: str, described: Schema) -> str:

@@ -569,7 +569,7 @@ SCENARIO = _object(
             what="runs the scenario once for each combination of these values, which replace those in 'cluster'",
         ),
         "registry": _map(REGISTRY, "the initial registry content, by node name; 'all' applies to every node"),
-        "steps": _list(STEP, description="the commands, scripts and faults to simulate; a cluster file needs none"),
+        "steps": _list(STEP, description="the commands, scripts and faults to simulate; a command needs no 'do:'"),
         "until": _describe(TIME, "when the run ends (default: 60s after the last step)"),
         "durations": _words(
             ["shortest", "longest"],

@@ -102,6 +102,9 @@ def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> Ya
         # A dependency's name can have spaces, because a misread one is reported as unknown.
         case str(text), {"array": array} if key == "depends_on" or (array["items"] == WORD and _NAMES.fullmatch(text)):
             result.value = [item.stand_in(name.strip()) for name in text.split(",") if text]
+        case str(), {"object": {"properties": {"do": _}}}:  # a step that is just its command
+            result = item.stand_in({"do": item})
+            result.keys = {"do": item.stand_in("do")}
         case str(text), {"object": {"properties": known}}:
             for name in MAIN_KEYS:
                 if word := find_word(text, list_words(known.get(name, {}))):

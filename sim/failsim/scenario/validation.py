@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.profile import Profile
 from failsim.history.fates import Cause
-from failsim.scenario.fault_hints import suggest_fault
-from failsim.scenario.key_hints import FAILBACK, spell_key, suggest_key
+from failsim.scenario.fault_hints import ONE_NODE, suggest_fault
+from failsim.scenario.key_hints import FAILBACK, STEP_FORMS, spell_key, suggest_key
 from failsim.scenario.schema import (
     BARE_NAME_MAPPINGS,
     CLUSTER,
@@ -21,6 +21,7 @@ from failsim.scenario.schema import (
     FAULT_KEYS,
     QUORUM,
     SCENARIO,
+    STEP,
     WORD,
     Schema,
     find_release,
@@ -42,14 +43,16 @@ _NAMES = {
 
 
 _NO_WITNESS = "for a cluster without a witness, write 'quorum: NodeMajority'"
+_EXPECT_LOSS = "to expect a loss, add 'as: edit' to the step that writes, and write 'expect: {writes: {edit: lost}}'"
 _COMMON_MISTAKES = (
+    (EXPECT, "lost|reverted", _EXPECT_LOSS),
+    (EXPECT, "[^{]", "write 'expect: {changes: survive}', or 'expect: {roles: {ROLE: {online: true}}}'"),
+    (EXPECT["properties"]["writes"], "[^{]", "write 'changes: survive', or 'writes: {edit: lost}' for 'as: edit'"),
+    (STEP, "[^{]", STEP_FORMS),
+    (STEP["properties"]["on"], r"\[", ONE_NODE),
     (QUORUM, "(none|no|off|false|no.?witness)$", _NO_WITNESS),
     (QUORUM["properties"]["model"], "(none|no.?witness)$", _NO_WITNESS),
-    (
-        EXPECT["properties"]["changes"],
-        "lost|reverted",
-        "to expect a loss, add 'as: edit' to the step that writes, and replace 'changes' with 'writes: {edit: lost}'",
-    ),
+    (EXPECT["properties"]["changes"], "lost|reverted", _EXPECT_LOSS),
     (
         EXPECT["properties"]["nodes"]["additionalProperties"],
         "quarantined",
@@ -122,13 +125,11 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
         return join_with_or(described["enum"])
     if isinstance(item.value, dict) and (described is EVENTS or described is EVENTS["items"]):
         return "IDs that must be logged, as in 'events: [1135]', or 'events: []' for none at all, without counts"
-    if described["type"] == "array" and isinstance(item.value, dict):
+    if described["type"] == "array" and (isinstance(item.value, dict) or described["items"] is STEP):
         return f"{name}, with '- ' before each entry"
     if described.get("items") == WORD and isinstance(item.value, str) and item.value:
         words = [quoted(word) if "\\" in word else word for word in map(str.strip, item.value.split(","))]
         return f"{name}, such as [{', '.join(words)}]"
-    if "do" in described.get("properties", {}) and isinstance(item.value, str):
-        return f"{name}, with 'do: ' before the command"
     if described.get("additionalProperties") is False:
         return f"{name} with {join_with_or(quoted(spell_key(key)) for key in described['properties'])}"
     if "additionalProperties" in described:
@@ -178,7 +179,7 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
             yield from list_errors(child, file, known.get(key, others), quoted(name))
         else:
             required = ()  # the unknown key may stand for a missing one
-            yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{suggest_key(key, described)}")
+            yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{suggest_key(key, described, child)}")
 
     for key in required:
         if key not in item.value:
@@ -205,8 +206,8 @@ def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> N
         cause = _find_cause(value) if described["enum"] == FATE["enum"] else None
         if cause is not None:
             hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
-        elif described is FAULT_KEYS["fault"] and (hint := suggest_fault(value, described["enum"])):
-            hint += did_you_mean("", described["enum"])
+        elif described is FAULT_KEYS["fault"]:
+            hint = suggest_fault(value, described["enum"]) or did_you_mean(value, described["enum"])
         elif isinstance(value, str):
             hint = did_you_mean(value, described["enum"])
             if described["enum"] in _EXPLAINED:

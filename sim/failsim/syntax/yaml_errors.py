@@ -64,7 +64,7 @@ def _diagnose(error: yaml.MarkedYAMLError, at: yaml.Mark, begun: yaml.Mark | Non
     if "mapping values" in problem:
         if ": " in before:
             return at, "the value contains a colon; put the value in quotes"
-        return at, "unexpected colon; check the previous line for a missing colon, and check the indentation"
+        return at, "unexpected colon; check the previous line for a missing colon or 'do: ', and check the indentation"
     if "expected ':'" in problem:
         return opened, "expected 'key: value' or '- entry'; check for a missing colon or space"
     if "flow sequence" in context or "flow mapping" in context:

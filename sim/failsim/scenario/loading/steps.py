@@ -20,7 +20,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest
 from failsim.cluster.reconfiguration import ChangeGroup, CreateGroup, CreateResource
 from failsim.commands import requests
-from failsim.commands.arguments import CommandErrorCode, NeedsShellError
+from failsim.commands.arguments import CommandErrorCode, NeedsShellError, find_name
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.commands.hints import PROMPT
 from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
@@ -29,6 +29,7 @@ from failsim.registry import HiveError, KeyTree, read_hive, upcase
 from failsim.registry.reg_text import RegFile
 from failsim.scenario import script_loader as scripts
 from failsim.scenario.ambiguities import STOPS_LOCAL_NODE
+from failsim.scenario.fault_hints import ONE_NODE, find_guess, suggest_step
 from failsim.scenario.loading.expectations import expect
 from failsim.scenario.loading.faults import PARAMETERS, copy_for_each, fault
 from failsim.scenario.loading.registry_calls import parse_call
@@ -61,6 +62,11 @@ _STOPS_AT_ERROR = re.compile(
 )
 
 _EMPTY_ARGUMENT = re.compile(r"""\s/[dv]\s+(?:""|'')(?![^\s;}])""", re.IGNORECASE)
+
+_NOT_NODES = {
+    r"all|both|each|every.*|\*": ONE_NODE,
+    "owner|active": "write 'on: {owner_of: ROLE}'",
+}
 
 FAULT = ("fault", *PARAMETERS)
 """The keys of a fault entry."""
@@ -358,6 +364,8 @@ class StepLoader:
         if not self._can_analyze(item, shell, text, node):
             raise error
 
+        if re.fullmatch(r"(?i)move [\w ]+", text):
+            item.warn("do", "'move' only moves files; to move a role, use Move-ClusterGroup")
         self._script_texts.append(text)
         files = self._source.named_in(text)
         script = Script(shell, text, node, text.partition("\n")[0], files=files, code_page=self._source.code_page)
@@ -390,9 +398,11 @@ class StepLoader:
     def _load_node(self, item: YamlNode, key: str = "on") -> str:
         """Return the node on which a script runs. With `owner_of`, the run replaces it."""
         on = item.get(key)
-        return (
-            self.plan.nodes[0] if on is None or self._load_role(on) else self._source.known(on, self.plan.nodes, "node")
-        )
+        if on is None or self._load_role(on):
+            return self.plan.nodes[0]
+        if not find_name(on.value, self.plan.nodes) and (hint := find_guess(_NOT_NODES, on.value, "")):
+            raise self._source.fail(on, f"unknown node {quoted(on.value)}; {hint}")
+        return self._source.known(on, self.plan.nodes, "node")
 
     def _can_analyze(self, item: YamlNode, shell: str, text: str, node: str) -> bool:
         """Return whether the shell can analyze the whole text. Raises ScenarioError."""
@@ -467,6 +477,9 @@ class StepLoader:
                 without_confirm = _slice(item, 0, text=item.value[: confirm.start()] + item.value[confirm.end() :])
                 return replace(self._parse_command(without_confirm, view), text=item.value)
             error_type = _MoreThanPlainError if isinstance(error, NeedsShellError) else ScenarioError
+            verb, _, subject = item.value.partition(" ")
+            if "=" not in subject and (hint := suggest_step(verb, subject)):  # `set A=1` is a command of cmd.exe
+                raise error_type(self._source.file, *item.place(0), f"unknown command {quoted(verb)}; {hint}") from None
             raise error_type(self._source.file, *item.place(error.offset), error.problem) from None
         except ScenarioError:
             raise
