@@ -31,7 +31,7 @@ from failsim.judge.outages.estimate import Estimate
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
 from failsim.scenario.model import Fault, Scenario
-from failsim.scenario.times import to_microseconds
+from failsim.scenario.times import Time, to_microseconds
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -86,7 +86,7 @@ class Run(Verdict):
 
         return timeline(self, ax, linear=linear)
 
-    def at(self, time: int | str) -> Moment:
+    def at(self, time: Time) -> Moment:
         """Return the nodes, votes, registries and checkpoints at a time: `15s`, `1min30s`, or microseconds.
 
         Events at exactly that time are included. Raises `ValueError` for an invalid time.

@@ -51,7 +51,7 @@ from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.schema import EXPECT
 from failsim.scenario.script_protocol import ScriptEnd
 from failsim.scenario.spelling import normalize
-from failsim.scenario.times import format_time, to_microseconds
+from failsim.scenario.times import Time, format_time, to_microseconds
 from failsim.scenario.validation import validate_document
 from failsim.syntax import yaml_writer
 from failsim.syntax.yaml_document import to_yaml_node
@@ -75,7 +75,7 @@ class Simulation:
     """A running cluster. Time passes only inside `do`, `script`, `advance` and `advance_until`.
 
     `cluster` is what `failsim.run` takes, without `steps`, `may`, `until` and `cases`. Its `expect` is the default for
-    `result`. The keywords are those of `failsim.run`. Times are strings such as `"5s"`, or microseconds.
+    `result`. The keywords are those of `failsim.run`. A time is `"5s"`, a `timedelta` or microseconds.
     `applications` has a `Program` or a generator function for each resource whose process is Python code.
     `shared` lists the files and folders that are on shared storage in production, each a path or a `SharedFolder`.
 
@@ -207,7 +207,7 @@ class Simulation:
         """Run a script to its end, like `do`. The keywords are those of a `script:` step, such as `shell="cmd"`."""
         return self._run_step({"script": text, "on": on, **step}, None, wait=wait)
 
-    def run(self, program: Program, *, on: str, within: int | str = "1d") -> CommandResult:
+    def run(self, program: Program, *, on: str, within: Time = "1d") -> CommandResult:
         """Run a program on a node to its end. An uncaught exception gives `status` 1, and prevents a pass."""
         self._session.check_idle()
         if not isinstance(program, Program):
@@ -250,11 +250,11 @@ class Simulation:
         finally:
             self._default_node = outer
 
-    def advance(self, time: int | str) -> None:
+    def advance(self, time: Time) -> None:
         """Let time pass. Events at exactly the end of that time are included."""
         self._session.advance(self._deadline(time, "time"), lambda: False)
 
-    def advance_until(self, condition: Callable[[], object], within: int | str = "1h") -> None:
+    def advance_until(self, condition: Callable[[], object], within: Time = "1h") -> None:
         """Let time pass until `condition()` is true. Raises `SimulationError` if that takes longer than `within`."""
         if not callable(condition):
             raise SimulationError(f"the condition is {condition!r}; pass a function, such as 'lambda: ...'")
@@ -276,7 +276,7 @@ class Simulation:
         self._session.is_closed = True
         self._applications.close()
 
-    def _deadline(self, time: int | str, name: str) -> int:
+    def _deadline(self, time: Time, name: str) -> int:
         if isinstance(time, int) and 0 < time < SHORTEST_BARE_TIME:
             warnings.warn(f"{name}={time} means {time} microseconds; for seconds, write '{time}s'", stacklevel=3)
         try:
@@ -405,6 +405,8 @@ class Simulation:
         adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, Job(scenario))
         result = Run(history, lambda: run(scenario).replay, "", None, adviser, monitor, uncertainty)
         result.add_findings(application_warnings=self._session.findings.list_warnings(result))
+        if monitor.facts.has_open_timing:
+            result.find_chances = lambda: run(scenario).chances
         return result
 
     def _load_expectations(self, expect: Mapping[str, Any]) -> Expect:

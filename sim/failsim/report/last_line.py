@@ -156,9 +156,10 @@ def describe_unresolved(entries: Iterable[Entry]) -> Iterator[str]:
         else:
             yield f"the checkpoints of {name} are not known"
 
-    not_analyzed = (entry for entry in entries if not entry.is_about_cluster and entry.code not in _COUNTED_APART)
+    not_analyzed = [entry for entry in entries if not entry.is_about_cluster and entry.code not in _COUNTED_APART]
     if count := count_lines(not_analyzed):
-        yield f"{format_count(count, 'line')} could not be analyzed"
+        noun = "step" if all(entry.is_plain_step for entry in not_analyzed) else "line"
+        yield f"{format_count(count, noun)} could not be analyzed"
     if count := len(locate_entries(entries, MAYBE_REJECTED)):
         yield f"{format_count(count, 'command')} may be rejected"
     if count := len(locate_entries(entries, CONDITIONAL)):

@@ -16,6 +16,7 @@ from failsim.judge.tracking.history_index import CheckpointSpan, HistoryIndex
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath, KeyTree, as_typed, overlap, physical
+from failsim.registry.lookup import NameDict
 from failsim.report.notebook_html import escape_text, render_table
 from failsim.report.page.registries import relevant_roots
 
@@ -88,14 +89,12 @@ class Moment:
     @property
     def registry(self) -> JsonObject:
         """Each node's copy of the keys that are checkpointed or have been written so far."""
-        registry_copies: JsonObject = self._now.to_json()["registry"]
-        return registry_copies
+        return NameDict(self._now.to_json()["registry"])
 
     @property
     def checkpoints(self) -> JsonObject:
         """The contents of each checkpoint."""
-        images: JsonObject = self._now.to_json()["checkpoints"]
-        return images
+        return NameDict(self._now.to_json()["checkpoints"])
 
     @cached_property
     def tables(self) -> tuple[Table, ...]:
