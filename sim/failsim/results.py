@@ -31,9 +31,8 @@ from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages import Diagnosis
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.result import decide
-from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
-from failsim.registry.unknown_text import show_unknown
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import describe_example, format_count, name_result
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
 
@@ -262,7 +261,7 @@ def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
     if isinstance(result, Run):
         found: defaultdict[str, set[Fate]] = defaultdict(set)
         for write in result.writes:
-            found[_name_edit(write, result)].add(write.fate)
+            found[write.source or write.name].add(write.fate)
         return {name: ["+".join(fate for fate in Fate if fate in own)] for name, own in found.items()}
 
     # A search knows an edit without a label only by its step. An example run has the value.
@@ -274,14 +273,6 @@ def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
         for name, own in collect_fates(_replay(token, result.scenario)).items():
             fates[name] = list(dict.fromkeys((*fates.get(name, ()), *own)))
     return fates
-
-
-def _name_edit(write: WriteVerdict, run: Run) -> str:
-    source = run.name_source(write.id)
-    data = write.event.data
-    if write.value and data and source == f"step {run.monitor.commands[write.event.command].step}":
-        return shorten(show_unknown(f"{write.value} = {data.show()}"), 40, placeholder=" ...")
-    return source
 
 
 def _first_few(items: Iterable[str], limit: int = 3) -> str:
@@ -303,8 +294,11 @@ def summarize(result: check.Check | sweep.Sweep) -> JsonObject:
 
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
-    """Yield a run for each failure."""
-    for token in dict.fromkeys(each.replay for each in result.failing.values() if each.replay):
+    """Yield a run for each failure. If there is none, yield one for each fate of a write, with the losses first."""
+    fates = [each for writes in result.writes.values() for each in writes.fates.items()]
+    fates.sort(key=lambda each: all(Fate(part).survives for part in each[0].split("+")))
+    examples = [*result.failing.values()] or [*result.unlabeled.values(), *(example for _, example in fates)]
+    for token in dict.fromkeys(each.replay for each in examples if each.replay):
         yield _replay(token, result.scenario)
 
 
@@ -320,9 +314,8 @@ def _replay(token: str, scenario: Scenario) -> Run:
 
 def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str) -> str:
     """Build a one-line repr. An inconclusive result shows its first reason instead of the details."""
-    word = RESULT_WORDS[result.passed]
-    if result.passed and any(warning.code == UNCHECKED_LOSS for warning in result.all_warnings):
-        word = "UNCHECKED LOSS"
+    has_loss = result.passed and any(warning.code == UNCHECKED_LOSS for warning in result.all_warnings)
+    word = name_result(result.passed, has_unexpected_loss=bool(has_loss))
     if result.passed is None:
         details = (_first_few((shorten(each, 120, placeholder="...") for each in result.reasons), 1),)
     return f"<{subject}: {'; '.join(filter(None, (word, *details)))}>"

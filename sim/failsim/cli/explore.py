@@ -47,10 +47,11 @@ from failsim.report.console.lossmap import show_map
 from failsim.report.console.progress import progress_bar, search_progress
 from failsim.report.console.summary import show_summary
 from failsim.report.console.sweep_result import show_sweep
-from failsim.report.console.terminal import console
+from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.page import exploration
 from failsim.report.result_summary import add_summary, get_summary
 from failsim.results import replay_failures, to_document
+from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Fault, Scenario
 
 Result = TypeVar("Result", Check, LossMap)
@@ -438,6 +439,9 @@ def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, 
 
     if drawing is not None:
         out.print()
+    if document["passed"] and not (has_events(scenario) or expect.stated or is_one_of_several()):
+        print_paragraph(out, NOTHING_TESTED, style="bold")
+        return
     has_commands = not all(isinstance(step.act, Fault) for step in scenario.steps)
     show_check(
         document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose, has_commands=has_commands

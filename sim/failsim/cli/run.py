@@ -29,7 +29,7 @@ from failsim.report.last_line import mark_run
 from failsim.report.page import page as render_page
 from failsim.report.result_summary import summarize_run
 from failsim.results import Run
-from failsim.scenario.discovery import has_events
+from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 
@@ -38,7 +38,6 @@ NO_STEPS = """\
 To check a script: failsim runbook SCRIPT --cluster {0}
 To see which failures it survives: failsim survive {0}
 To create scenario tests: failsim init {0} --suite"""
-NOTHING_TESTED = "The cluster was loaded. The file has no steps, so nothing was tested."
 
 
 @options.command(

@@ -17,7 +17,7 @@ from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.shown_failures import state_failure, word_failure
+from failsim.judge.shown_failures import describe_failure
 from failsim.scenario.model import Fault, Scenario
 
 MAX_RUNS = 40
@@ -57,7 +57,7 @@ class Chance(Frozen):
     """A choice that decided an expectation, with a run in which it is made differently.
 
     `departure`: that choice, in words. `failures`: the expectations that fail in that run. `replay`: its token.
-    `worded`: the first failure, as its expectation was written. `setting`: the one that would settle it, if any.
+    `worded`: the first failure, as a sentence. `setting`: the one that would settle it, if any.
     """
 
     kind: ChanceKind
@@ -79,7 +79,7 @@ class Chance(Frozen):
 
 
 def describe_outcome(failures: Sequence[str]) -> str:
-    return state_failure(failures[0]) if failures else "every expectation is met"
+    return failures[0] if failures else "every expectation is met"
 
 
 def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:
@@ -108,7 +108,7 @@ def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:
                 # The new failures come first.
                 order = sorted(failed, key=lambda expectation: expectation in original_failures)
                 lines = tuple(failed[expectation] for expectation in order)
-                worded = tuple(word_failure(other.verdict(), line) for line in lines[:1])
+                worded = tuple(describe_failure(other.verdict(), line) for line in lines[:1])
                 departure = _describe_option(scenario, kind, name, option)
                 setting = (
                     HEALTH_CHECK if name.startswith(("health-default/", f"timeout-varies/{HEALTH_CHECK}/")) else ""

@@ -720,14 +720,15 @@ def _with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | 
 
     runs = [work.run({})]
     is_complete = runs[0].is_only_run and checked.complete
-    runs += () if is_complete else Samples(work).runs
-    if not (only_losses or is_complete) and any(write.label is None for run in runs for write in run.verdict().writes):
+    samples = () if is_complete else Samples(work).runs
+    if not (only_losses or is_complete) and any(run.verdict().unlabeled_fates for run in (*runs, *samples)):
         steps = add_default_labels(scenario.steps, PROCEDURE)
         labeled = replace(scenario, steps=steps, expect=Expect(in_steps=scenario.expect.in_steps))
         other = recheck(work, labeled, progress=BranchLimit(UNASKED, progress), only_expected=True)
         is_complete = other.complete
         tokens = (shown.replay for writes in other.writes.values() for shown in writes.fates.values())
         runs += map(work.run, read_examples(labeled, tokens))
+    runs += samples
 
     losses: dict[str, Shown] = {}
     fates: dict[str, dict[str, Shown]] = {}

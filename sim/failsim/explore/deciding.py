@@ -29,8 +29,9 @@ from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.outages.estimate import Estimate
-from failsim.judge.shown_failures import word_failure
+from failsim.judge.shown_failures import describe_failure
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import name_change
 from failsim.scenario.model import Scenario
 
 MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
@@ -180,7 +181,7 @@ def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scop
     if (end := after.monitor.end) and end.unfinished:
         return f"the run ends before {end.unfinished[0]} completes"
     lines = [failure.general if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
-    return describe_outcome([word_failure(after, line) for line in lines or after.failure_lines])
+    return describe_outcome([describe_failure(after, line) for line in lines or after.failure_lines])
 
 
 def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:
@@ -199,6 +200,6 @@ def _describe_ending(run: Verdict) -> dict[str, str]:
     ending["the cluster"] = "loses quorum" if any(loss.end is None for loss in found.quorum_losses) else "has quorum"
 
     fates: dict[str, set[str]] = {}
-    for write in run.monitor.courses:
-        fates.setdefault(run.name_source(write), set()).add(run.judged(write).fate)
-    return ending | {f"the write of '{name}'": f"is {' and '.join(sorted(each))}" for name, each in fates.items()}
+    for write in run.writes:
+        fates.setdefault(write.source or name_change(write.event), set()).add(write.fate)
+    return ending | {name: f"is {' and '.join(sorted(each))}" for name, each in fates.items()}

@@ -267,10 +267,13 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
     upgrades = (note for note in summary.shown if note.code == UPGRADE)
     is_idle = result.passed and not result.begin.expect.stated
     remark = "The scenario has no expectations; add 'expect:'." if is_idle else marked.note
+    if result.passed and summary.has_unexpected_loss:
+        remark = f"{summary.reason} {summary.next_step}".rstrip()
     outcome = replace(
         outcome,
         warnings=(
-            *(note.short_text for note in (*summary.warnings, *upgrades)),
+            *(line for line, note in summary.select_notes().items() if note.is_warning),
+            *(note.short_text for note in upgrades),
             *[f"{scenario.file}: {remark}"] * bool(remark),
         ),
         assumed=tuple(note.key for note in result.deciding if note.code != UPGRADE),

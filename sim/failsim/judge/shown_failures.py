@@ -69,26 +69,44 @@ def word_failure(verdict: Verdict, line: str) -> str:
 
 
 def state_failure(line: str, verdict: Verdict | None = None, trigger: str = "") -> str:
-    """Word a failure as a sentence for a screen, without its period.
+    """Word a failure for a screen, without the last period.
 
     `verdict`: a run that has it, in which a write can be named by its value. `trigger`: what began its outage.
     """
     failure = get_failure(line)
-    if verdict and (write := find_failing_write(verdict, failure)):
+    return _state_finding(replace(failure, condition=""), verdict, trigger) + state_timings(line)
+
+
+def describe_failure(verdict: Verdict, line: str) -> str:
+    """Word a failure of a run for a screen, as its expectation was written."""
+    return state_failure(word_failure(verdict, line), verdict)
+
+
+def state_timings(line: str) -> str:
+    """The sentence that follows a failure of a search, and says which runs have it. Empty if that is not known."""
+    failure = get_failure(line)
+    lead = "The limit is exceeded" if failure.kind.is_about_outages else "This happens"
+    return failure.when and f". {lead} {failure.when}"
+
+
+def _state_finding(failure: Failure, verdict: Verdict | None, trigger: str) -> str:
+    if verdict is not None and (write := find_failing_write(verdict, failure)):
         is_plain = Fate.KEPT in failure.expected or not failure.expected
-        remark = "" if is_plain else f"; it should be {' or '.join(failure.expected)}"
-        return state_write(verdict, write) + remark + failure.condition
+        return state_write(verdict, write) + ("" if is_plain else f"; it should be {' or '.join(failure.expected)}")
     if failure.finding is Found.REJECTION:
-        return f"{failure.detail} fails with {failure.found}{failure.condition}"
+        return f"{failure.detail} fails with {failure.found}"
     if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING, Wanted.NO_ANOMALY):
         is_named = failure.subject in (Subject.WRITES, Subject.ROLES, Subject.COMMANDS)
         return convert_long_times(str(replace(failure, subject=Subject.STEPS, name=failure.name if is_named else "")))
 
-    time = "" if failure.at is None else f" at {format_elapsed(failure.at)}"
-    waited = f", even after a wait of {format_duration(round(failure.within * 1e6), exact=True)}"
-    found, wanted = _contrast(failure)
-    after = f" after {trigger}" if trigger else ""
-    return f"{found}{time}{after}{waited if failure.within else ''}{wanted and f', but {wanted}'}{failure.condition}"
+    sentence, wanted = _contrast(failure)
+    if failure.at is not None:
+        sentence += f" at {format_elapsed(failure.at)}"
+    if trigger:
+        sentence += f" after {trigger}"
+    if failure.within:
+        wanted += f" within {format_duration(round(failure.within * 1e6), exact=True)}"
+    return f"{sentence}, but {wanted}" if wanted else sentence
 
 
 def _contrast(failure: Failure) -> tuple[str, str]:
@@ -106,7 +124,7 @@ def _contrast(failure: Failure) -> tuple[str, str]:
         count = format_count(int(failure.found), noun) if failure.found else f"too many {noun}s"
         return f"{thing} has {count}", f"its limit is {failure.limit:,}"
 
-    expected = " or ".join(failure.expected)
+    expected = " or ".join(each for each in failure.expected if each != Fate.SUPERSEDED) or Fate.SUPERSEDED
     if failure.step and not failure.target:
         return f"{failure.name} ends without an error", "it should fail"
     holders = {Subject.EVENTS: "the event log", Subject.ANOMALIES: "the list of anomalies"}
@@ -122,7 +140,8 @@ def _contrast(failure: Failure) -> tuple[str, str]:
         Found.OWNER: f"{thing} is on {' or '.join(each.found for each in (failure, *failure.other_owners))}",
         Found.OWNER_WHILE_DOWN: f"{thing} is down and owned by {failure.found}",
         Found.MEMBER: f"the resource {failure.detail} of {thing} is {failure.found}",
-    }.get(failure.finding, f"{thing} is {failure.found or failure.fate}")
+        Found.FATE: f"the change by {thing} is {failure.fate}",
+    }.get(failure.finding, f"{thing} is {failure.found}")
     end = " at the end" if failure.kind is Wanted.FINAL_STATE else ""
     return found + end, f"should be {'on ' if failure.kind is Wanted.OWNER else ''}{expected}"
 

@@ -509,17 +509,22 @@ class Verdict:
     @property
     def all_warnings(self) -> tuple[ScenarioNote, ...]:
         """Every warning that the scenario does not accept, each with a `code` and a `text`."""
-        fates = {
-            label: ["+".join(fate for fate in Fate if fate in dict(judged))] for label, judged in self.fates.items()
-        }
         return select_warnings(
             *self.scenario_notes,
             *self.application_warnings,
             *self._saved_estimate.warnings,
             *(self.step_warnings if self.case_warnings is None else self.case_warnings),
             *list_unreached(self.monitor, self.not_reached),
-            *list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses),
+            *self.loss_warnings,
         )
+
+    @property
+    def loss_warnings(self) -> tuple[ScenarioNote, ...]:
+        """A warning for each step whose changes do not survive, unless `expect:` covers it."""
+        fates = {
+            label: ["+".join(fate for fate in Fate if fate in dict(judged))] for label, judged in self.fates.items()
+        }
+        return tuple(list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses))
 
     @cached_property
     def step_warnings(self) -> tuple[ScenarioNote, ...]:

@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from failsim.judge.result import Result, combine_results
-from failsim.judge.wording import format_count, name_result
+from failsim.judge.wording import format_count, inflect, name_result
 
 # A known failure may need another timing, or be a warning, so a plain pass does not prove that it is gone.
 _OBSOLETE = "It passes, so remove its 'expected_failure' if it also passes with --check --strict."
@@ -73,10 +73,13 @@ def count_results(
 
 
 def count_marks(results: Collection[MarkedResult]) -> list[str]:
-    """Return the clauses that count the expected failures and the proofs, if there are any."""
+    """Return the clauses that count the expected failures, the unexpected losses and the proofs, if there are any."""
     expected = sum(result.is_expected_failure for result in results)
     proofs = count_proofs([result.timings for result in results])
-    return [format_count(expected, "expected failure"), *proofs] if expected else proofs
+    clauses = [format_count(expected, "expected failure")] if expected else []
+    if losing := sum(bool(result.passed and result.has_unexpected_loss) for result in results):
+        clauses.append(f"{losing:,} {inflect(losing, 'has', 'have')} a loss that nothing expects")
+    return clauses + proofs
 
 
 def count_proofs(timings: Sequence[str]) -> list[str]:

@@ -158,8 +158,6 @@ def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
     passed = [verdict for verdict in verdicts if get_run_result(verdict)]
     if losing := sum(map(_expects_a_loss, passed)):
         clauses.append(f"in {losing:,} of them a change is lost, as expected")
-    if losing := sum(map(has_unexpected_loss, passed)):
-        clauses.append(f"{losing:,} {inflect(losing, 'has', 'have')} a loss that nothing expects")
     if unchecked := sum(not verdict.begin.expect.stated for verdict in passed):
         clauses.append(f"{unchecked:,} {inflect(unchecked, 'has', 'have')} no 'expect:' to check")
     return join_clauses(*clauses)

@@ -46,6 +46,7 @@ from failsim.judge.outages.estimate_wording import (
     advise_measuring,
     describe_coverage,
     describe_ranges,
+    format_range,
 )
 from failsim.judge.shown_failures import (
     find_failing_write,
@@ -53,6 +54,7 @@ from failsim.judge.shown_failures import (
     merge_failures,
     name_misplaced_role,
     state_failure,
+    state_timings,
     state_write,
     word_failure,
 )
@@ -93,6 +95,7 @@ class Summary(Frozen):
 
     `unresolved`: why it is incomplete. `shown`: the assumptions and hints that can change it. `counted`: the others.
     `problems`: the `failures` in plain sentences, except those that the reason or the story of a write has.
+    `retold`: the statements of the warnings that only repeat such a story.
     `estimates`: how far its downtimes can be trusted. `background`: those that a terminal leaves to `--verbose`.
     """
 
@@ -109,6 +112,7 @@ class Summary(Frozen):
     background: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
     has_unexpected_loss: bool = False
+    retold: tuple[str, ...] = ()
 
     @property
     def word(self) -> str:
@@ -146,7 +150,7 @@ class Summary(Frozen):
     def select_notes(self, *, verbose: bool = False) -> dict[str, ScenarioNote]:
         """The lines for the assumptions and the warnings, each with its note."""
         warnings = self.warnings if verbose else _merge_rejections(self.warnings)
-        warnings = [note for note in warnings if verbose or note.parts.advice != EXPECT_SURVIVAL]  # the reason has it
+        warnings = [note for note in warnings if verbose or note.parts.statement not in self.retold]
         # A search can find dozens of rejected steps, so only the last has the advice.
         repeated = [note for note in warnings if note.parts.advice == REJECTED_STEP_ADVICE][:-1]
         shortened = (note.with_parts(advice="") if note in repeated else note for note in warnings)
@@ -161,9 +165,8 @@ class Summary(Frozen):
     def to_json(self) -> JsonObject:
         notes = {name: [note.to_json() for note in getattr(self, name)] for name in ("warnings", "shown", "counted")}
         fields = (to_builtins(self, enc_hook=encode_text) | notes).items()
-        return {
-            name: list(value) if isinstance(value, tuple) else value for name, value in fields if name != "background"
-        }
+        shown = ((name, value) for name, value in fields if name not in ("background", "retold"))
+        return {name: list(value) if isinstance(value, tuple) else value for name, value in shown}
 
 
 def _merge_rejections(warnings: Iterable[ScenarioNote]) -> list[ScenarioNote]:
@@ -198,10 +201,11 @@ def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
     return codes and f"If a warning is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
 
 
-def _advise_expecting(summary: Summary) -> Summary:
-    """Say how to make a loss fail, once for all losses."""
-    is_advised = summary.passed and any(note.parts.advice == EXPECT_SURVIVAL for note in summary.warnings)
-    return replace(summary, next_step=EXPECT_SURVIVAL) if is_advised else summary
+def _omit_retold(summary: Summary, losses: Iterable[ScenarioNote]) -> Summary:
+    """These warnings repeat the story of a write, so keep only their advice, and give that once."""
+    retold = tuple(note.parts.statement for note in losses if note.parts.advice == EXPECT_SURVIVAL)
+    is_advised = retold and summary.passed and summary.has_unexpected_loss
+    return replace(summary, retold=retold, next_step=EXPECT_SURVIVAL if is_advised else summary.next_step)
 
 
 def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
@@ -284,7 +288,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         problems=_state_problems((*others, *verdict.strict_failures), [verdict]),
         has_unexpected_loss=has_unexpected_loss(verdict),
     ).with_notes(notes, deciding)
-    summary = _advise_expecting(summary)
+    summary = _omit_retold(summary, verdict.loss_warnings)
     if expect.depends_on_delays or not verdict.writes:
         summary = _add_estimates(summary, verdict.estimate.ranges, "total", expect)
     return _label_regression_limits(_qualify_pass(summary, expect, deciding), verdict.regression_keys)
@@ -334,7 +338,7 @@ def summarize_search(
     summary = replace(summary, problems=_state_problems(failures, ()), has_unexpected_loss=has_loss)
     notes = [*_list_search_notes(document), *(() if strict else warnings)]
     notes += explain_new_warnings(sole_reasons)
-    summary = _advise_expecting(summary.with_notes(notes, deciding))
+    summary = _omit_retold(summary.with_notes(notes, deciding), warnings)
     if expect and (expect.depends_on_delays or not document.get("writes")):
         summary = _add_estimates(summary, read_ranges(document), "worst total", expect)
     return _qualify_pass(summary, expect, deciding)
@@ -360,18 +364,18 @@ def add_summary(
     failing: Iterable[Verdict] = (),
     warnings: Collection[ScenarioNote] = (),
 ) -> JsonObject:
-    """`failing`: runs that show the failures, or else the losses. The first gives the summary its reason and causes."""
+    """`failing`: runs that show the failures, or else the writes. The first gives the summary its reason and causes."""
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
     summary = summarize_search(document, scenario.expect, deciding, role_of, warnings)
-    runs = list(islice(failing, MAX_LISTED))
+    runs = list(islice(failing, MAX_LISTED if summary.failures else 1))
     if (picture := read_picture(document)) and (explained := list_explained(picture, summary.failures)):
         others = [line for line in summary.failures if line not in explained]
         summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
         summary = replace(summary, next_step=picture.fix or summary.next_step)
     elif runs and runs[0].failed:
         summary = _lead_with_failure(summary, runs)
-    elif runs and summary.passed and summary.has_unexpected_loss:
-        summary = replace(summary, reason=_describe_loss(document, runs[0]) or summary.reason)
+    elif summary.passed:
+        summary = _lead_with_outcome(summary, document, scenario.expect, runs)
     summary = _label_regression_limits(summary, scenario.regression_keys)
     summarized = _SummarizedDocument(document, summary=summary.to_json())
     summarized.summary = summary
@@ -383,7 +387,7 @@ def _lead_with_failure(summary: Summary, runs: Sequence[Verdict]) -> Summary:
     run = runs[0]
     headline = build_headline(run, run.failure_lines)
     same = [line for line in summary.failures if get_failure(line).key == get_failure(headline.failure).key][:1]
-    when = "".join(get_failure(line).condition for line in same)
+    when = "".join(map(state_timings, same))
     summary = _lead_with(summary, headline.what + when, [line for line in summary.failures if line not in same], runs)
     return replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
 
@@ -393,14 +397,27 @@ def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Seq
     return replace(summary, reason=f"{sentence}{more}.", problems=_state_problems(others, runs))
 
 
-def _describe_loss(document: Document, run: Verdict) -> str:
-    """Name a loss in this run that nothing expects, and say if other timings differ."""
-    expected = run.begin.expect.writes
-    lost = (write for write in run.writes if not (write.survives or write.label in expected))
-    if (write := min(lost, key=is_detail, default=None)) is None:
-        return ""
-    is_always = len(fates_by_label(document).get(run.name_source(write.id), ())) == 1
-    return f"{'' if is_always else 'in some timings, '}{state_write(run, write)}."
+def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, runs: Sequence[Verdict]) -> Summary:
+    """Begin a pass with what happened. A loss that nothing expects replaces its reason."""
+    for run in runs[:1]:
+        unexpected = [write for write in run.writes if not (write.survives or write.label in expect.writes)]
+        write = min(unexpected or run.writes, key=is_detail)
+        is_uniform = len(fates_by_label(document).get(run.name_source(write.id), ())) == 1
+        if unexpected and summary.has_unexpected_loss:
+            scope = "" if is_uniform else "in some timings, "
+            return replace(summary, reason=f"{scope}{state_write(run, write)}.")
+        if write.survives and is_uniform and len(run.writes) == 1:
+            return replace(summary, reason=f"{state_write(run, write)}; {summary.reason}")
+    if expect.stated:
+        return summary
+
+    for name, role in get_roles(document).items():
+        if role.get("comes_back", {}).get("always") is False:
+            reason = f"{name} can stay down: {role['comes_back']['reason']}."
+            return replace(summary, reason=reason, has_unexpected_loss=True)
+    for name, worst in sorted(read_ranges(document).items(), key=lambda each: -each[1].top)[:1]:
+        return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")
+    return summary
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:

@@ -13,6 +13,9 @@ def load_discovered(path: str | Path) -> list[Scenario]:
     return variants if any(has_events(each) or each.expect.stated for each in variants) else []
 
 
+NOTHING_TESTED = "The cluster was loaded. The file has no steps, so nothing was tested."
+
+
 def has_events(scenario: Scenario) -> bool:
     """False for a file that only describes a cluster."""
     return bool(scenario.steps or scenario.may or scenario.failure_rates or scenario.is_in_suite)

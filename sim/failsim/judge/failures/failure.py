@@ -98,6 +98,11 @@ class Failure(Frozen, omit_defaults=True):
         return ": ".join((*self.heading, word_key(self) or self.expectation or self.why))
 
     @property
+    def when(self) -> str:
+        """The `condition` without the comma or the parentheses that join it to a line."""
+        return self.condition[2:-1] if self.condition.startswith(" (") else self.condition.lstrip(", ")
+
+    @property
     def untimed(self) -> str:
         """The line without its time, under which a search or a sweep counts it."""
         return str(replace(self, at=None))

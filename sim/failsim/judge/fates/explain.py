@@ -35,7 +35,12 @@ from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.wording import format_clock, format_required_value, format_target
 from failsim.registry import as_typed, physical
 
-_STATES = {"Offline": "offline", "OnlinePending": "starting", "OfflinePending": "stopping"}
+_STATES = {
+    "Offline": "offline",
+    "Failed": "in the Failed state",
+    "OnlinePending": "starting",
+    "OfflinePending": "stopping",
+}
 
 _BRIEF_REASONS = {
     Fate.PENDING: "the run ends before it is saved",
@@ -377,7 +382,7 @@ def _describe_revert(undoing: Event) -> str:
     at, node = format_clock(undoing.at), undoing.node
     match undoing:
         case Restored(resource=name):
-            return f"At {at}, the cluster restored its checkpoint over the change, to start {name} on {node}."
+            return f"At {at}, as {name} was starting on {node}, the cluster restored its checkpoint over the change."
         case HiveReverted(to="flush"):
             return f"At {at}, {node} lost power before the change was written to disk."
         case HiveReverted():

@@ -165,7 +165,7 @@ def _is_by_operator(event: AnyEvent) -> bool:
 
 _IF_INTENDED = "If the step must fail, add 'fails: true' to it."
 _IF_TOLERATED = "If it may fail, set 'accept_warnings: [rejected]'."
-EXPECT_SURVIVAL = "To make a lost change fail, add 'changes: survive' under 'expect:'."
+EXPECT_SURVIVAL = "To make a lost change fail the test, add 'changes: survive' under 'expect:'."
 
 REJECTED_STEP_ADVICE = f"{_IF_INTENDED} {_IF_TOLERATED}"
 

@@ -20,6 +20,7 @@ from failsim.judge.shown_failures import is_detail
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, describe_choice, format_count, format_seconds, join_with_and
 from failsim.report.availability.document import get_roles
+from failsim.report.availability.explored import describe_explored
 from failsim.report.console import exploration_summary
 from failsim.report.console.exploration_summary import is_expected_loss
 from failsim.report.console.lossmap import show_picture
@@ -78,7 +79,9 @@ def show_check(
     out.print()
     # The last line of a pass has the coverage.
     with_coverage = verbose or not (summary.passed and expect.depends_on_delays)
-    exploration_summary.show_availability(document, examples.tokens, out, with_coverage=with_coverage)
+    is_only_about_writes = document["writes"] and not (expect.depends_on_delays or verbose)
+    if not is_only_about_writes or any(line.is_problem for line in describe_explored(document)):
+        exploration_summary.show_availability(document, examples.tokens, out, with_coverage=with_coverage)
     show_problems(summary, out)
     if document["counterexample"]:
         _show_counterexample(document, examples)

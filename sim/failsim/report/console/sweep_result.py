@@ -7,6 +7,7 @@ from rich.console import Console
 from rich.table import Column, Table
 
 from failsim.history.expect import Expect
+from failsim.history.fates import AnomalyKind
 from failsim.history.notes import FEW_OUTAGES
 from failsim.json_types import JsonObject
 from failsim.judge.wording import MAX_LISTED, format_count
@@ -47,10 +48,12 @@ def show_sweep(
             count = format_count(share["count"], "run")
             print_item(out, f"cause {cause}: {count}, first seed {share['first_seed']}")
         out.print()
+    has_loss = "unlabeled" in document or any(each["causes"] for each in document["writes"].values())
+    repeated = AnomalyKind.STALE_READ if has_loss and not verbose else None
     for section in ("unlabeled", "anomalies"):
-        if document.get(section):
+        if shares := {kind: share for kind, share in document.get(section, {}).items() if kind != repeated}:
             print_paragraph(out, section, style="bold")
-            for kind, share in document[section].items():
+            for kind, share in shares.items():
                 _share(kind, share, out, style="yellow")
             out.print()
     if not is_estimate:

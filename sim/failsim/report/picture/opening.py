@@ -64,8 +64,7 @@ def find_opening(verdict: Verdict, lines: Container[str] | None = None) -> Openi
     failed = (each for each in verdict.failed if lines is None or str(each) in lines)
     failing = [(opening, failure) for failure in failed if (opening := _open_failure(verdict, failure))]
     if failing:
-        # An entry in the event log is only a symptom, so any other failure says more.
-        first, failure = min(failing, key=lambda each: (each[1].subject is Subject.EVENTS, each[0].position))
+        first, failure = min(failing, key=_rank_failure)
         line = word_failure(verdict, str(failure))
         what = first.what if failure.subject is Subject.WRITES else f"{begin_sentence(state_failure(line))}."
         if failure.subject is Subject.EVENTS and first.roles:
@@ -81,6 +80,12 @@ def find_opening(verdict: Verdict, lines: Container[str] | None = None) -> Openi
         ending = f"{summarize_names(down)} {inflect(len(down), 'is', 'are')} down at the end."
         return replace(opening, why=f"{opening.why} {ending}".lstrip())
     return opening
+
+
+def _rank_failure(candidate: tuple[Opening, Failure]) -> tuple[bool, bool, int]:
+    """An entry in the event log is only a symptom, and a stranded change is not lost yet."""
+    opening, failure = candidate
+    return failure.subject is Subject.EVENTS, failure.fate is Fate.STRANDED, opening.position
 
 
 def is_edit(verdict: Verdict, write: events.Write) -> bool:
