@@ -35,7 +35,7 @@ from failsim.json_types import Frozen, JsonObject, encode_text
 from failsim.judge.failures.failure import fail_warnings
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.findings.upgrade_notes import explain_new_warnings
+from failsim.judge.findings.upgrade_notes import UPGRADE, explain_new_warnings
 from failsim.judge.findings.warnings import REJECTED_STEP_ADVICE, describe_losses
 from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
@@ -99,12 +99,14 @@ class Summary(Frozen):
         notes, decided = list(dict.fromkeys(notes)), {note.key for note in deciding}
         others = [note for note in notes if not (note.is_warning or note.client_wait or note.key in decided)]
         assumed = select_assumptions(*others, *deciding)
-        hints = (note for note in (*others, *deciding) if not note.is_assumption)
+        hints = [note for note in (*others, *deciding) if not note.is_assumption]
+        hidden = [note for note in hints if note.code == UPGRADE and not note.brief]
+        hints = [note for note in hints if note not in hidden]
         return replace(
             self,
             warnings=tuple(self._shorten(note) for note in select_warnings(*notes)),
             shown=(*group_client_waits(notes), *hints, *(note for note in assumed if note.brief)),
-            counted=tuple(note for note in assumed if not note.brief),
+            counted=(*(note for note in assumed if not note.brief), *hidden),
         )
 
     def _shorten(self, warning: ScenarioNote) -> ScenarioNote:
