@@ -54,7 +54,6 @@ class UsedSimulations:
 
 def _render(simulation: Simulation) -> str:
     """Return the timeline, the lost updates, the errors of applications and the outages."""
-    from failsim.explore.upgrade import suggest_upgrade  # noqa: PLC0415
     from failsim.report.availability.run import describe_availability  # noqa: PLC0415 - only for a failure
     from failsim.report.console import terminal  # noqa: PLC0415
 
@@ -70,6 +69,5 @@ def _render(simulation: Simulation) -> str:
         for line in describe_availability(result.availability) or ["No role had an outage."]:
             terminal.print_paragraph(out, line.lstrip(), indent=2 if line.startswith(" ") else 0, hang=2)
     problems = result.monitor.end.problems if result.monitor.end else ()
-    upgrade = suggest_upgrade(simulation._session.scenario)
-    warnings = (each.text for each in (*result.application_warnings, upgrade) if each)
+    warnings = (each.text for each in result.application_warnings)
     return "\n".join([terminal.format_subtitle(result), *timeline, "", *problems, *warnings, captured.get()])
