@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.api import as_scenario
 from failsim.explore.check import check
-from failsim.explore.upgrade import explain_upgrade, suggest_upgrade
+from failsim.explore.upgrade import explain_upgrade
 from failsim.history.events import EventLog
 from failsim.report.console.story import reword_events
 
@@ -68,4 +68,4 @@ def test_a_file_with_new_keys_has_no_earlier_result(fault, networks, is_old):
     networks = {f"Net{nodes}": {"role": "mixed", "nodes": list(nodes)} for nodes in networks}
     sites = {"East": ["A"], "West": ["B"]}
     stored = as_scenario(scenario(fault, release=2016, networks=networks, sites=sites, site_aware=False))
-    assert bool(explain_upgrade(stored, lambda _: True)) == bool(suggest_upgrade(stored)) == is_old
+    assert bool(explain_upgrade(stored, lambda _: True)) == is_old

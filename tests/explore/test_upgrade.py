@@ -80,7 +80,7 @@ def list_lines(notes):
 def test_the_printed_edit_keeps_the_earlier_result(name):
     *parts, edit, edited = CORRECTED[name]
     result = failsim.run(make(*parts))
-    (line,) = list_lines(summarize_run(result).shown)
+    (line,) = list_lines(summarize_run(result).counted)
     assert result.passed is False
     assert edit in line
     assert line.startswith("Changed in 0.9.0:" if "machines" in name else "Changed in 0.8.0:")
@@ -114,7 +114,7 @@ def test_the_earlier_name_of_the_choice_still_works():
 def test_a_new_warning_names_the_key_that_accepts_it():
     disabled = {"N2": {r"HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc": {"Start": 4}}}
     scenario = make(SERVICE, {"wait": "1s"}, {"online": True}) | {"registry": disabled}
-    (line,) = list_lines(summarize_run(failsim.run(scenario).as_strict()).shown)
+    (line,) = list_lines(summarize_run(failsim.run(scenario).as_strict()).counted)
     assert "'accept_warnings: [cluster-service-disabled]'" in line
     assert failsim.run(scenario | {"accept_warnings": ["cluster-service-disabled"]}).as_strict().passed is True
 

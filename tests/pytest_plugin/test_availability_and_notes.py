@@ -101,35 +101,25 @@ def test_a_golden_verdict_from_before_a_correction_names_the_edit(project: Proje
 
 
 HYPER_V = "cluster: {release: 2012 R2, nodes: [A, B, C], groups: {R: {resources: {VM: {type: Virtual Machine}}}}%s}\n"
-SIMULATION = """\
-import failsim
-
-def test_failover():
-    simulation = failsim.Simulation("cluster.yaml")
-    simulation.fault("crash", node="A")
-    simulation.advance("9s")
-    assert simulation.role("R").owner == "B"
-"""
 
 
-def test_golden_verdicts_and_simulations_name_the_edit_of_0_9(project: Project) -> None:
+def test_golden_verdicts_name_the_edit_of_0_9(project: Project) -> None:
     project.write("a.yaml", "cluster: cluster.yaml\nsteps: [{fault: crash, node: A}]\nexpect: {quorum: kept}\n")
-    project.write("test_a.py", SIMULATION)
     project.write("cluster.yaml", HYPER_V % ", timing: {heartbeats_missed: 5}")
-    project.run("a.yaml", "test_a.py", "--failsim-update").assert_outcomes(passed=2)
+    project.run("a.yaml", "--failsim-update").assert_outcomes(passed=1)
 
     project.write("cluster.yaml", HYPER_V % "")
-    result = project.run("a.yaml", "test_a.py")
-    result.assert_outcomes(failed=2)
+    result = project.run("a.yaml")
+    result.assert_outcomes(failed=1)
     line = "Changed in 0.9.0: *'heartbeats_missed: 5' under 'timing:'."
-    result.stdout.fnmatch_lines([f"a.yaml: {line}", line])
+    result.stdout.fnmatch_lines([f"a.yaml: {line}"])
 
 
 def test_a_golden_verdict_in_any_folder_marks_regression_limits(project: Project) -> None:
     test = "steps: [{fault: crash, node: A}]\nexpect: {roles: {R: {max_downtime: 15s}}}\n"
     project.write("a.yaml", HYPER_V % "" + test)
     options = "a.yaml", "-o", "failsim_verdicts=saved"
-    result = project.run(*options, "--failsim-strict")
+    result = project.run(*options, "--failsim-strict", "-v")
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["*Changed in 0.9.0: *'limits: regression'*"])
     project.run(*options, "--failsim-update").assert_outcomes(passed=1)

@@ -98,7 +98,7 @@ def find_deciding(
             notes[setting.key] = make_assumption(setting.key, text)
 
     if note := _explain_new_failure(scenario, stated, repeat, scope):
-        notes[note.key] = note
+        notes[note.code] = note
     return tuple(notes.values())
 
 

@@ -78,13 +78,7 @@ def explain_upgrade(scenario: Scenario, passes: Callable[[Scenario], bool], scop
         return None
     note = _describe(needed, scope)
     text = f"{note.text} For --strict, also measure the starts and stops, or add 'limits: regression'."
-    return note.with_parts(statement=text, short=text) if needs_mark else note
-
-
-def suggest_upgrade(scenario: Scenario) -> ScenarioNote | None:
-    """Return the note for a failing Python test, which cannot be repeated, if the last release can affect it."""
-    corrections = [] if _needs_0_9(scenario) else list(_list_corrections_of_0_9(scenario))
-    return _describe(corrections, " if this test passed before") if corrections else None
+    return note.with_parts(statement=text) if needs_mark else note
 
 
 def _needs_0_9(scenario: Scenario) -> bool:

@@ -166,7 +166,7 @@ def _list_details(scenario: Scenario, result: ReportedRun, settings: RunSettings
     summary = summarize_run(result)
     if result.expected_failure and result.failures and not settings.is_alone:
         return list(summary.failures[:1])
-    notes = dict.fromkeys((*result.deciding, *(note for note in summary.shown if note.code == UPGRADE)))
+    notes = (note for note in result.deciding if note.code != UPGRADE)
     details = [*(() if result.passed else explain_result(result)), *(note.short_text for note in notes)]
     if result.passed and settings.check and not scenario.check_timings:
         details.append(result.describe_timings())

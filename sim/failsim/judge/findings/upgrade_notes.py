@@ -41,11 +41,13 @@ def explain_new_findings(findings: Collection[tuple[Location, str]]) -> Iterator
             rules = ", ".join(sorted(rule for at, rule in findings if at == location))
             lines.setdefault(f"'failsim: ignore[{rules}] REASON'", []).append(str(location))
         edits = [f"add the comment {comment} above {', '.join(at)}" for comment, at in lines.items()]
-        yield make_upgrade_note("", ["this is a warning"], edits)
+        text = f"If a warning is intended, {', and '.join(edits)}."
+        yield make_note(UPGRADE, "", NoteParts(Label.NONE, text, short=text))
 
 
 def make_upgrade_note(
     key: str, changes: list[str], edits: list[str], scope: str = "", release: str = "0.8.0"
 ) -> ScenarioNote:
+    """The note has no short line, so it needs `--verbose`: most files are newer than the change."""
     text = f"Changed in {release}: {'; '.join(changes)}. To keep the earlier result{scope}, {', and '.join(edits)}."
-    return make_note(UPGRADE, key, NoteParts(Label.NONE, text, short=text))
+    return make_note(UPGRADE, key, NoteParts(Label.NONE, text))
