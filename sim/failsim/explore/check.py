@@ -28,6 +28,7 @@ from failsim.commands.requests import OnGroup, OnNode, OnResource
 from failsim.driver.core.budget import has_budget, restore_reserve
 from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.core.moves import Move, record_moves
+from failsim.driver.core.witness_holder import list_holder_choices
 from failsim.driver.run import RunError, make_choice_source
 from failsim.explore.branch_limit import BranchLimit, hold_count, within_budget
 from failsim.explore.checker import strategy
@@ -271,9 +272,11 @@ class Check(SearchResult, kw_only=True):
 
         worst = self.danger.worst.values() if self.danger else ()
         examples: list[Timing] = [*read_examples(scenario, (each.run.replay for each in worst)), *self.hints.worst, {}]
+        bounds = self.availability.downtime_bounds if self.availability else {}
         if has_limits:  # the search has no worst case for a `within`
             examples += (make_choice_source(replace(scenario, has_longest_times=True), seed) for seed in (None, 0, 1))
-        bounds = self.availability.downtime_bounds if self.availability else {}
+        if not bounds:  # it finds the longest downtime only below a limit that holds
+            examples += list_holder_choices(scenario)
         longest = self.availability.outage_bounds if self.availability else {}
         search = None if self.failing or self.unfinished or self.sampled else self._find_worst_timings
         if search and has_limits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`

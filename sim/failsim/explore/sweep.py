@@ -25,7 +25,7 @@ from msgspec.structs import replace
 
 from failsim import __version__
 from failsim.checkpoint.policy import Policy
-from failsim.driver.core.witness_holder import is_holder_drawn
+from failsim.driver.core.witness_holder import is_holder_drawn, list_holder_choices, list_holders
 from failsim.driver.run import make_choice_source
 from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.check import recheck
@@ -72,6 +72,7 @@ from failsim.history.facts import facts_digest
 from failsim.history.notes import (
     FEW_OUTAGES,
     ScenarioNote,
+    make_assumption,
     make_warning,
     merge_notes,
     notes_to_json,
@@ -239,7 +240,14 @@ class Sweep(SearchResult, kw_only=True):
     @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
         """The notes about the scenario, and the assumptions that any run uses."""
-        return merge_notes(*self.scenario.search_notes, *self.assumed_settings, *list_window_notes(self.loss_windows))
+        windows = list_window_notes(self.loss_windows)
+        return merge_notes(*self.scenario.search_notes, *self.assumed_settings, *windows, *self._note_fixed_holder())
+
+    def _note_fixed_holder(self) -> Iterator[ScenarioNote]:
+        if list_holder_choices(self.scenario) and not is_holder_drawn(self.scenario):
+            first = list_holders(self.scenario)[0]
+            text = f"{first} holds the witness at the start of every run. With another node, a failover can take longer"
+            yield make_assumption("witness_owner", f"{text}; 'failsim check' tries each.", is_shown=not self.writes)
 
     @property
     def job(self) -> Job:

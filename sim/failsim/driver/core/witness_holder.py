@@ -73,6 +73,12 @@ def list_holders(scenario: Scenario) -> tuple[str, ...]:
     return placed or plan.nodes
 
 
+def list_holder_choices(scenario: Scenario) -> list[dict[str, int]]:
+    """Return a choice for each holder other than the default, unless the scenario pins one."""
+    name = "witness-holder/1"
+    return [] if name in scenario.choices else [{name: index} for index in range(1, len(list_holders(scenario)))]
+
+
 def choose_holder(scenario: Scenario, choices: Choices) -> str:
     """Return the node that holds the witness at the start of this run."""
     holders = list_holders(scenario)
