@@ -243,4 +243,6 @@ def test_a_role_that_never_returns_has_its_limit_and_no_length(expected):
     steps = "steps: [{at: 1s, fault: crash, node: [N1, N2]}]"
     Path("lost.yaml").write_text(f"{CLUSTER}{steps}\nexpect: {{roles: {{Shop: {{{expected}}}}}}}", "utf-8")
     lines = call("report lost.yaml scenarios --jobs 1 --format markdown").stdout.splitlines()
-    assert ["Shop", "the test lost runs", "30 s", "stays down"] in [re.split(" {2,}", line.strip()) for line in lines]
+    assert ["Shop", "N1 and N2 crashed (lost.yaml)", "30 s", "stays down"] in [
+        re.split(" {2,}", line.strip()) for line in lines
+    ]

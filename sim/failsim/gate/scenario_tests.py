@@ -1,6 +1,6 @@
 """Judges a scenario as a test, for `failsim report` and pytest: one run, and optionally a check of every timing."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cached_property
 from typing import NamedTuple, Self
 
@@ -30,6 +30,8 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.judge.loss_windows.loss_window import list_window_notes
+from failsim.judge.outages import Outage
+from failsim.judge.outages.parts import describe_parts
 from failsim.judge.result import decide
 from failsim.judge.wording import summarize_names
 from failsim.limits.time_limit import Limits
@@ -266,13 +268,12 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         return replace(outcome, warnings=(marked.note,) * settings.is_alone)
 
     summary = summarize_run(result)
-    upgrades = (note for note in summary.shown if note.code == UPGRADE)
     is_idle = result.passed and not result.begin.expect.stated
     remark = "The scenario has no expectations; add 'expect:'." if is_idle else marked.note
     outcome = replace(
         outcome,
         warnings=(
-            *(note.short_text for note in (*summary.warnings, *upgrades)),
+            *(note.short_text for note in summary.warnings),
             *[f"{scenario.file}: {remark}"] * bool(remark),
         ),
         assumed=tuple(note.key for note in result.deciding if note.code != UPGRADE),
@@ -301,11 +302,17 @@ def _list_costs(scenario: Scenario, result: ReportedRun) -> Iterator[Cost]:
             continue
         any_limit = expected.max_downtime if limit is None else limit
         if (expected.online or any_limit is not None) and not role.serves_clients:
-            yield Cost(name, None, any_limit)
+            yield Cost(name, None, any_limit, trigger=_name_triggers(role.outages[-1:]))
         elif limit is not None and role.longest_outage > limit:
-            yield Cost(name, role.longest_outage, limit)
+            longest = max(role.outages, key=lambda outage: outage.length)
+            yield Cost(name, role.longest_outage, limit, trigger=_name_triggers([longest]))
         elif expected.max_downtime is not None and role.downtime > expected.max_downtime:
-            yield Cost(name, role.downtime, expected.max_downtime, is_total=len(role.outages) > 1)
+            yield Cost(name, role.downtime, expected.max_downtime, len(role.outages) > 1, _name_triggers(role.outages))
+
+
+def _name_triggers(outages: Iterable[Outage]) -> str:
+    triggers = (describe_parts(outage.parts[:1], with_times=False) for outage in outages)
+    return summarize_names(list(dict.fromkeys(triggers)))
 
 
 def explain_result(result: ReportedRun) -> list[str]:

@@ -49,12 +49,16 @@ _EVENTS = {
 
 
 class Cost(Frozen):
-    """A role's longest outage, or else its total, above its limit. Without a `length`, the role stays down."""
+    """A role's longest outage, or else its total, above its limit. Without a `length`, the role stays down.
+
+    `trigger`: the faults or commands that began those outages, such as `APP1 crashed`.
+    """
 
     role: str
     length: int | None
     limit: int | None
     is_total: bool = False
+    trigger: str = ""
 
     @property
     def severity(self) -> float:
@@ -94,8 +98,12 @@ class Outcome(Frozen):
 
     @property
     def event(self) -> str:
+        """What happens in a generated test. Empty for any other."""
         stem = PureWindowsPath(split_variant(self.file)[0]).stem
-        return (self.suite_cluster and _EVENTS.get(stem)) or f"the test {stem} runs"
+        return self.suite_cluster and _EVENTS.get(stem, "")
+
+    def describe_event(self, cost: Cost) -> str:
+        return self.event or f"{cost.trigger or 'it is not started'} ({PureWindowsPath(self.file).name})"
 
 
 class Changes(NamedTuple):
@@ -138,7 +146,9 @@ def build_block(
     verdict = join_clauses(*clauses)
     if failed and failed[0].costs:
         cost = max(failed[0].costs, key=lambda each: each.severity)
-        verdict += f" If {failed[0].event}, {cost.role} {'is down for ' * bool(cost.length)}{cost.describe()}."
+        condition = "If" if failed[0].event or not cost.trigger else "After"
+        effect = f"is down for {cost.describe()}" if cost.length else cost.describe()
+        verdict += f" {condition} {failed[0].describe_event(cost)}, {cost.role} {effect}."
     elif failed:
         verdict += f" First failure: {convert_long_times(failed[0].problem)}."
 
@@ -177,7 +187,7 @@ def _describe_changes(changes: Changes, failed: int) -> Iterator[Section]:
 def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iterator[Section]:
     """Each role's worst effect gets a row. If the changes explain all failures, one cause is enough."""
     costs = sorted(((cost, test) for test in failed for cost in test.costs), key=lambda each: -each[0].severity)
-    rows = set({(cost.role, test.event): (cost, test) for cost, test in reversed(costs)}.values())
+    rows = set({(cost.role, test.describe_event(cost)): (cost, test) for cost, test in reversed(costs)}.values())
     worst = set({cost.role: (cost, test) for cost, test in reversed(costs)}.values())
     shown = [each for each in costs if each in worst][:_MAX_ROLES]
     further = (each for each in costs if each in rows and each not in shown)
@@ -187,7 +197,7 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
     cells = [
         (
             cost.role,
-            test.event,
+            test.describe_event(cost),
             "none" if cost.limit is None else format_duration(cost.limit, exact=True),
             cost.describe(),
         )
@@ -201,7 +211,8 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
     yield _list("Other failures:", (f"{test.problem}." for test in others), 2)
     causes = Counter(test.cause.removeprefix("Cause: ") for test in failed if test.cause)
     if is_explained:
-        yield _list(f"Why, if {failed[0].event}:", list(causes)[: bool(failed[0].cause)])
+        where = f"if {failed[0].event}" if failed[0].event else f"in {failed[0].file}"
+        yield _list(f"Why, {where}:", list(causes)[: bool(failed[0].cause)])
     else:
         yield _list("Causes:", (f"In {format_count(count, 'test')}: {cause}" for cause, count in causes.most_common()))
 
