@@ -121,7 +121,7 @@ def test_a_mark_without_effect_is_a_warning(resources, why):
 def test_an_auxiliary_resource_that_runs_alone_is_needed():
     scenario = typed("E: {state: Offline}, X: {auxiliary: true}", "steps: [{at: 5s, fault: fail, resource: X}]")
     (outage,) = failsim.run(scenario).availability.roles["R"].outages
-    assert outage.reason.startswith("X failed")
+    assert outage.reason.startswith("the process of X ended")
 
 
 def test_a_history_file_is_judged_as_it_was_recorded():

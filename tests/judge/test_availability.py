@@ -101,8 +101,13 @@ FAIL_TWICE = f"{FAIL}, {{at: 40s, fault: fail, resource: Ledger}}"
 @pytest.mark.parametrize(
     ("steps", "settings", "cause", "reason"),
     [
-        (CRASH, {}, "node-down", "A crashed at 20 s, then failed over to B"),
-        (CRASH_TWO, {"cluster": SHARE}, "quorum-lost", "A and B crashed at 20 s, then lost quorum: 1 of 3 votes"),
+        (CRASH, {}, "node-down", "A crashed at 20 s, then the role failed over to B"),
+        (
+            CRASH_TWO,
+            {"cluster": SHARE},
+            "quorum-lost",
+            "A and B crashed at 20 s, then the cluster lost quorum: 1 of 3 votes",
+        ),
         (
             f"{CRASH_TWO}, {{fault: crash, node: C}}",
             {"cluster": SHARE, "nodes": "A, B, C, D"},
@@ -119,7 +124,7 @@ FAIL_TWICE = f"{FAIL}, {{at: 40s, fault: fail, resource: Ledger}}"
             "{at: 20s, fault: crash, node: E}, {at: 60s, fault: crash, node: [C, D]}",
             {"nodes": "A, B, C, D, E"},
             "quorum-lost",
-            "C and D crashed at 60 s, then lost quorum: 1 of 3 votes (dynamic quorum had removed the vote of A)",
+            "at 60 s, then the cluster lost quorum: 1 of 3 votes (dynamic quorum had removed the vote of A)",
         ),
         (
             CRASH_TWO,
@@ -137,13 +142,13 @@ FAIL_TWICE = f"{FAIL}, {{at: 40s, fault: fail, resource: Ledger}}"
             "{at: 20s, fault: quorum-offline}",
             {"cluster": "profile: nt4"},
             "quorum-lost",
-            "the quorum disk went offline at 20 s, then lost quorum: no node has the quorum disk",
+            "the quorum disk went offline at 20 s, then the cluster lost quorum: no node has the quorum disk",
         ),
         (
             FAIL_TWICE,
             {},
             "restart-limit",
-            "Ledger has now failed 2 times, restart limit reached (RestartThreshold 1), then failed over to B",
+            "Ledger has now failed 2 times, restart limit reached (RestartThreshold 1), then the role failed over to B",
         ),
         (
             FAIL_TWICE,
@@ -210,7 +215,8 @@ def test_the_initial_votes_are_those_of_the_cluster_model(release, model):
 def test_every_report_explains_the_outage():
     found, out = run(CRASH_TWO, "{quorum: kept}"), StringIO()
     show_scenario(found, console(out, width=200))
-    line = "Billing was down from 20 s to the end of the run: A and B crashed at 20 s, then lost quorum: 1 of 3 votes."
+    reason = "A and B crashed at 20 s, then the cluster lost quorum: 1 of 3 votes"
+    line = f"Billing was down from 20 s to the end of the run: {reason}."
     for text in (out.getvalue(), page(found), found._repr_html_()):
         assert line in text
     assert f"{line.partition(': ')[2]} Billing is down at the end." in explain_failures(found, found.failures)
@@ -223,7 +229,10 @@ def test_every_report_explains_the_outage():
 def test_many_outages_are_summarized():
     found = run("{at: 20s, do: Move-ClusterGroup Billing, repeat: 8, every: 10s}")
     first, *listed = describe_availability(found.availability)
-    assert (first, len(listed)) == ("Billing was down for 16 s in total (8 outages, 0 failovers); the 5 longest:", 5)
+    assert (first, len(listed)) == (
+        "Billing was down for 16 s in total (8 outages, 0 failovers); the 5 longest, each rounded up:",
+        5,
+    )
 
 
 @pytest.mark.slow

@@ -101,7 +101,11 @@ def test_a_pause_that_prevents_a_restart_is_named():
     steps = fail(2), do(30, "Suspend-ClusterNode A"), do(900, "Resume-ClusterNode A")
     slow = {"RestartDelay": 20_000}
     assert last_reason(run(*steps, defaults=slow, groups=ONLY_ON_A)).endswith("stayed Failed (its node is paused)")
-    assert run(*steps, defaults=slow).outages["Web"][0].reason.endswith("its node is paused, then failed over to B")
+    assert (
+        run(*steps, defaults=slow)
+        .outages["Web"][0]
+        .reason.endswith("its node is paused, then the role failed over to B")
+    )
 
 
 def test_no_auto_start_is_named_after_a_stop_that_could_not_move_the_role():
@@ -166,13 +170,15 @@ def test_a_snapshot_exists_for_every_event_in_any_order(monkeypatch):
 def test_faults_before_the_outage_are_named_first():
     steps = crash(10, "C"), {"at": "40s", "fault": "hang", "resource": "Svc"}, crash(41, "B")
     reason = last_reason(run(*steps, quorum={"model": "NodeMajority", "dynamic": False}))
-    assert reason.startswith("C crashed at 10 s, then Svc hung at 40 s, then B crashed at 41 s, then lost quorum")
+    assert reason.startswith(
+        "C crashed at 10 s, then Svc hung at 40 s, then B crashed at 41 s, then the cluster lost quorum"
+    )
 
 
 def test_a_stopped_role_does_not_wait_for_an_owner_after_a_loss_of_quorum():
     restart = {"at": "200s", "do": "Start-Cluster", "on": "A"}
     reason = last_reason(run(do(10, "Stop-ClusterGroup Web"), do(100, "Stop-Cluster -Force"), restart))
-    assert reason.startswith("taken offline by step 1, then ")
+    assert reason.startswith("the role was taken offline by step 1, then ")
     assert reason.endswith("lost quorum: no node is running")
 
 
@@ -198,10 +204,10 @@ def test_a_default_follows_what_a_step_has_changed(kind, steps, limit, setting):
 def test_the_downtime_of_a_role_that_a_step_creates_has_the_usual_phases():
     def list_phases(*steps, **cluster):
         causes = run(*steps, fail(1), expect={"roles": {"New": {"max_downtime": "1s"}}}, **cluster).diagnosis.causes
-        return [cause.split(":")[0] for cause in causes if "detecting" not in cause]
+        return [cause.split(",")[0] for cause in causes if cause.startswith("Starting")]
 
     groups = {"Web": {"resources": {"Other": {}}}}
     add = "Add-ClusterResource -Name Svc -ResourceType 'Generic Service' -Group New"
     created = list_phases(do(1, "Add-ClusterGroup New"), do(2, add), do(3, "Start-ClusterGroup New"), groups=groups)
     assert created == list_phases(groups={"New": {"resources": {"Svc": {}}}})
-    assert created[0] == "1 s of the downtime of New is starting"
+    assert created[0] == "Starting New takes 1 s"

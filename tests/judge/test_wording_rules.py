@@ -141,8 +141,8 @@ def test_a_brief_failure_omits_the_detail_of_an_anomaly():
 @table(
     "nodes, faults, effect",
     {
-        "failover": ("A", ("A crashed",), "failed over to B"),
-        "quorum lost": ("BA", ("A crashed", "B crashed"), "lost quorum"),
+        "failover": ("A", ("A crashed",), "the role failed over to B"),
+        "quorum lost": ("BA", ("A crashed", "B crashed"), "the cluster lost quorum"),
     },
 )
 def test_faults_are_separated_from_their_effect(nodes, faults, effect):

@@ -20,8 +20,8 @@ def test_the_slowest_action_excludes_the_wait_for_other_resources():
     web = "Web: {depends_on: [Disk], timing: {resource_online: 10s, resource_offline: 20s}}"
     cluster = f"nodes: [A, B], groups: {{App: {{resources: {{{disk}, {web}}}}}}}"
     text = causes(cluster, "{do: Move-ClusterGroup App}", QUICK)
-    assert "the slowest start is that of Disk, 50 s" in text
-    assert "the slowest stop is that of Web, 20 s" in text
+    assert "Starting App takes 1 min, of which Disk needs 50 s (resource_online)" in text
+    assert "Stopping App takes 25 s, of which Web needs 20 s (resource_offline)" in text
 
 
 @pytest.mark.parametrize("step", [CRASH, "{fault: fail, resource: Disk}"])
@@ -29,7 +29,7 @@ def test_the_settings_of_a_resource_with_the_name_of_its_role_are_not_those_of_t
     own = "App: {properties: {RestartPeriod: 1234, IsAlivePollInterval: 1234}}"
     cluster = f"nodes: [A, B], groups: {{App: {{resources: {{Disk: {{}}, {own}}}}}}}"
     text = causes(cluster, step, "roles: {App: {max_downtime: 1s}}")
-    assert "of the downtime of App" in text
+    assert "Starting App takes 1 s" in text
     assert "1234" not in text
 
 
@@ -167,7 +167,7 @@ def test_the_slowest_start_can_be_that_of_a_volume():
     cluster = f"nodes: [A, B], groups: {{{volume}, App: {{type: Virtual Machine, storage: CSV}}}}"
     commands = "Stop-ClusterGroup App, Stop-ClusterGroup CSV, Start-ClusterGroup CSV -Wait 0, Start-ClusterGroup App"
     steps = f"{{do: [{commands}]}}"
-    assert "the slowest start is that of CSV, 50 s" in causes(cluster, steps, QUICK)
+    assert "of which CSV needs 50 s" in causes(cluster, steps, QUICK)
 
 
 def test_a_cause_states_the_quorum_settings_that_steps_have_made():
@@ -260,7 +260,7 @@ def test_a_chain_of_dependencies_is_named_only_if_it_takes_the_time():
     disk, other = "Disk: {timing: {resource_online: 40s}}", "Other: {timing: {resource_online: 50s}}"
     web = "Web: {depends_on: [Disk], timing: {resource_online: 45s}}"
     cluster = f"nodes: [A, B], groups: {{App: {{resources: {{{disk}, {web}, {other}}}}}}}"
-    assert "one after another: Disk 40 s, then Web 45 s" in causes(cluster.replace("50s", "5s"), CRASH, QUICK)
+    assert "of which Disk needs 40 s, then Web needs 45 s" in causes(cluster.replace("50s", "5s"), CRASH, QUICK)
     # With another slow start in parallel, repairing the slowest saves little.
     assert "resource_online" not in causes(cluster, CRASH, QUICK)
     assert "resource_online" not in causes(cluster.replace("[Disk]", "[]"), CRASH, QUICK)
@@ -269,7 +269,7 @@ def test_a_chain_of_dependencies_is_named_only_if_it_takes_the_time():
 def test_failed_starts_are_named_first():
     cluster = APP % "timing: {resource_online: 20s}, properties: {RestartThreshold: 10}"
     text = causes(cluster, "{fault: unavailable, resource: Web, node: A}", "roles: {App: {max_downtime: 90s}}")
-    assert "is starting: RestartThreshold of Web is 10 (default: 1); Web failed to start 10 times" in text
+    assert "takes 3 min 40 s: RestartThreshold of Web is 10 (default: 1); Web failed to start 10 times" in text
 
 
 def test_the_first_of_two_splits_is_named():
@@ -298,14 +298,12 @@ def test_the_loss_of_a_redundant_network_is_not_blamed_for_a_crash():
 
 def test_a_slow_stop_explains_a_restart_by_commands():
     steps = "{do: [Stop-ClusterGroup App, Start-ClusterGroup App]}"
-    assert "the slowest stop is that of Web, 1 min 30 s" in causes(
-        APP % "timing: {resource_offline: 90s}", steps, QUICK
-    )
+    assert "of which Web needs 1 min 30 s" in causes(APP % "timing: {resource_offline: 90s}", steps, QUICK)
 
 
 def test_a_stall_that_nothing_detected_is_not_called_detection():
     text = causes(PLAIN, "{fault: freeze, node: A, for: 15s}", "roles: {App: {max_downtime: 1s}}")
-    assert "15 s of the downtime of App is an interruption that ended before the cluster reacted: A " in text
+    assert "An interruption that ends before the cluster reacts takes 15 s: A " in text
 
 
 def test_a_stop_is_the_cause_unless_a_later_start_failed():

@@ -25,10 +25,10 @@ def make_range(low, high, *unmeasured):
     ("low", "high", "text"),
     [
         (14, 22.1, "14 s to 23 s"),
-        (27.7, 56, "28 s to 1 min"),
-        (28, 118.5, "28 s to 2 min"),
-        (271, 274, "4 min 31 s to 4 min 35 s"),
-        (8, 181, "8 s to 3 min 30 s"),
+        (27.7, 56, "28 s to 56 s"),
+        (28, 118.5, "28 s to 1 min 59 s"),
+        (271, 274, "4 min 31 s to 4 min 34 s"),
+        (8, 181, "8 s to 3 min 1 s"),
         (8, None, "8 s to indefinite"),
     ],
 )
@@ -42,7 +42,7 @@ def test_many_roles_share_a_few_lines():
     assert len(describe_ranges({f"VM{n}": make_range(10, 20, TILL) for n in range(40)})) == 1
     first, _, others = describe_ranges({f"VM{n}": make_range(n + 1, n + 21, TILL) for n in range(40)})
     assert first == "Estimated total downtime of VM39 is 40 s to 1 min, depending on starts that you have not measured."
-    assert others.endswith("more is within 1 s to 1 min.")
+    assert others.endswith("more is within 1 s to 58 s.")
 
 
 def test_the_advice_names_the_widest_range():
@@ -93,11 +93,11 @@ def test_a_length_has_minutes_before_a_point_in_time_does():
     assert convert_long_times(sentence) == 'it found 1 min 21.6 s at 90 s, for 30.25 s from 2 min 30 s, "for 90 s"'
 
 
-@pytest.mark.parametrize(("key", "whole"), [("max_outage", "longest outage"), ("max_downtime", "total downtime")])
+@pytest.mark.parametrize(("key", "whole"), [("max_outage", "the longest outage"), ("max_downtime", "2 outages")])
 def test_a_sum_is_labeled(key, whole):
     twice = SHOP.steps("Move-ClusterGroup Shop", fault("crash", "B", at="60s"))
     failed = summarize_run(twice.expect(roles={"Shop": {key: "5s"}}).run())
-    assert failed.causes[0].startswith(f"Cause: 20 s of the {whole} of Shop is detecting")
+    assert failed.causes[0].startswith(f"Cause: Detecting the crash takes 20 s in {whole}")
     assert failed.estimates[0].startswith("Estimated total downtime of Shop")
     assert "in total (longest simulated outage: 22 s)" in summarize_run(twice.run()).reason
 

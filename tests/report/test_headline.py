@@ -14,7 +14,12 @@ UNEXPECTED = "events: expected none, found event ID"
 @pytest.mark.parametrize(
     ("steps", "expect", "what", "trigger"),
     [
-        (FAIL, "events: []", f"App: {UNEXPECTED} 1069", "Web failed at 60 s"),
+        (
+            FAIL,
+            "events: []",
+            f"App: {UNEXPECTED} 1069",
+            "the process of Web ended at 60 s, and the cluster noticed at 65 s",
+        ),
         (CRASH, "events: []", f"App: {UNEXPECTED} 1135", "A crashed at 60 s"),
         (f"{{do: Stop-ClusterGroup App}}, {CRASH_B}", "events: []", f"{UNEXPECTED} 1135", ""),
         (FAIL, "events: [1135, 1177]", "events: expected event IDs 1135, 1177, found event ID 1069", ""),
@@ -36,4 +41,4 @@ def test_the_first_cause_is_that_of_the_role_in_the_headline():
         "", failsim.run(scenario(cluster, steps, "roles: {Web: {online: true}, Db: {max_downtime: 1s}}")), ()
     )
     assert row.what.startswith("Db: ")
-    assert "Cause: 20 s of the downtime of Db" in row.why
+    assert "Cause: Detecting the crash takes 20 s" in row.why

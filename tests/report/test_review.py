@@ -56,7 +56,7 @@ def test_orders_of_the_same_faults_are_one_set_and_the_smallest_is_first():
         shares[reasons[seed]] = {"count": 2, "first_seed": seed, "replay": "token", "faults": listed, "effect": effect}
     assert [each[:3] for each in group_by_faults(shares)] == [
         (reasons[3], 2, 3),
-        ("A crashed, B crashed, C froze, then lost quorum", 4, 0),
+        ("A crashed, B crashed, C froze, then the cluster lost quorum", 4, 0),
         (reasons[2], 2, 2),
     ]
 

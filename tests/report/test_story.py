@@ -32,11 +32,11 @@ def show(verdict, **options) -> list[str]:
 def test_a_failover_names_the_role_and_verbose_names_its_resources():
     verdict = failsim.run(failsim.loads(POWER_LOSS))
     assert show(verdict) == [
-        "      0 s  N1       fault: crash for 5min; node Down; Shop Offline",
+        "      0 s  N1       fault: crash for 5 min; node Down; Shop Offline",
         "     27 s  cluster  quorum with 2 of 3 votes (N2, the witness)",
         "           N2       Shop moved from N1 to N2",
         "     29 s  N2       Shop Online",
-        "    5 min  N1       recovery: boot",
+        "    5 min  N1       the node boots",
         "6 min 5 s  N1       node Up, back in the cluster",
     ]
     assert "Disk OnlinePending" in "".join(show(verdict, verbose=True))

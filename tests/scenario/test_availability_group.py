@@ -221,7 +221,7 @@ def test_a_stopped_engine_is_a_counted_failover() -> None:
     steps = f"{STOP}, {{at: 5min, on: SQL02, do: Stop-Service MSSQLSERVER -Force}}"
     role, primary = drill(steps, automatic=True, role="{properties: {FailoverThreshold: 1}}")
     assert (role.online, role.failovers, primary) == (False, 1, "SQL02")
-    assert role.outages[0].reason == "SQL Server was stopped on SQL01 by step 1, then failed over to SQL02"
+    assert role.outages[0].reason == "SQL Server was stopped on SQL01 by step 1, then the role failed over to SQL02"
     assert {each.kind for each in role.outages[1].obstacles} == {"failover-limit", "not-synchronized"}
 
 

@@ -4,6 +4,7 @@ Never:    a default in `FaultSpec`. The search skips what no fault can affect, s
 Checked:  `tests/laws/test_fault_kinds.py` compares each declaration with what the fault does.
 """
 
+import re
 from collections.abc import Mapping
 from enum import Flag, StrEnum, auto
 
@@ -201,17 +202,36 @@ _PARAMETER_PHRASES = {
     "between": "{}",
 }
 
+_RECOVERIES: dict[str, str] = {
+    FaultKind.BOOT: "the node boots",
+    FaultKind.START_SERVICE: "the Cluster service starts",
+    FaultKind.THAW: "the node resumes",
+    FaultKind.HEAL: "the links are repaired",
+    FaultKind.QUORUM_ONLINE: "the quorum disk works again",
+    FaultKind.SHARE_ONLINE: "the witness is back",
+    FaultKind.CLOSE_KEY: "the program closes its handle",
+}
+
 
 def describe_fault(kind: str, parameters: Mapping[str, str]) -> str:
-    """A fault or recovery in a timeline, such as `fault: crash for 5min` or `recovery: boot`."""
+    """A fault or recovery in a timeline, such as `fault: crash for 5 min` or `the node boots`."""
     has_ended = "ended" in parameters
-    shown = (name for name in parameters if not has_ended or name not in ("ended", "for"))
+    details = [
+        _PARAMETER_PHRASES.get(name, name + " {}").format(_spell_time(value) if name in ("for", "by") else value)
+        for name, value in parameters.items()
+        if not has_ended or name not in ("ended", "for")
+    ]
+    if kind in _RECOVERIES:
+        return ": ".join([_RECOVERIES[kind], *details])
     # A cloud witness has the faults of a share, so these get the name that fits both.
     word = next((alias for alias, (_, of_share) in WITNESS_FAULTS.items() if of_share == kind), kind)
-    text = " ".join([word, *(_PARAMETER_PHRASES.get(name, name + " {}").format(parameters[name]) for name in shown)])
-    if has_ended:
-        return f"recovery: end of {text}"
-    return f"recovery: {text}" if any(spec.repair == kind for spec in FAULT_SPECS.values()) else f"fault: {text}"
+    return " ".join(["fault ends:" if has_ended else "fault:", word, *details])
+
+
+def _spell_time(stored: str) -> str:
+    """Read a stored format: the history has `1min30s500ms` for `1 min 30.5 s`."""
+    decimal = re.sub(r"(\d+)s(\d+)ms", lambda time: f"{int(time[1]) + int(time[2]) / 1000:g}s", stored)
+    return " ".join(re.findall(r"[\d.-]+|[a-z]+", decimal))
 
 
 def kinds_with(impact: Impact) -> tuple[str, ...]:

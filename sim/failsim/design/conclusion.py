@@ -12,7 +12,8 @@ from failsim.design.results import Survival, Survives, format_bound
 from failsim.design.suggestions import Suggestion
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
-from failsim.judge.wording import format_count, inflect, join_with_and
+from failsim.judge.outages.phases import round_phases
+from failsim.judge.wording import format_clock, format_count, inflect, join_with_and
 from failsim.report.survival.table import BEST_CHANGE, LOCAL_POINTS, RECOVERY, WEAK_POINTS
 from failsim.scenario.left_out import list_undeclared
 
@@ -92,7 +93,8 @@ def _explain_undecided(survival: Survival, undecided: list[str]) -> str:
 
 
 def _describe_recovery(survival: Survival, recovery: Recovery) -> str:
-    phases = ", ".join(f"{round(seconds, 3):g} s {PHASES[name]}" for name, seconds in recovery.phases.items())
+    lengths = round_phases({name: round(seconds * 1_000_000) for name, seconds in recovery.phases.items()})
+    phases = ", ".join(f"{format_clock(length)} {PHASES[name]}" for name, length in lengths.items())
     rows = survival.list_slow_rows(cell for cell in survival.cells if is_in_class(cell.combination, "single"))
     own = [row for row in rows if (str(row.combination), row.role) == (recovery.failure, recovery.role)]
     low = round(recovery.downtime * 1_000_000)

@@ -36,6 +36,7 @@ from failsim.history.events import (
     NodeState,
     ProcessEnded,
     ProcessStarted,
+    QuorumOwner,
     Regroup,
     ResourceState,
     TimeoutExpired,
@@ -49,7 +50,7 @@ from failsim.judge.failures.stored_failures import read_mismatch
 from failsim.judge.outages import Change, Diagnosis, Evidence, ObstacleKind
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase, describe_parts, list_kinds, walk_parts
-from failsim.judge.outages.phases import measure_phases, select_events
+from failsim.judge.outages.phases import is_isolated, list_phases, round_phases, select_events
 from failsim.judge.outages.stops import Stops, explain_faults
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_duration, summarize_names
@@ -60,7 +61,7 @@ MAX_EXPLAINED = 3
 """Only this many failures are explained, because the later ones usually follow from the first."""
 
 MIN_SHARE = 0.1
-"""A phase that takes less of the downtime is not a cause of it."""
+"""A phase that takes less of the downtime is listed without reasons."""
 
 MAIN_SHARE = 0.75
 """A part that takes this much of a time explains it alone."""
@@ -100,7 +101,7 @@ class _Claim(NamedTuple):
 class _Cause(NamedTuple):
     """A fact with its reasons. `suspects`: settings that are reasons only if another value removes a failure.
 
-    `length`: the downtime that it explains. `fallback`: the reasons if no claim holds.
+    `length`: the downtime that it explains. `fallback`: the reasons if no claim holds. `form`: joins the fact and them.
     """
 
     observed: _Observed
@@ -110,14 +111,11 @@ class _Cause(NamedTuple):
     claims: Sequence[_Claim] = ()
     length: int = 0
     is_about_quorum: bool = False
-    fallback: Sequence[Part] = ()
-    needs_reason: bool = False  # its fact alone says nothing
+    fallback: Sequence[Part | str] = ()
+    form: str = "{}: {}"
 
     def describe(self) -> str:
-        return ": ".join(filter(None, (self.fact, "; ".join(map(str, self.reasons)))))
-
-    def is_informative(self) -> bool:
-        return bool(self.reasons) or not self.needs_reason
+        return self.form.format(self.fact, "; ".join(map(str, self.reasons))) if self.reasons else self.fact
 
     def names(self, *settings: str) -> bool:
         return any(isinstance(each, Setting) and each.name in settings for each in self.reasons)
@@ -142,16 +140,12 @@ def _blame_slowest(actions: Iterable[_Action], state: str) -> list[_Claim]:
     completed = [each for each in actions if each.state == state]
     if not completed:
         return []
-    verb, timer = "start" if state == "Online" else "stop", f"resource_{state.lower()}"
+    timer = f"resource_{state.lower()}"
     slowest, last = max(completed), max(completed, key=lambda each: each.total)
-    if slowest.length >= last.total * MAIN_SHARE:
-        blamed, text = [slowest], f"the slowest {verb} is that of {slowest.resource}, {format_duration(slowest.length)}"
-    else:
-        blamed = [*last.awaited, last]
-        links = (f"{each.resource} {format_duration(each.length)}" for each in blamed)
-        text = f"dependencies make these {verb} one after another: {', then '.join(links)}"
+    blamed = [slowest] if slowest.length >= last.total * MAIN_SHARE else [*last.awaited, last]
+    text = ", then ".join(f"{each.resource} needs {format_duration(each.length, exact=True)}" for each in blamed)
     change = Change(timer, _QUICK, tuple(each.resource for each in blamed))
-    return [_Claim([f"{text} ('{timer}' under 'timing:')"], (change,))]
+    return [_Claim([f"{text} ({timer})"], (change,))]
 
 
 def _blame_timers(timers: Sequence[Setting]) -> list[_Claim]:
@@ -225,7 +219,7 @@ def diagnose(job: Job, timings: Sequence[ChoiceSource], run: Verdict) -> Diagnos
     by_role: dict[str, list[_Cause]] = {}
     for problem in problems:
         confirmed = (_confirm(cause, problem.role, run, try_changes) for cause in problem.explain())
-        by_role[problem.role] = by_role.get(problem.role) or list(filter(_Cause.is_informative, confirmed))
+        by_role[problem.role] = by_role.get(problem.role) or list(confirmed)
     causes = list(chain(*by_role.values()))
 
     # The settings that a cause names are the most likely ones.
@@ -418,41 +412,81 @@ class _Problem:
         return [name for name in dict.fromkeys(names) if name in self.members]
 
     def _explain_downtime(self) -> Iterator[_Cause]:
-        """Name the phases that took the time, longest first."""
-        history, outages = self.run.history, self.outages
-        lengths: Counter[str] = Counter()
+        """Name all phases, with lengths that add up. The longest is first, because some reports show only one."""
+        during = [event for outage in self.outages for event in select_events(self.run.history, outage)]
+        lengths = self._measure_phases()
+        phases = self._explain_phases(during, lengths)
+        scope = ""
+        if len(self.outages) > 1:
+            scope = f" in {len(self.outages):,} outages"
+        elif len(self.begun) > 1 and self.unmet.kind is Wanted.OUTAGE:
+            scope = " in the longest outage"
+
+        rounded = round_phases(lengths)
+        for phase in sorted(rounded, key=lambda phase: lengths[phase] < max(lengths.values())):
+            cause = phases[phase]
+            if lengths[phase] <= lengths.total() * MIN_SHARE:
+                cause = _Cause(_Observed.TIME, cause.fact)
+            fact = f"{cause.fact} takes {format_duration(rounded[phase])}{scope}"
+            yield cause._replace(fact=fact, length=lengths[phase])
+
+    def _measure_phases(self) -> Counter[str]:
         role_of = ObservedState(self.run.begin, self.past).role_of  # steps can add resources, or the role itself
         members = {*self.members, *(name for name, role in role_of.items() if role == self.role)}
-        for outage in outages:
-            lengths.update(measure_phases(history, outage, self.role, members))
-        during = [event for outage in outages for event in select_events(history, outage)]
+        lengths: Counter[str] = Counter()
+        for outage in self.outages:
+            waiting = "isolation" if is_isolated(self.run.history, outage, self.role) else "wait"
+            for phase, start, end in list_phases(self.run.history, outage, members):
+                if start < end:
+                    lengths[waiting if phase == "wait" else phase] += end - start
+        return lengths
+
+    def _explain_phases(self, during: Sequence[AnyEvent], lengths: Counter[str]) -> dict[str, _Cause]:
+        """Return a cause for each kind of phase. Its fact is only the subject of a sentence."""
         failed = self._list_failed(during)
+        faults = {event.fault for event in during if isinstance(event, Fault)}
+        what = "crash" if faults - {FaultKind.BOOT} == {FaultKind.CRASH} else "failure"
+        detection = self._explain_timers(f"Detecting the {what}", self._select_detection(during, failed))
+        if lengths["detection"] == lengths.total() and not any(isinstance(each, Regroup) for each in during):
+            detection = _Cause(_Observed.TIME, "An interruption that ends before the cluster reacts", self.parts[:1])
 
         own_period = [each for each in self._select(("ResiliencyPeriod",)) if each.value != each.default]
         isolation = own_period or self._select(("ResiliencyDefaultPeriod",))
         pauses = [part for part in self.parts if part.kind in (Phrase.FAULTS, Phrase.COMPONENT)]
+        stops = _blame_slowest(self._list_actions(during, "OfflinePending"), "Offline")
         phases = {
-            "pause": _Cause(_Observed.TIME, "a pause without storage", pauses),
-            "detection": self._explain_timers("detecting the failure", self._select_detection(during, failed)),
-            "isolation": self._explain_timers("waiting for the isolated node", isolation),
-            "takeover": self._explain_wait(during, failed),
+            "pause": _Cause(_Observed.TIME, f"The pause of {self.role} without storage", pauses),
+            "detection": detection,
+            "witness": self._explain_takeover(),
+            "isolation": self._explain_timers("Waiting for the isolated node", isolation),
+            "stop": _Cause(_Observed.TIME, f"Stopping {self.role}", claims=stops, form=self._form_of_actions),
+            "wait": self._explain_wait(failed),
             "start": self._explain_starts(during, lengths["start"]),
         }
-        if lengths["detection"] == lengths.total() and not any(isinstance(each, Regroup) for each in during):
-            fact = "an interruption that ended before the cluster reacted"
-            phases["detection"] = _Cause(_Observed.TIME, fact, self.parts[:1])
-        is_longest = self.unmet.kind is Wanted.OUTAGE and len(self.begun) > 1
-        whole = "total downtime" if len(outages) > 1 else "longest outage" if is_longest else "downtime"
-        for phase, length in lengths.most_common():
-            if length > lengths.total() * MIN_SHARE:
-                fact = f"{format_duration(length)} of the {whole} of {self.role} is {phases[phase].fact}"
-                yield phases[phase]._replace(fact=fact, length=length)
+        # The restart policy decides both whether the role stops and how long it waits.
+        if failed:
+            longer = "stop" if lengths["stop"] > lengths["wait"] else "wait"
+            phases[longer] = phases[longer]._replace(suspects=self._select(_RESTART, failed), form="{}: {}")
+        return phases
+
+    @property
+    def _form_of_actions(self) -> str:
+        return "{}, of which {}" if len(self.outages) == 1 else "{}: {}"
+
+    def _explain_takeover(self) -> _Cause:
+        what = "witness" if self.plan.quorum.has_witness else "quorum disk"
+        before = (each for each in self.past if each.at <= self.outages[0].start)
+        holders = [self.run.begin.quorum_owner, *(each.owner for each in before if isinstance(each, QuorumOwner))]
+        source = f" from {next(filter(None, reversed(holders)))}" if len(self.outages) == 1 else ""
+        return _Cause(_Observed.TIME, f"Taking over the {what}{source}")
 
     def _explain_timers(self, fact: str, timers: Sequence[Setting]) -> _Cause:
         initial = read_settings(self.plan, self.past[:1], self.role, self.members)
+        # Any other value is followed by its default in parentheses.
+        form = "{} ({})" if all(each.value == each.default for each in timers) else "{}: {}"
         if {each[:2] for each in timers} <= {each[:2] for each in initial}:
-            return _Cause(_Observed.TIME, fact, claims=_blame_timers(timers))
-        return _Cause(_Observed.EVENT, fact, timers)  # a step set one, and would set it again in a rerun
+            return _Cause(_Observed.TIME, fact, claims=_blame_timers(timers), form=form)
+        return _Cause(_Observed.EVENT, fact, timers, form=form)  # a step set one, and would set it again in a rerun
 
     def _select_detection(self, during: Sequence[AnyEvent], failed: Container[str]) -> list[Setting]:
         """Select the timer of the check that noticed the failure first."""
@@ -471,26 +505,24 @@ class _Problem:
                     return [each for each in polls if is_polled and 0 < each.value < NEVER]
         return []
 
-    def _explain_wait(self, during: Sequence[AnyEvent], failed: Container[str]) -> _Cause:
+    def _explain_wait(self, failed: Container[str]) -> _Cause:
         delay = "RetryPeriodOnFailure" if Phrase.RETRY in list_kinds(self.parts) else "RestartDelay"
-        stops = _blame_slowest(self._list_actions(during, "OfflinePending"), "Offline")
         return _Cause(
             _Observed.TIME,
-            "waiting to start",
-            suspects=self._select(_RESTART, failed) if failed else (),
-            claims=stops + _blame_timers(self._select((delay,), failed)),
-            fallback=[part for part in self.parts if part.kind is Phrase.TAKEN_OFFLINE],
-            needs_reason=True,
+            f"Waiting to start {self.role}",
+            claims=_blame_timers(self._select((delay,), failed)),
+            fallback=[describe_parts([part]) for part in self.parts if part.kind is Phrase.TAKEN_OFFLINE],
         )
 
     def _explain_starts(self, during: Sequence[AnyEvent], length: int) -> _Cause:
+        fact = f"Starting {self.role}"
         if timeouts := [part for part in self.parts if part.kind in _TIMEOUTS]:
-            return _Cause(_Observed.TIME, "starting", timeouts)
+            return _Cause(_Observed.TIME, fact, timeouts)
         starts = list(self._list_actions(during, "OnlinePending"))
-        cause = _Cause(_Observed.TIME, "starting", claims=_blame_slowest(starts, "Online"))
+        cause = _Cause(_Observed.TIME, fact, claims=_blame_slowest(starts, "Online"))
         failures = [each for each in starts if each.state == "Failed"]
         if sum(each.total for each in failures) <= length * MIN_SHARE:
-            return cause
+            return cause._replace(form=self._form_of_actions)
         names = list(dict.fromkeys(each.resource for each in failures))
         times = "once" if len(failures) == 1 else f"{len(failures)} times"
         reason = f"{summarize_names(names)} failed to start {times}"

@@ -10,6 +10,7 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
+from failsim.declarations.durations import SECOND
 from failsim.history.expect import ExpectedRole
 from failsim.history.service_state import ObservedState
 from failsim.json_types import Frozen
@@ -18,11 +19,11 @@ from failsim.judge.outages import Outage
 from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.parts import Phrase, list_kinds
-from failsim.judge.outages.phases import list_phases
+from failsim.judge.outages.phases import list_phases, round_phases
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_duration, format_elapsed, summarize_names
 
-_PHASES = {"detection": "detecting", "pause": "waiting", "wait": "waiting", "start": "starting"}
+_PHASES = {"detection": "detecting", "start": "starting"}
 
 STAYS_DOWN = "stays down"
 """The last phase of an outage that never ends. Its length only says when the run ended.
@@ -89,7 +90,10 @@ def _build_bar(
 ) -> OutageBar:
     expected, slow = verdict.begin.expect.roles.get(role, ExpectedRole()), estimate.ranges.get(role)
     longest = max(outages, key=lambda each: (each.end is None, each.length))
-    text = f"down for {format_duration(longest.length, exact=True)}"
+    # Rounded up, an outage could seem to exceed a limit that it meets.
+    is_exact = any(limit % SECOND for limit in expected.time_limits)
+    length = format_duration(longest.length, exact=is_exact)
+    text = f"down for {length}"
     if longest.end is None:
         text = (
             f"{len(outages):,} outages, " * (len(outages) > 1) + f"down from {format_elapsed(longest.start)} to the end"
@@ -97,22 +101,22 @@ def _build_bar(
     elif len(outages) > 1:
         text = describe_total(outages)
         if as_limited and expected.max_outage is not None and expected.max_downtime is None:
-            text = f"longest outage {format_duration(longest.length, exact=True)} ({text})"
+            text = f"longest outage {length} ({text})"
             outages, slow = [longest], None  # the estimate is of the total
 
     segments = [segment for outage in outages for segment in _split(verdict, outage, resources)]
     lengths: Counter[str] = Counter()
     for segment in segments:
-        lengths[segment.phase] += segment.end - segment.start
+        if segment.phase != STAYS_DOWN:
+            lengths[segment.phase] += segment.end - segment.start
+    totals = lengths if is_exact else round_phases(lengths)
 
     topics = {(Subject.ROLES, role), *((Subject.RESOURCES, name) for name in resources)}
     failures = [failure for failure in verdict.failed if failure.topic[:2] in topics]
     return OutageBar(
         segments=tuple(segments),
         text=text,
-        totals=tuple(
-            (phase, format_duration(length, exact=True)) for phase, length in lengths.items() if phase != STAYS_DOWN
-        ),
+        totals=tuple((phase, format_duration(total, exact=True)) for phase, total in totals.items()),
         limits=tuple(_list_limits(expected, _place(outages, longest.start))),
         failed_steps=tuple(
             (_place(outages, each.at), f"step {each.step} fails") for each in failures[:1] if each.at is not None
@@ -129,7 +133,7 @@ def _split(verdict: Verdict, outage: Outage, resources: Container[str]) -> list[
         if start < end:
             # Without quorum, no cluster is left to detect or start anything.
             is_halted = any(0 <= start - loss.start < loss.length for loss in verdict.availability.quorum_losses)
-            lasting.append(Segment("waiting" if is_halted else _PHASES[phase], start, end))
+            lasting.append(Segment("waiting" if is_halted else _PHASES.get(phase, "waiting"), start, end))
 
     runs = (list(run) for _, run in groupby(lasting, key=lambda segment: segment.phase))
     segments = [replace(run[0], end=run[-1].end) for run in runs]

@@ -212,7 +212,7 @@ def list_outages(verdict: Verdict) -> Iterator[TimelineSpan]:
     }
     for subject, outages in by_subject.items():
         for outage in outages:
-            period = "to the end" if outage.end is None else f"for {format_duration(outage.length, exact=True)}"
+            period = "to the end" if outage.end is None else f"for {format_duration(outage.length)}"
             yield TimelineSpan(
                 ("", subject), f"down {period} ({outage.cause})", outage.start, outage.start + outage.length
             )

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from failsim.declarations.durations import LIVE_MIGRATION, SECOND, START, STOP
+from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.wording import format_duration, join_with_and, summarize_names
 
@@ -16,12 +16,9 @@ _NOUNS = {START: "start", STOP: "stop", LIVE_MIGRATION: "live migration"}
 
 
 def format_range(downtime: DowntimeRange) -> str:
-    """Such as `28 s to 2 min`. The top is a guess, so it is rounded up more coarsely as it grows."""
-    low, high = format_duration(downtime.low), downtime.high
-    if high is None:
-        return f"{low} to indefinite"
-    step = 1 if high < 30 * SECOND else 5 if high - downtime.low < 90 * SECOND else 30
-    top = format_duration(high + -high % (step * SECOND))
+    """Such as `45 s to 53 s`. Both ends are rounded up."""
+    low = format_duration(downtime.low)
+    top = "indefinite" if downtime.high is None else format_duration(downtime.high)
     return low if top == low else f"{low} to {top}"
 
 

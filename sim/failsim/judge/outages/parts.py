@@ -57,7 +57,9 @@ class Phrase(StrEnum):
 
     # Failures of a resource.
     FAILED_AT_START = "{resource} was Failed from the start"
-    FAILED = "{resource} failed{at}"
+    FAILED = "{resource} failed{at}{noticed}"
+    PROCESS_ENDED = "the process of {resource} ended{at}{noticed}"
+    NOTICED = "the cluster noticed{at}"
     BLOCKED = "{resource} was {text}{on}{at}"
     COMPONENT = "{text} {details}"  # the word `storage` or `network` before BLOCKED
     HUNG = "{resource} hung{at}"
@@ -119,7 +121,15 @@ class Phrase(StrEnum):
     OBSTACLE_ANTI_AFFINITY = "runs {resource} of an anti-affined role (ClusterEnforcedAntiAffinity is 1)"
 
 
-_RECOVERIES = (Phrase.FAILED_OVER, Phrase.FAILED_OVER_MANUALLY, Phrase.CAME_BACK)
+_SUBJECTS = {
+    Phrase.LOST_QUORUM: "the cluster ",
+    **dict.fromkeys((Phrase.MOVED, Phrase.DRAINED, Phrase.TAKEN_OFFLINE), "the role was "),
+    **dict.fromkeys(
+        (Phrase.FAILED_BACK, Phrase.FAILED_OVER, Phrase.FAILED_OVER_MANUALLY, Phrase.CAME_BACK, Phrase.FOLLOWED),
+        "the role ",
+    ),
+}
+"""For the phrases that have no subject of their own, because other sentences use them too."""
 
 
 class Part(Frozen):
@@ -158,6 +168,7 @@ class Part(Frozen):
             text=self.text,
             details=listed,
             all_details=join_with_and(details),
+            noticed=at and listed and f", and {listed}",
             explanation=listed and f": {listed}",
             settings=listed and f" ({listed})",
             notes=listed and f" ({'; '.join(details)})",
@@ -185,11 +196,9 @@ class Part(Frozen):
 
 
 def describe_parts(parts: Iterable[Part], *, with_times: bool = True) -> str:
-    """Word a reason. After several clauses, the one about the recovery has to name its subject again."""
-    return THEN.join(
-        ("the role " if index > 1 and part.kind in _RECOVERIES else "") + part.describe(with_times=with_times)
-        for index, part in enumerate(_put_earlier_faults_first(list(parts)))
-    )
+    """Word a reason, with a subject in each clause."""
+    ordered = _put_earlier_faults_first(list(parts))
+    return THEN.join(_SUBJECTS.get(part.kind, "") + part.describe(with_times=with_times) for part in ordered)
 
 
 def _put_earlier_faults_first(parts: list[Part]) -> list[Part]:

@@ -10,6 +10,8 @@ from itertools import takewhile
 from operator import attrgetter
 from typing import TypeVar
 
+from msgspec.structs import replace
+
 from failsim.declarations.defaults import NEVER
 from failsim.declarations.faults import CUTTING
 from failsim.declarations.resource_types import ResourceType
@@ -54,6 +56,8 @@ MAX_SNAPSHOTS = 500
 """Bounds on the number of events between two snapshots that are kept, and on the number of those."""
 
 _MOVES = (Phrase.MOVED, Phrase.DRAINED, Phrase.FAILED_BACK)
+_ENDS = (Phrase.FAILED, Phrase.PROCESS_ENDED)
+_PROGRAMS = (ResourceType.GENERIC_SERVICE, ResourceType.GENERIC_APPLICATION, ResourceType.SQL_SERVER)
 _FAILURES = (Phrase.BAD_VALUE, Phrase.FAILED_PENDING, Phrase.NOT_RESTARTED, Phrase.NOT_RESTARTED_AGAIN)
 
 Finding = tuple[OutageCause | None, Part]
@@ -201,7 +205,7 @@ class OutageExplainer:
 
     def _explain_detection(self, start: Part, during: Sequence[AnyEvent]) -> Iterator[Part]:
         """The setting of SQL Server that decided whether and when the cluster noticed the failure."""
-        if start.kind in (Phrase.HUNG, Phrase.FAILED, Phrase.PROCESS_STOPPED):
+        if start.kind in (Phrase.HUNG, Phrase.PROCESS_STOPPED, *_ENDS):
             _, _, kind = self._at_start.resources[start.resource]
             level = effective_value(self._at_start, "FailureConditionLevel", start.resource)
             failed = (event.resource for event in _select(ResourceState, during) if event.state == "Failed")
@@ -397,7 +401,9 @@ class OutageExplainer:
                 yield from _explain_blockers([event])
             case ProcessEnded(reason="died") if isinstance(origin, Fault) and origin.fault == "fail" and origin.node:
                 yield OutageCause.RESOURCE_FAILED, Part(Phrase.INSTANCE_KILLED, (origin.node,), at=event.at)
-            case ResourceState(state="Failed") | ProcessEnded(reason="died"):
+            case ProcessEnded(reason="died"):
+                yield OutageCause.RESOURCE_FAILED, self._explain_end(event, during)
+            case ResourceState(state="Failed"):
                 yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED, resource=event.resource, at=event.at)
             case ProcessEnded(reason="stopped") if self._is_availability_group(event.resource):
                 yield OutageCause.RESOURCE_FAILED, Part(Phrase.INSTANCE_STOPPED, (str(event.node),), command=command)
@@ -424,6 +430,16 @@ class OutageExplainer:
                 yield OutageCause.TAKEN_OFFLINE, Part(Phrase.TAKEN_OFFLINE, command=command)
             case _:
                 yield OutageCause.TAKEN_OFFLINE, Part(Phrase.EMPTIED, command=command)
+
+    def _explain_end(self, ended: ProcessEnded, during: Sequence[AnyEvent]) -> Part:
+        """A resource that stops working is Failed only once the cluster has checked it."""
+        _, _, kind = self._at_start.resources[ended.resource]
+        phrase = Phrase.PROCESS_ENDED if kind in _PROGRAMS else Phrase.FAILED
+        part = Part(phrase, resource=ended.resource, at=ended.at)
+        change = next((each for each in _select(ResourceState, during) if each.resource == ended.resource), None)
+        if change and change.state == "Failed" and change.at > ended.at:
+            return replace(part, details=(Part(Phrase.NOTICED, at=change.at),))
+        return part
 
     def _explain_cuts(self, event: AnyEvent) -> Iterator[Finding]:
         if cuts := [fault for fault in self.stops.faults_at(event) if fault.fault in CUTTING]:
@@ -614,7 +630,7 @@ def _explain_slow_start(failed: ResourceState, during: Sequence[AnyEvent], *, is
 def _repeats(later: Finding, earlier: Finding) -> bool:
     """Whether a part makes an earlier one redundant, as "X failed 3 times" does "X failed at 20 s"."""
     (_, new), (_, old) = later, earlier
-    return old.kind is Phrase.FAILED and new.kind in _FAILURES and new.resource == old.resource
+    return old.kind in _ENDS and new.kind in _FAILURES and new.resource == old.resource
 
 
 def _explain_blockers(during: Sequence[AnyEvent]) -> Iterator[Finding]:

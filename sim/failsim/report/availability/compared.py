@@ -40,8 +40,8 @@ def _describe_downtime(role: RoleAvailability) -> str:
     if not role.outages:
         return "none" if role.serves_clients else "not online"
     if role.serves_clients:
-        return format_duration(role.downtime, exact=True)
-    return f"{format_duration(role.downtime, exact=True)}, and still down at the end"
+        return format_duration(role.downtime)
+    return f"{format_duration(role.downtime)}, and still down at the end"
 
 
 def _describe_quorum(availability: Availability) -> str:
@@ -50,5 +50,5 @@ def _describe_quorum(availability: Availability) -> str:
         return "kept"
     if losses[-1].end is None:
         return f"lost at {format_clock(losses[-1].start)} and not regained"
-    length = format_duration(sum(loss.length for loss in losses), exact=True)
+    length = format_duration(sum(loss.length for loss in losses))
     return f"lost {format_count(len(losses), 'time')}, for {length}"

@@ -94,7 +94,7 @@ def _describe_period(moment: Document) -> str:
 
 def _describe_sweep(availability: Document, seeds: int) -> Iterator[AvailabilityLine]:
     for name, role in availability["roles"].items():
-        low, median, p95, high = map(format_statistic, role["downtime"].values())
+        low, median, p95, high = map(format_downtime, role["downtime"].values())
         spread = f"minimum {low}, median {median}, 95th percentile {p95}, maximum {high} (seed {role['worst']['seed']})"
         if "uptime" in role:
             uptime, *details = describe_uptime(name, role)
@@ -104,7 +104,7 @@ def _describe_sweep(availability: Document, seeds: int) -> Iterator[Availability
                 yield AvailabilityLine(f"Warning: {role['warning']}.", is_problem=True, is_detail=True)
         elif role["downtime"]["maximum"]:
             if "mean_downtime" in role:  # an earlier release saved none
-                spread = f"mean {format_statistic(role['mean_downtime'])}, {spread}"
+                spread = f"mean {format_downtime(role['mean_downtime'])}, {spread}"
             downtime = f"{high} in every run" if low == high else spread
             if role["ends_down"]:
                 downtime += "; an outage that never ends counts until the run ends"

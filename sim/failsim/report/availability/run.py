@@ -74,13 +74,13 @@ def _describe_role(names: Sequence[str], role: RoleAvailability) -> Iterator[str
     longest = sorted(outages, key=lambda outage: (outage.end is not None, -outage.length))[:MAX_OUTAGES]
     counts = f"{len(outages):,} outages, {format_count(role.failovers, 'failover')}"
     selection = f"; the {MAX_OUTAGES} longest" if len(outages) > MAX_OUTAGES else ""
-    # These lengths are exact, because rounded ones would not add up.
-    yield f"{subject} for {format_duration(role.downtime, exact=True)} in total ({counts}){selection}:"
-    yield from (f"  {_describe(outage, exact=True)}" for outage in outages if outage in longest)
+    yield f"{subject} for {format_duration(role.downtime)} in total ({counts}){selection}, each rounded up:"
+    yield from (f"  {_describe(outage)}" for outage in outages if outage in longest)
 
 
-def _describe(outage: Outage, *, exact: bool = False) -> str:
-    start, length = format_clock(outage.start), format_duration(outage.length, exact=exact)
+def _describe(outage: Outage) -> str:
+    start = format_clock(outage.start)
+    length = format_duration(outage.length)
     period = f"from {start} to the end of the run" if outage.end is None else f"for {length} from {start}"
     return f"{period}: {outage.reason}."
 
