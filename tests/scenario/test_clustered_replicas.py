@@ -146,9 +146,9 @@ def test_naming_the_nodes_of_an_instance_gets_a_warning():
     ("step", "start"),
     [
         (LOST_STORAGE, "storage Data 1 was unavailable"),
-        ({"at": "1s", "do": f"Move-ClusterGroup '{MAIN}'"}, "moved by step 1,"),
+        ({"at": "1s", "do": f"Move-ClusterGroup '{MAIN}'"}, "the role was moved by step 1,"),
         ({"at": "1s", "do": "Stop-Service 'MSSQL$MAIN' -Force"}, f"the process of {MAIN} was stopped by step 1,"),
-        ({"at": "1s", "fault": "fail", "resource": MAIN}, f"{MAIN} failed"),
+        ({"at": "1s", "fault": "fail", "resource": MAIN}, f"the process of {MAIN} ended"),
         ({"at": "1s", "fault": "hang", "resource": MAIN}, f"{MAIN} hung"),
     ],
 )

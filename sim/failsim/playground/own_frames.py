@@ -14,7 +14,7 @@ from failsim.history.notes import INEFFECTIVE_FAULT, REJECTED_COMMAND, SCRIPT_ER
 from failsim.json_types import JsonObject
 from failsim.judge.outages import Outage, parts
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_elapsed, inflect, join_with_and
+from failsim.judge.wording import format_duration, format_elapsed, inflect, join_with_and
 from failsim.report.outage_bars import list_outage_bars
 from failsim.report.picture.model import Part, Picture, Replica
 from failsim.report.picture.story import MAX_NAMES, summarize_action, tell
@@ -79,7 +79,7 @@ def _describe_downtimes(outages: dict[str, list[Outage]], down: list[str]) -> It
         yield f"{_name_roles(down)} {inflect(len(down), 'is', 'are')} down."
     if back := {role: sum(each.length for each in found) for role, found in outages.items() if role not in down}:
         verb = "were down for up to" if len(back) > 1 else "was down for"
-        yield f"{_name_roles(back)} {verb} {format_elapsed(max(back.values()))}."
+        yield f"{_name_roles(back)} {verb} {format_duration(max(back.values()))}."
     if not outages:
         yield "No role went down."
 
