@@ -474,7 +474,7 @@ class _Problem:
         return "{}, of which {}" if len(self.outages) == 1 else "{}: {}"
 
     def _explain_takeover(self) -> _Cause:
-        what = "witness" if self.plan.quorum.has_witness else "quorum disk"
+        what = "quorum disk" if self.plan.quorum.has_disk else "witness"
         before = (each for each in self.past if each.at <= self.outages[0].start)
         holders = [self.run.begin.quorum_owner, *(each.owner for each in before if isinstance(each, QuorumOwner))]
         source = f" from {next(filter(None, reversed(holders)))}" if len(self.outages) == 1 else ""
