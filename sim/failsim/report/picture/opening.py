@@ -28,9 +28,6 @@ from failsim.judge.wording import (
 
 PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)
 
-_SUBJECTS = dict.fromkeys((Phrase.MOVED, Phrase.DRAINED, Phrase.TAKEN_OFFLINE, Phrase.FAILED_BACK), "it was ")
-"""The phrases that lack a subject."""
-
 _TIME = attrgetter("at")
 
 
@@ -223,8 +220,7 @@ def describe_trigger(outage: Outage) -> str:
     """Return what began an outage, as a clause that follows "after"; empty if it was there from the start."""
     if not outage.parts or outage.parts[0].kind is Phrase.FAILED_AT_START:
         return ""
-    subject = _SUBJECTS.get(outage.parts[0].kind, "")
-    return subject + convert_long_times(describe_parts(outage.parts[:1]))
+    return convert_long_times(describe_parts(outage.parts[:1]))
 
 
 def _explain(verdict: Verdict, outage: Outage) -> str:
