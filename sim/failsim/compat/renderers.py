@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
 from failsim.judge.fates.fate import CAUSE_RULES
+from failsim.judge.verdict import WriteVerdict
 from failsim.report.account import describe_entry
 from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.findings import LineFinding
@@ -21,6 +22,10 @@ def format_not_reached(entries: Iterable[Entry]) -> list[str]:
     return list(
         dict.fromkeys(f"Warning: {entry.location} was not reached: {describe_entry(entry)}" for entry in entries)
     )
+
+
+def format_write_fate(write: WriteVerdict) -> str:
+    return write.outcome
 
 
 def render_cause_table() -> str:

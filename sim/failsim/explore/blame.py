@@ -17,14 +17,15 @@ from itertools import islice
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
+from failsim.explore.repair.adviser import Adviser
 from failsim.explore.repair.counterfactual import LossCase, RepeatableRun, ScenarioChange, Verification
-from failsim.explore.repair.reordering import suggest_simplest_fix
 from failsim.explore.repair.scenario_candidates import bisect_time, describe_change, propose_changes
-from failsim.explore.repair.trial import run_baseline
+from failsim.explore.runs.rerun import run_scenario
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.tracking.monitor_state import is_local
+from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
 MAX_TRIALS = 600
@@ -118,8 +119,9 @@ def blame(
 
 
 def _run_original(scenario: Scenario, seed: int | None, policy: Policy | None, until: int | None) -> RepeatableRun:
-    run = run_baseline(scenario, seed=seed, policy=policy, until=until)
-    return RepeatableRun(scenario, run.verdict, run.taken, policy, until)
+    run = run_scenario(scenario, seed=seed, policy=policy, until=until)
+    verdict = Verdict(run.history, adviser=Adviser(scenario, run.taken, policy, until), monitor=run.monitor)
+    return RepeatableRun(scenario, verdict, run.taken, policy, until)
 
 
 # --- the search -------------------------------------------------------------------------------------------------
@@ -174,5 +176,5 @@ def _build_fix(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], s
         at=case.when if nearest.at is None else nearest.at,
         runs=case.runs,
         verified=verified,
-        simplest=suggest_simplest_fix(case),
+        simplest=case.verdict.advised(case.lost[0].id).fix,
     )

@@ -106,6 +106,8 @@ from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.history.trail import get_trail
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failures.failure import Failure
+from failsim.judge.failures.failure_wording import Found
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached, list_unused_answers
@@ -858,10 +860,7 @@ def _with_availability(
 
     reasons = incomplete_reasons(0, search.reasons, at_most, stop_reason) if is_expected or interrupted else ()
     unfinished = tuple(dict.fromkeys(checked.unfinished + reasons))
-    failing = {
-        str(failure): Shown(schedules=0, replay=example.replay, departures=example.departures)
-        for failure, example in search.failures().items()
-    }
+    failing = dict(_find_worst_example(checked.job, *each) for each in search.failures().items())
     availability = search.result()
     if checked.unresolved:
         # A command that was not analyzed could do anything, so keep only what a run has shown.
@@ -878,6 +877,18 @@ def _with_availability(
         ),
         availability=availability if scenario.case is None else None,  # one case does not stand for the others
     )
+
+
+def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) -> tuple[str, Shown]:
+    """A search stops at the first downtime above a limit. Another holder of the witness can make it longer."""
+    shown = Shown(schedules=0, replay=example.replay, departures=example.departures)
+    for holder in list_holder_choices(work.scenario) if failure.finding is Found.DOWNTIME else ():
+        run = work.run({**decode_token(example.replay, work.scenario).choices, **holder})
+        for other in run.verdict().failed:
+            if other.key == failure.key and other.amount > failure.amount:
+                failure = other
+                shown = show_run(work, run)
+    return str(failure), shown
 
 
 def _with_alternatives(checked: Check, check_variant: Callable[[Scenario], Check], default: Verdict) -> Check:

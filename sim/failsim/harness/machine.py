@@ -274,9 +274,11 @@ def _describe_problems(result: Run, *, with_fix: bool) -> Iterator[str]:
     for write in result.monitor.records:
         judged = result.judged(write)
         if judged.fate in (Fate.LOST, Fate.STRANDED) and not is_unavoidable_loss(result.monitor, write, judged):
-            lines = [f"Lost update: a change is {judged.fate} ({judged.cause}).", *result.story(write, advice=with_fix)]
-            if with_fix and (advice := result.advised(write)).commands:
-                lines += advice.heading(judged.fate), *(f"  {command}" for command in advice.commands)
+            lost = result.writes[write]
+            lines = [f"Lost update: {lost.name} is {lost.outcome}.", *lost.story]
+            if with_fix:
+                fix, commands = lost.advised.format_simplest(judged.fate)
+                lines += fix, *(f"  {command}" for command in commands)
             yield "\n".join(lines)
     for each in result.application_warnings:
         if each.code == RISKY_SETTING:  # the test's own choice, such as freezegun

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.shown_failures import merge_failures, state_failure, word_failure
+from failsim.judge.shown_failures import find_failing_write, merge_failures, state_failure, word_failure
 from failsim.judge.verdict import Verdict
 from failsim.report.picture.opening import find_opening
 
@@ -23,6 +23,10 @@ class Headline(NamedTuple):
 
     def __str__(self) -> str:
         return self.what
+
+    def list_untold(self, verdict: Verdict) -> list[str]:
+        """Return the other failures, except those that the story of a write explains."""
+        return [line for line in self.others if not find_failing_write(verdict, get_failure(line))]
 
 
 def build_headline(verdict: Verdict, failures: Collection[str]) -> Headline:

@@ -63,16 +63,17 @@ def summarize_scenario(verdict: Verdict) -> str:
         clauses.append("the run differs from the recorded one")
     unmet = [line for line in verdict.failure_lines if line not in verdict.strict_failures]
     headline = build_headline(verdict, unmet)
+    said = None
     if unmet:
         clauses.append(headline.what)
-    others = [line for line in headline.others if not find_failing_write(verdict, get_failure(line))]
-    if count := count_expectations([headline.failure, *others]) - 1:
-        clauses.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
+        said = find_failing_write(verdict, get_failure(headline.failure))
+        if count := count_expectations([headline.failure, *headline.list_untold(verdict)]) - 1:
+            clauses.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
 
     if verdict.strict_failures:
         clauses.append(describe_failing_warnings(len(verdict.strict_failures)))
     clauses += describe_unresolved(verdict.unresolved)
-    clauses += _describe_writes(verdict, find_failing_write(verdict, get_failure(headline.failure)))
+    clauses += _describe_writes(verdict, said)
     if not unmet and (not verdict.writes or expect.roles or _ends_down_unexpectedly(verdict)):
         clauses.append(_describe_outages(verdict))
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):

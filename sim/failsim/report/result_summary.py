@@ -34,7 +34,7 @@ from failsim.history.notes import (
 )
 from failsim.json_types import Frozen, JsonObject, encode_text
 from failsim.judge.failures.failure import fail_warnings
-from failsim.judge.failures.failure_wording import Wanted
+from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE, explain_new_warnings
 from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE, describe_losses
@@ -49,7 +49,6 @@ from failsim.judge.outages.estimate_wording import (
     format_range,
 )
 from failsim.judge.shown_failures import (
-    find_failing_write,
     is_detail,
     merge_failures,
     name_misplaced_role,
@@ -276,8 +275,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         if any(step < entry.step for step, _ in verdict.monitor.unmet):
             undecided = [line.removesuffix(f"; {entry.remedy}") for line in undecided]
     unmet = [line for line in verdict.failure_lines if line not in verdict.strict_failures]
-    others = build_headline(verdict, unmet).others
-    others = tuple(line for line in others if not find_failing_write(verdict, get_failure(line)))
+    others = build_headline(verdict, unmet).list_untold(verdict)
     summary = Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
@@ -375,7 +373,7 @@ def add_summary(
         summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
         summary = replace(summary, next_step=picture.fix or summary.next_step)
     elif runs and runs[0].failed:
-        summary = _lead_with_failure(summary, runs)
+        summary = _lead_with_failure(summary, runs, document.get("bounds", {}))
     elif summary.passed:
         summary = _lead_with_outcome(summary, document, scenario.expect, runs)
     summary = _label_regression_limits(summary, scenario.regression_keys)
@@ -384,12 +382,15 @@ def add_summary(
     return summarized
 
 
-def _lead_with_failure(summary: Summary, runs: Sequence[Verdict]) -> Summary:
+def _lead_with_failure(summary: Summary, runs: Sequence[Verdict], bounds: Document) -> Summary:
     """Lead with the earliest failure of the first run, and say in which timings it occurs."""
     run = runs[0]
     headline = build_headline(run, run.failure_lines)
     same = [line for line in summary.failures if get_failure(line).key == get_failure(headline.failure).key][:1]
     when = "".join(map(state_timings, same))
+    is_downtime = get_failure(headline.failure).finding is Found.DOWNTIME
+    if is_downtime and not when and (bounds.get("windows") or bounds.get("may")):
+        when = ". Other timings may be worse"
     summary = _lead_with(summary, headline.what + when, [line for line in summary.failures if line not in same], runs)
     return replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
 

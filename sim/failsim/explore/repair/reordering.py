@@ -12,7 +12,17 @@ from msgspec.structs import replace
 
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Span, Window, longest, shortest
-from failsim.commands.requests import CreateKey, DeleteValue, OnGroup, OnNode, OnResource, OnService, QueryKey, SetValue
+from failsim.commands.requests import (
+    CreateKey,
+    DeleteValue,
+    OnGroup,
+    OnNode,
+    OnResource,
+    OnService,
+    QueryKey,
+    RegistryRequest,
+    SetValue,
+)
 from failsim.explore.repair.counterfactual import LossCase, NumberedSteps, ScenarioChange, find_step_index
 from failsim.history import events
 from failsim.history.expect import Expect, ExpectedResource
@@ -59,7 +69,8 @@ def _only_edits(case: LossCase) -> bool:
     if isinstance(case.step.act, Script):
         own = (command for command in case.verdict.reading.commands.values() if command.step == case.index + 1)
         return all(command.names_registry_tool for command in own)
-    return isinstance(case.step.act, Do)
+    act = case.step.act
+    return isinstance(act, Do) and all(isinstance(command.request, RegistryRequest) for command in act.commands)
 
 
 def _propose_fixes(case: LossCase, resource: str) -> _Candidates:

@@ -275,12 +275,9 @@ def show_writes(found: Collection[WriteVerdict], out: Console, *, verbose: bool 
 
 def show_heading(write: WriteVerdict, out: Console, scope: str = "") -> None:
     """Such as `Port = 8080 is LOST (offline-edit)`. `scope`: the timings in which it is."""
-    style = STYLES[write.fate]
     cause = f" ({write.cause})" if write.cause else ""
-    name, outcome = make_printable(account.name_write(write), out), f" is {write.fate.upper()}{cause}{scope}"
-    out.print(
-        Text.assemble((f"{choose_symbols(out)['dot']} ", style), (name, "bold"), (outcome, style)), soft_wrap=True
-    )
+    text = f"{choose_symbols(out)['dot']} {account.name_write(write)} is {write.fate.upper()}{cause}{scope}"
+    print_paragraph(out, text, style=STYLES[write.fate], hang=2)
 
 
 def show_story(write: WriteVerdict, out: Console) -> None:
