@@ -27,7 +27,10 @@ PROCEDURES = (*SCRIPT_SUFFIXES, ".txt", ".md", ".eml")
 _INPUTS = (*SCENARIOS, *PROCEDURES, ".reg", ".hiv", ".cpt", ".toml", ".zip", ".docx", ".py")
 
 # How a history, a web page, a CSV table and a Markdown report begin. Any of them may have been saved as .txt or .md.
-_REPORT = rb'\{"id":1,|<!DOCTYPE html>|\xef\xbb\xbf\w+(?:,\w+)+\r\n|# (?s:.*)\d nodes?, (?:release|profile) \w|<!-- failsim -->'
+_REPORT = (
+    rb'\{"id":1,|<!DOCTYPE html>|\xef\xbb\xbf\w+(?:,\w+)+\r\n'
+    rb"|# (?s:.*)\d nodes?, (?:release|profile) \w|<!-- failsim -->"
+)
 _SAMPLE_BYTES = 100_000
 
 FILE_REMEDY = "choose a file in an existing, writable folder"

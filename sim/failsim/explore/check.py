@@ -558,8 +558,7 @@ def check(
         if scenario.assumed_checkpoints or scenario.inferred:
             checked = _with_alternatives(checked, check_variant, run_default().verdict())
     checked = replace(checked, moves=frozenset(moves))
-    if scenario.expect.changes is None and not checked.interrupted:
-        checked = _with_unlabeled_writes(checked, job, progress, only_losses=only_expected)
+    checked = _with_unlabeled_writes(checked, job, progress, only_losses=only_expected)
     checked = _with_other_findings(checked, job, run_default)
 
     if not original.failure_rates:
@@ -720,7 +719,8 @@ def _with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | 
     They come from random runs and, unless `only_losses`, from a brief search of a copy that has labels.
     """
     scenario = work.scenario
-    if not any(step.label is None and _may_write(step.act) for step in scenario.steps):
+    has_unlabeled = any(step.label is None and _may_write(step.act) for step in scenario.steps)
+    if not has_unlabeled or scenario.expect.changes is not None or checked.interrupted:
         return checked
 
     runs = [work.run({})]
