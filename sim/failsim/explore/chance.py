@@ -10,7 +10,7 @@ from itertools import islice
 
 from failsim.cluster.components.health import HEALTH_CHECK, LEASE
 from failsim.cluster.profile import Profile
-from failsim.driver.core.choices import ASSUMED_SUBJECTS, EARLY_POLL, PinnedSource
+from failsim.driver.core.choices import ASSUMED_SUBJECTS, EARLY_POLL, LATE_POLL, PinnedSource
 from failsim.driver.core.witness_holder import SPLITTING, list_acts
 from failsim.explore.parts.own import find_exact_part
 from failsim.explore.runs.deviations import describe_deviations
@@ -39,7 +39,7 @@ _PREFIXES: dict[ChanceKind, str | tuple[str, ...]] = {
     ChanceKind.WITNESS_HOLDER: ("witness-holder/", "next-holder/"),
     ChanceKind.NOTICES_FIRST: "order/HearNode/",
     ChanceKind.ASSUMPTION: ASSUMED_SUBJECTS,
-    ChanceKind.HEALTH_CHECK: EARLY_POLL,
+    ChanceKind.HEALTH_CHECK: (EARLY_POLL, LATE_POLL),
 }
 
 _OF_QUORUM = ChanceKind.TIE_BREAKER, ChanceKind.WITNESS_HOLDER

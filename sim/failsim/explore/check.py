@@ -25,7 +25,6 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.commands.requests import OnGroup, OnNode, OnResource
 from failsim.driver.core.budget import has_budget, restore_reserve
 from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.core.moves import Move, record_moves
@@ -127,7 +126,7 @@ from failsim.judge.shown_failures import state_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count
 from failsim.scenario.loading.expectations import add_default_labels
-from failsim.scenario.model import Act, App, Do, Fault, Scenario, Script
+from failsim.scenario.model import Fault, Scenario
 from failsim.simulated.run import start_run
 from failsim.syntax.reason import with_arguments
 
@@ -719,7 +718,7 @@ def _with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | 
     They come from random runs and, unless `only_losses`, from a brief search of a copy that has labels.
     """
     scenario = work.scenario
-    has_unlabeled = any(step.label is None and _may_write(step.act) for step in scenario.steps)
+    has_unlabeled = any(step.label is None and step.may_write for step in scenario.steps)
     if not has_unlabeled or scenario.expect.changes is not None or checked.interrupted:
         return checked
 
@@ -752,12 +751,6 @@ def _with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | 
         always = next(iter(found)) if is_complete and len(found) == 1 and not without else None
         writes.setdefault(label, CheckedWrites(found, {}, without, always, has_label=False))
     return replace(checked, writes=writes, unlabeled=losses)
-
-
-def _may_write(act: Act) -> bool:
-    if isinstance(act, Do | App):
-        return not all(isinstance(command.request, OnGroup | OnNode | OnResource) for command in act.commands)
-    return isinstance(act, Script)
 
 
 def _with_warnings(checked: Check, default: Verdict) -> Check:

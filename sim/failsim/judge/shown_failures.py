@@ -85,8 +85,11 @@ def describe_failure(verdict: Verdict, line: str) -> str:
 def state_timings(line: str) -> str:
     """The sentence that follows a failure of a search, and says which runs have it. Empty if that is not known."""
     failure = get_failure(line)
-    lead = "The limit is exceeded" if failure.kind.is_about_outages else "This happens"
-    return failure.when and f". {lead} {failure.when}"
+    when = failure.when.removeprefix("which can happen ")
+    certain, possible = "This happens", "This can happen"
+    if failure.kind.is_about_outages:
+        certain, possible = "The limit is exceeded", "The limit can be exceeded"
+    return when and f". {certain if when == failure.when else possible} {when}"
 
 
 def _state_finding(failure: Failure, verdict: Verdict | None, trigger: str) -> str:
@@ -116,13 +119,16 @@ def _contrast(failure: Failure) -> tuple[str, str]:
     if failure.finding is Found.STILL_DOWN:
         return f"{thing} stays down", ""
     if failure.kind in (Wanted.DOWNTIME, Wanted.OUTAGE):
-        length = format_duration(failure.amount) if failure.amount else "too long"
-        limit = "its limit" if failure.kind is Wanted.DOWNTIME else "its limit for one outage"
-        return f"{thing} is down for {length}", f"{limit} is {format_duration(failure.limit, exact=True)}"
+        limit = format_duration(failure.limit, exact=True)
+        scope = "" if failure.kind is Wanted.DOWNTIME else " for one outage"
+        if not failure.amount:
+            return f"{thing} is down for longer than its limit of {limit}{scope}", ""
+        return f"{thing} is down for {format_duration(failure.amount)}", f"its limit{scope} is {limit}"
     if failure.kind in (Wanted.OUTAGES, Wanted.FAILOVERS):
         noun = failure.kind.removesuffix("s")
-        count = format_count(int(failure.found), noun) if failure.found else f"too many {noun}s"
-        return f"{thing} has {count}", f"its limit is {failure.limit:,}"
+        if not failure.found:
+            return f"{thing} has more {noun}s than its limit of {failure.limit:,}", ""
+        return f"{thing} has {format_count(int(failure.found), noun)}", f"its limit is {failure.limit:,}"
 
     expected = " or ".join(each for each in failure.expected if each != Fate.SUPERSEDED) or Fate.SUPERSEDED
     if failure.step and not failure.target:
@@ -140,7 +146,7 @@ def _contrast(failure: Failure) -> tuple[str, str]:
         Found.OWNER: f"{thing} is on {' or '.join(each.found for each in (failure, *failure.other_owners))}",
         Found.OWNER_WHILE_DOWN: f"{thing} is down and owned by {failure.found}",
         Found.MEMBER: f"the resource {failure.detail} of {thing} is {failure.found}",
-        Found.FATE: f"the change by {thing} is {failure.fate}",
+        Found.FATE: f"the change by {thing} is {failure.fate}{f' ({failure.cause})' if failure.cause else ''}",
     }.get(failure.finding, f"{thing} is {failure.found}")
     end = " at the end" if failure.kind is Wanted.FINAL_STATE else ""
     return found + end, f"should be {'on ' if failure.kind is Wanted.OWNER else ''}{expected}"
@@ -151,7 +157,8 @@ def find_failing_write(verdict: Verdict, failure: Failure) -> WriteVerdict | Non
     if failure.subject is not Subject.WRITES or failure.finding not in (Found.FATE, Found.MASKED):
         return None
     own = (write for write in verdict.writes if verdict.name_source(write.id) == failure.name and not write.survives)
-    return min((write for write in own if failure.fate in (None, write.fate)), key=is_detail, default=None)
+    same = (write for write in own if failure.fate in (None, write.fate) and failure.cause in (None, write.cause))
+    return min(same, key=is_detail, default=None)
 
 
 def is_detail(write: events.Write | WriteVerdict) -> bool:

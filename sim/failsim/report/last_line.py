@@ -31,6 +31,7 @@ from failsim.history.account import (
 from failsim.history.fates import LOSSES, Fate
 from failsim.history.notes import UNCHECKED_LOSS
 from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.findings.lost_settings import describe_lost_settings, group_lost_settings
 from failsim.judge.outages import OutageCause
 from failsim.judge.shown_failures import find_failing_write, is_detail, name_expectation, state_write
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -73,6 +74,8 @@ def summarize_scenario(verdict: Verdict) -> str:
     if verdict.strict_failures:
         clauses.append(describe_failing_warnings(len(verdict.strict_failures)))
     clauses += describe_unresolved(verdict.unresolved)
+    if setting := describe_unexpected_setting(verdict):
+        clauses.append(setting)
     clauses += _describe_writes(verdict, said)
     if not unmet and (not verdict.writes or expect.roles or _ends_down_unexpectedly(verdict)):
         clauses.append(_describe_outages(verdict))
@@ -95,6 +98,13 @@ def _describe_outages(verdict: Verdict) -> str:
 def has_unexpected_loss(verdict: Verdict) -> bool:
     """Whether a change, or a role, is lost without any expectation that covers it."""
     return any(note.code == UNCHECKED_LOSS for note in verdict.all_warnings) or _ends_down_unexpectedly(verdict)
+
+
+def describe_unexpected_setting(verdict: Verdict) -> str:
+    """Name the lost setting that makes a pass a warning, if no step's own change is lost. Empty if there is none."""
+    if not verdict.passed or verdict.loss_warnings or not has_unexpected_loss(verdict):
+        return ""
+    return next(map(describe_lost_settings, group_lost_settings(verdict.monitor)), "")
 
 
 def _ends_down_unexpectedly(verdict: Verdict) -> bool:

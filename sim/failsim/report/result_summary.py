@@ -33,7 +33,7 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject, encode_text
-from failsim.judge.failures.failure import fail_warnings
+from failsim.judge.failures.failure import Failure, fail_warnings
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE, explain_new_warnings
@@ -49,6 +49,7 @@ from failsim.judge.outages.estimate_wording import (
     format_range,
 )
 from failsim.judge.shown_failures import (
+    find_failing_write,
     is_detail,
     merge_failures,
     name_misplaced_role,
@@ -71,7 +72,13 @@ from failsim.report.account import describe_failing_warnings, note_assumptions
 from failsim.report.availability.document import get_availability, get_roles, read_ranges
 from failsim.report.entry_text import use_step_keys
 from failsim.report.headline import build_headline
-from failsim.report.last_line import count_expectations, get_run_result, has_unexpected_loss, summarize_scenario
+from failsim.report.last_line import (
+    count_expectations,
+    describe_unexpected_setting,
+    get_run_result,
+    has_unexpected_loss,
+    summarize_scenario,
+)
 from failsim.report.next_step import list_causes, suggest_next_step
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
@@ -210,9 +217,13 @@ def _omit_retold(summary: Summary, losses: Iterable[ScenarioNote]) -> Summary:
 
 
 def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
-    """Word each failure with the first of the runs that has it."""
-    by_key = {failure.key: run for run in reversed(runs) for failure in run.failed}
-    return tuple(begin_sentence(state_failure(line, by_key.get(get_failure(line).key))) for line in lines)
+    return tuple(begin_sentence(state_failure(line, _find_example(get_failure(line), runs))) for line in lines)
+
+
+def _find_example(failure: Failure, runs: Sequence[Verdict]) -> Verdict | None:
+    """Return the first run that fails this expectation. A write can fail in several ways, so prefer the same fate."""
+    failing = (run for run in runs if any(each.key == failure.key for each in run.failed))
+    return min(failing, key=lambda run: find_failing_write(run, failure) is None, default=None)
 
 
 def is_specific(note: ScenarioNote) -> bool:
@@ -340,7 +351,10 @@ def summarize_search(
     notes += explain_new_warnings(sole_reasons)
     summary = _omit_retold(summary.with_notes(notes, deciding), warnings)
     if expect and (expect.depends_on_delays or not document.get("writes")):
-        summary = _add_estimates(summary, read_ranges(document), "worst total", expect)
+        # A role that can stay down has no worst downtime.
+        roles, ranges = get_roles(document), read_ranges(document)
+        ranges = {name: each for name, each in ranges.items() if not _can_stay_down(roles.get(name, {}))}
+        summary = _add_estimates(summary, ranges, "worst total", expect)
     return _qualify_pass(summary, expect, deciding)
 
 
@@ -403,6 +417,8 @@ def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Seq
 def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, runs: Sequence[Verdict]) -> Summary:
     """Begin a pass with what happened. A loss that nothing expects replaces its reason."""
     for run in runs[:1]:
+        if setting := describe_unexpected_setting(run):
+            return replace(summary, reason=f"{setting}.")
         unexpected = [write for write in run.writes if not (write.survives or write.label in expect.writes)]
         write = min(unexpected or run.writes, key=is_detail)
         is_uniform = len(fates_by_label(document).get(run.name_source(write.id), ())) == 1
@@ -415,12 +431,16 @@ def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, run
         return summary
 
     for name, role in get_roles(document).items():
-        if role.get("comes_back", {}).get("always") is False:
+        if _can_stay_down(role):
             reason = f"{name} can stay down: {role['comes_back']['reason']}."
             return replace(summary, reason=reason, has_unexpected_loss=True)
     for name, worst in sorted(read_ranges(document).items(), key=lambda each: -each[1].top)[:1]:
         return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")
     return summary
+
+
+def _can_stay_down(role: Document) -> bool:
+    return role.get("comes_back", {}).get("always") is False
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:
@@ -447,7 +467,7 @@ def _list_search_notes(document: Document) -> Iterator[ScenarioNote]:
     # A check knows that a role has no downtime only if it has a bound.
     for role in get_roles(document).values():
         has_downtime = role["downtime"]["maximum"] if "seeds" in document else role.get("downtime_bound") != 0
-        if has_downtime and role.get("comes_back", {}).get("always") is not False:
+        if has_downtime and not _can_stay_down(role):
             yield _TIMER_NOTE
 
     if bounds := document.get("bounds"):

@@ -33,7 +33,8 @@ _STATES = {
     r".*\n(online|offline)": "for a role, write 'roles: {<key>: {state: <value>}}'",
     r".*\n(up|down|paused)": "for a node, write 'nodes: {<key>: <value>}'",
     "owner|node": "write 'roles: {ROLE: {node: <value>}}'",
-    r".*\n.*\d": "for a role's owner, write 'roles: {<key>: {node: <value>}}'",
+    r".*\n\d+": r"for a value, write 'registry: {NODE: {HKLM\SOFTWARE\KEY: {<key>: <value>}}}'",
+    r".*\n\D+\d+": "for a role's owner, write 'roles: {<key>: {node: <value>}}'",
 }
 STEP_FORMS = "a step is a command, or a mapping such as {at: 10s, on: NODE, do: COMMAND} or {fault: crash, node: NODE}"
 
@@ -110,10 +111,9 @@ _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
             "'nodes: {NAME: Up}' for its end",
             r".*\n(kept|lost)": "write 'writes: {<key>: <value>}', and add 'as: <key>' to the step that writes",
             "kept|lost": "write 'writes: {<value>: <key>}', and add 'as: <value>' to the step that writes",
-            "downtime|outage": "write 'roles: {ROLE: {max_<key>: <value>}}'",
+            "downtime|outages?|failovers": "write 'roles: {ROLE: {max_<key>: <value>}}'",
             "max(downtime|outages?|failovers)": "write 'roles: {ROLE: {<key>: <value>}}'",
             "event": "write 'events: [<value>]'",
-            r".*\n\d+": r"for a value, write 'registry: {NODE: {HKLM\SOFTWARE\KEY: {<key>: <value>}}}'",
             **_STATES,
         },
     ),
@@ -122,7 +122,9 @@ _GUESSES: tuple[tuple[Schema, dict[str, str]], ...] = (
         STEP,
         {
             r"time|when|start\n\d.*": "write 'at: <value>'",
-            "after": "write 'at: +<value>', which counts from the previous step",
+            r"after\n\d.*": "write 'at: +<value>', which counts from the previous step",
+            "after": "a step without 'at' follows the previous one; for a pause, write 'at: +10s'",
+            r"action\n(crash|reboot|boot|fail|hang|freeze|unplug)": "write 'fault: <value>'",
             "until": "for the length of a fault, write 'for', as in 'for: 30s'",
             "action|cmd|powershell|exec(ute)?|step": "write 'do: <value>'",
             "host|server|computer|target": "write 'on: <value>'",

@@ -36,7 +36,10 @@ ASSUMED_SUBJECTS = (
 EARLY_POLL = "early-poll/"
 """The choice whether the health check notices a stopped service just before a change."""
 
-NUMBERED_SUBJECTS = (*QUORUM_SUBJECTS, *ASSUMED_SUBJECTS, EARLY_POLL)
+LATE_POLL = "late-poll/"
+"""The choice whether it notices a stopped service only after a whole interval."""
+
+NUMBERED_SUBJECTS = (*QUORUM_SUBJECTS, *ASSUMED_SUBJECTS, EARLY_POLL, LATE_POLL)
 """The choices whose other options a single run tries, to tell whether they decide its result."""
 
 

@@ -107,6 +107,7 @@ from failsim.driver.handlers.faults import start_service
 from failsim.driver.handlers.forced_quorum import note_persistent_change
 from failsim.driver.handlers.membership import cancel_restart, has_quorum_after_leave
 from failsim.driver.handlers.nodes import plan_restart, schedule_restart, shut_down, stop_service
+from failsim.driver.handlers.unnoticed_stops import vary_next_poll
 from failsim.driver.handlers.varied_times import delay_moves
 from failsim.driver.handlers.witness_retry import set_witness_stopped
 from failsim.history import events
@@ -812,6 +813,7 @@ def _stop_by_hand(world: World, node: str, name: str) -> ClusterResponse:
     if _is_hosted(world, node, name) and world.cluster.resources[name].hung:
         return ClusterResponse(Win32.SERVICE_REQUEST_TIMEOUT)
     processes.end_process(world, node, name, (), "stopped")
+    vary_next_poll(world, name)
     service = world.plan.service_name(name)
     return ClusterResponse(output=f"The {service} service is stopping.\n{format_net_message(service, False)}")
 

@@ -23,6 +23,7 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers import forced_quorum, joining, membership, nodes, processes, replicas, stalls
 from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
+from failsim.driver.handlers.unnoticed_stops import vary_next_poll
 from failsim.history import events
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyPath, Win32Error
@@ -173,6 +174,7 @@ def _fail(world: World, resource: str, because: tuple[int, ...], traceback: str)
         return  # it was deleted
     if world.cluster.resources[resource].process or traceback:
         processes.end_process(world, world.cluster.owner(resource), resource, because, "died", traceback=traceback)
+        vary_next_poll(world, resource)
 
 
 def _damage(world: World, file: str, because: tuple[int, ...]) -> None:

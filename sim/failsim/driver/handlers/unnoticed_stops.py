@@ -14,13 +14,14 @@ from failsim.cluster.conditions import ProcessGone
 from failsim.cluster.properties import resource_property
 from failsim.cluster.resource import RESTART_THEN_FAIL_OVER, HandleFailure, PollClosely, PollResource, may_restart
 from failsim.commands.requests import OnService
-from failsim.driver.core.choices import EARLY_POLL
+from failsim.driver.core.choices import EARLY_POLL, LATE_POLL
 from failsim.driver.core.world import World
+from failsim.driver.handlers.polls import restart_polls
 from failsim.driver.handlers.varied_times import has_running_script
 from failsim.history.account import SEARCH_CASES, Location
 from failsim.history.questions import FALSE, TRUE, Question, QuestionKind
 from failsim.registry import KeyPath, physical
-from failsim.scenario.model import Do
+from failsim.scenario.model import Do, Fault, FaultKind, Script
 
 
 def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: int) -> None:
@@ -61,10 +62,25 @@ def _decide(world: World, name: str, *, is_drawn: bool) -> str | None:
     return question.answers[world.choices.pick(EARLY_POLL + name, 2, drawn)]
 
 
+def vary_next_poll(world: World, name: str) -> None:
+    """Choose whether the poll that finds a stopped service comes as late as it can, a whole interval from now.
+
+    Any earlier moment that matters is then one at which a change asks whether the poll comes first.
+    """
+    has_edits = any(step.may_write and not isinstance(step.act, Script) for step in world.steps)
+    if not (has_edits and _is_controlled_directly(world, name) and _has_stopped_unnoticed(world, name)):
+        return
+    role = world.plan.groups[world.plan.resources[name].group]
+    if any(map(world.list_checkpoints, role.resources)) and world.choices.pick(LATE_POLL + name, 2, 0):
+        restart_polls(world, name, ())
+
+
 def _is_controlled_directly(world: World, name: str) -> bool:
-    """Return whether a step has a command such as Stop-Service for the resource's service."""
-    requests = (command.request for step in world.steps if isinstance(step.act, Do) for command in step.act.commands)
-    return any(isinstance(request, OnService) and request.resource == name for request in requests)
+    """Return whether a step ends the resource's process, or has a command such as Stop-Service for it."""
+    acts = [step.act for step in world.steps]
+    requests = (command.request for act in acts if isinstance(act, Do) for command in act.commands)
+    is_killed = any(isinstance(act, Fault) and (act.kind, act.resource) == (FaultKind.FAIL, name) for act in acts)
+    return is_killed or any(isinstance(request, OnService) and request.resource == name for request in requests)
 
 
 def _has_stopped_unnoticed(world: World, name: str) -> bool:

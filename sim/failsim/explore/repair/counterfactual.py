@@ -68,11 +68,6 @@ class ScenarioChange(Frozen, kw_only=True):
         lists = (self.before, self.after, self.instead, self.engine)
         return sum(value is not None for value in values) + sum(map(len, lists))
 
-    @property
-    def steps(self) -> int:
-        """The number of steps that replace the original one."""
-        return len(self.before) + (len(self.instead) or 1) + len(self.after)
-
 
 class ChangeResult(Frozen):
     """The result of a change that helps. `fate`: kept, or superseded by a later write.
@@ -192,7 +187,9 @@ class LossCase:
             return None
         if trial.more_unresolved or trial.wipes or trial.outdates:
             return None
-        if change.rearrange and (trial.more_refused or trial.changes_last_word(map(place, self.lost))):
+        if change.rearrange and (
+            trial.more_refused or trial.more_unmet or trial.changes_last_word(map(place, self.lost))
+        ):
             return None
 
         worse_steps = self._other_steps.list_worse(_OtherSteps(trial.verdict, self.index, origins), self.run.scenario)
@@ -219,7 +216,7 @@ class LossCase:
     def describe_extent(self, change: ScenarioChange) -> str:
         """Say with which timings the change keeps the writes; empty if it does with all, or there is only one."""
         bounds = get_search_bounds(CheckJob(self.run.open), SCHEDULES)
-        if not (bounds["windows"] or bounds["may"]):
+        if not (bounds["windows"] or bounds["may"] or self.verdict.monitor.facts.has_open_timing):
             return ""
         verified = self.verified(change, SCHEDULES)
         if verified.breaks is not None:

@@ -24,10 +24,12 @@ from failsim.commands.requests import (
     SetValue,
 )
 from failsim.explore.repair.counterfactual import LossCase, NumberedSteps, ScenarioChange, find_step_index
+from failsim.explore.repair.trial import place
 from failsim.history import events
 from failsim.history.expect import Expect, ExpectedResource
 from failsim.history.fates import Cause, Fate
 from failsim.judge.fixes.advice import FIXABLE_CAUSES
+from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.wording import format_clock
 from failsim.scenario.model import After, At, Do, Fault, Script, Step
@@ -48,10 +50,10 @@ def suggest_simplest_fix(case: LossCase) -> str:
     resource = case.verdict.judged(write.id).resource
     if resource is None or not _only_edits(case):
         return ""
-    if write.cause is Cause.UNSAVED:
-        return _suggest_awaiting_save(case)
+    if write.cause is Cause.UNSAVED and (fix := _suggest_awaiting_save(case)):
+        return fix
 
-    for words, change in _propose_fixes(case, resource) if write.cause in FIXABLE_CAUSES else ():
+    for words, change in _propose_fixes(case, resource) if write.cause in (*FIXABLE_CAUSES, Cause.UNSAVED) else ():
         result = case.came(change)
         if result is None or result.costs:
             continue
@@ -59,9 +61,6 @@ def suggest_simplest_fix(case: LossCase) -> str:
             return f"{words}. It is then kept until a later change overwrites it"
         return f"{words}. It is then kept {case.describe_extent(change)}".rstrip()
     return ""
-
-
-suggest_edit_before_stop = suggest_simplest_fix  # a released name
 
 
 def _only_edits(case: LossCase) -> bool:
@@ -80,18 +79,23 @@ def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
     position, _ = reading.writes[write.id]
     on_owner = ScenarioChange(rearrange=partial(_redirect, [case.index], role))
 
-    earlier = list(islice(_list_earlier_places(case, resource), AT_MOST))
+    # An edit that was not saved was made at the right place, but on a node that was already failing.
+    is_misplaced = write.cause is not Cause.UNSAVED
+    earlier = list(islice(_list_earlier_places(case, resource), AT_MOST if is_misplaced else 0))
     for command, edits in earlier:
         change = ScenarioChange(rearrange=partial(_move_ahead, edits, command.step - 1))
-        yield f"make the change before {command.text}, while {resource} is still online", change
+        yield f"make the change before {_name_command(case, command)}, while {resource} is still online", change
 
-    owner = reading.host_at(resource, position)
-    yield f"make the change on {owner}, which owns {role} at that time", on_owner
+    if (owner := reading.host_at(resource, position)) != write.node:
+        yield f"make the change on {owner}, which owns {role} at that time", on_owner
 
     for command, edits in earlier:
         owner = reading.host_at(resource, command.id - 1)
         change = ScenarioChange(rearrange=partial(_move_ahead, edits, command.step - 1, role=role))
-        yield f"make the change before {command.text}, and on {owner}, where {resource} is still online", change
+        yield (
+            f"make the change before {_name_command(case, command)}, and on {owner}, where {resource} is still online",
+            change,
+        )
 
     # The control of a recording continues after its end.
     last_step = case.index
@@ -102,6 +106,16 @@ def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
             change = ScenarioChange(rearrange=partial(_await_online, case.index, last_step, resource, role))
             yield f"wait until {resource} is online on {event.node}, and make the change there", change
             return
+
+
+def _name_command(case: LossCase, command: events.Command) -> str:
+    """Name a command as it was typed, and add its step if another one has it too."""
+    act = case.run.scenario.steps[command.step - 1].act
+    text = act.name if isinstance(act, Script) else command.text
+    is_repeated = any(
+        each.text == text and each.step != command.step for each in case.verdict.reading.commands.values()
+    )
+    return f"{text} (step {command.step})" if is_repeated else text
 
 
 def _list_earlier_places(case: LossCase, resource: str) -> Iterator[tuple[events.Command, list[int]]]:
@@ -115,14 +129,28 @@ def _list_earlier_places(case: LossCase, resource: str) -> Iterator[tuple[events
         elif isinstance(event, events.Command) and 0 < event.step <= len(steps) and event.step != own.step:
             by_step.setdefault(event.step - 1, []).append(event)
 
+    places = set(map(place, case.lost))
+    replaced = {find_step_index(case.verdict, write) for write in case.verdict.writes if place(write) in places}
+    replaced -= {find_step_index(case.verdict, write) for write in case.verdict.writes if write.fate is Fate.KEPT}
     edits = [case.index]
     for index, commands in reversed(by_step.items()):
-        if index in losses:
+        if index in losses or index in replaced:
             edits = [index, *edits]
         elif not _may_cross(steps[index], commands):
             return
-        elif reading.state_at(resource, commands[0].id - 1) == ONLINE:
+        elif _is_running(reading, resource, commands[0]):
             yield commands[0], edits
+
+
+def _is_running(reading: HistoryIndex, resource: str, command: events.Command) -> bool:
+    """Whether a command finds the resource online. It also shows as online until the cluster notices a stop."""
+    # A command that ends the process is recorded after that.
+    previous = max((each for each in reading.commands if each < command.id), default=0)
+    earlier = (each for each in reading.history if each.at < command.at or each.id < previous)
+    own = (each for each in earlier if isinstance(each, events.ProcessEnded | events.ResourceState))
+    last = [each for each in own if each.resource == resource][-1:]
+    is_stopped = any(isinstance(each, events.ProcessEnded) for each in last)
+    return reading.state_at(resource, command.id - 1) == ONLINE and not is_stopped
 
 
 def _may_cross(step: Step, commands: Sequence[events.Command]) -> bool:
@@ -134,11 +162,17 @@ def _may_cross(step: Step, commands: Sequence[events.Command]) -> bool:
 
 def _suggest_awaiting_save(case: LossCase) -> str:
     """Say how long the save takes, as measured by a run in which nothing follows the edit."""
-    scenario, ends = case.run.scenario, case.run.step_ends
+    scenario, history = case.run.scenario, case.verdict.history
+    own_id = case.command(case.lost[0]).id
+    faults = [event for event in history if isinstance(event, events.Fault)]
+    later_steps = {each.step - 1 for each in case.verdict.reading.commands.values() if each.id > own_id} - {case.index}
+    is_tied = any(event.at == case.when and event.id < own_id for event in faults)  # so one at that time must stay
+
     steps = list(scenario.steps)
     for index, step in enumerate(steps):
-        may_follow = index > case.index or isinstance(step.act, Fault)
-        if may_follow and ends.get(index, case.when) >= case.when:
+        ended = case.run.step_ends.get(index, case.when + 1)
+        is_later_fault = isinstance(step.act, Fault) and (ended > case.when or (ended == case.when and not is_tied))
+        if is_later_fault or index in later_steps:
             steps[index] = Step(act=Do(()), when=step.when)
     calm = case.run.trial(replace(scenario, steps=tuple(steps), may=(), failure_rates=())).verdict
 
@@ -147,7 +181,7 @@ def _suggest_awaiting_save(case: LossCase) -> str:
     if not own or len(delays) < len(own):
         return ""
     fix = f"wait until the cluster has saved the change, which takes {format_clock(max(delays))}"
-    has_fault = any(isinstance(event, events.Fault) and event.at >= case.when for event in case.verdict.history)
+    has_fault = any(event.id > own_id for event in faults)
     return f"{fix}. If a failure comes sooner, make the change again when the role is online" if has_fault else fix
 
 

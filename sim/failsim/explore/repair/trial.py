@@ -84,6 +84,11 @@ class Trial:
     def more_refused(self) -> bool:
         return len(self.verdict.monitor.refused) > len(self.original.monitor.refused)
 
+    @property
+    def more_unmet(self) -> bool:
+        """Whether more of the expectations in steps fail."""
+        return len(self.verdict.monitor.unmet) > len(self.original.monitor.unmet)
+
     @cached_property
     def lost(self) -> frozenset[Place]:
         """The values and keys whose changes all survived in the original, and no longer do."""

@@ -27,6 +27,7 @@ FIXED_LINES = {
 _RESOURCE_LINES = {
     "brings-along": "{} stays offline when a resource that depends on it comes online",
     "early-poll": "the health check notices before the change that {} has stopped",
+    "late-poll": "a health check has passed just before {} stops",
     "heartbeat-early": "{} falls silent shortly before a heartbeat to another site or subnet, and is missed sooner",
     "outlasts_wait": "{} then stays pending until the script stops waiting",
     "start-fails": "the start of {} fails at once on its hung instance",
@@ -67,7 +68,7 @@ def _describe_choices(scenario: Scenario, choices: Mapping[str, int]) -> Iterato
             case ["owner", *group, _]:
                 yield f"{'/'.join(group)} moves to possible owner number {number + 1} instead of the first"
             case ["no-vote", _]:
-                yield f"connected node number {number + 1} loses its quorum vote instead of the first"
+                yield "dynamic quorum picks another node to give up its vote"
             case ["witness-holder", _] if number < len(scenario.cluster.nodes):
                 yield f"{scenario.cluster.nodes[number]} holds the witness at the start"
             case [*parts, _] if line := FIXED_LINES.get("/".join(parts)):

@@ -112,8 +112,6 @@ def explain_briefly(reading: HistoryIndex, write: int, judged: Judgment) -> str:
             return f"its command failed with {monitor.refused[event.command].name}"
         case Fate.UNPROTECTED:
             return f"no checkpoint covers {as_typed(event.key)}"
-        case Fate.UNKNOWN:
-            return f"the contents of the checkpoint of {resource} are not known"
     return _BRIEF_REASONS[judged.cause or judged.fate]
 
 

@@ -43,8 +43,13 @@ def show_blame(
         if best is None and not has_fix:
             print_item(out, "No fix was found.")
         # With several timings, the smallest change may be the only one that is verified for all of them.
-        elif best is not None and (verbose or not has_fix or best["verified"]["schedules"] > 1):
+        elif best is not None and (verbose or not has_fix or _is_proved(best)):
             _show_smallest_change(best, "also " if has_fix else "", out)
+
+
+def _is_proved(best: JsonObject) -> bool:
+    verified = best["verified"]
+    return verified["schedules"] > 1 and verified["complete"] and not best["costs"]
 
 
 def _show_smallest_change(best: JsonObject, also: str, out: Console) -> None:

@@ -44,11 +44,12 @@ def show_availability(document: Document, tokens: ReplayPrinter, out: Console, *
     lines = describe_explored(document, with_coverage=with_coverage)
     previous = None
     for line in lines:
-        text = f"{line.problem}, for the same reason" if line.problem and line.reason == previous else line.text
+        is_repeated = line.problem and line.reason == previous
+        text = f"{line.problem}, for the same reason" if is_repeated else line.text
         previous = line.reason
         style = "yellow" if line.is_problem else ""
         print_paragraph(out, convert_long_times(text), style=style, indent=2 if line.is_detail else 0, hang=2)
-        show_departures(line.departures, out)
+        show_departures(() if is_repeated else line.departures, out)
         if line.is_problem and "seeds" not in document:  # a sweep names the seed instead
             tokens.show(line.replay, indent=4)
     if lines:

@@ -68,7 +68,9 @@ def _reword_access(reading: HistoryIndex) -> _Rewording:
             if event.blocker and event.blocker.kind != "node":
                 shown.pop(role, None)
             elif event.blocker or role in shown:
-                row = Row(event.at, event.node or "", event.describe(role), "yellow")
+                # The role may still be down when its node is connected again.
+                text = event.describe(role) if event.blocker else f"clients can reach the node of {role} again"
+                row = Row(event.at, event.node or "", text, "yellow")
                 yield event.id, None if shown.get(role) == event.blocker else row
                 shown[role] = event.blocker
         elif isinstance(event, events.Fault) and event.fault == "unplug" and "ended" not in event.parameters:

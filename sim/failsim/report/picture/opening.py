@@ -177,7 +177,7 @@ def _open_role(verdict: Verdict, failure: Failure, role: str, found: Opening) ->
         return found
     opening = _open_outage(verdict, max(relevant, key=lambda outage: (outage.end is None, outage.length)), role)
     if len(relevant) > 1:  # no single fault explains a total
-        trigger = opening.trigger if failure.kind is Wanted.OUTAGE else ""
+        trigger = opening.trigger if failure.kind is Wanted.OUTAGE or opening.is_permanent else ""
         return replace(opening, why=f"The worst of {len(relevant):,} outages: {opening.why}", trigger=trigger)
     return opening if failure.at is None else replace(opening, position=found.position)
 
@@ -220,7 +220,10 @@ def describe_trigger(outage: Outage) -> str:
     """Return what began an outage, as a clause that follows "after"; empty if it was there from the start."""
     if not outage.parts or outage.parts[0].kind is Phrase.FAILED_AT_START:
         return ""
-    return convert_long_times(describe_parts(outage.parts[:1]))
+    first = outage.parts[0]
+    if first.kind in (Phrase.FAILED, Phrase.PROCESS_ENDED):
+        first = replace(first, details=())  # when the cluster noticed is a clause of its own
+    return convert_long_times(describe_parts([first]))
 
 
 def _explain(verdict: Verdict, outage: Outage) -> str:

@@ -364,7 +364,7 @@ class StepLoader:
         if not self._can_analyze(item, shell, text, node):
             raise error
 
-        if re.fullmatch(r"(?i)move [\w ]+", text):
+        if re.fullmatch(r"(?i)move [\w -]+", text):
             item.warn("do", "'move' only moves files; to move a role, use Move-ClusterGroup")
         self._script_texts.append(text)
         files = self._source.named_in(text)
