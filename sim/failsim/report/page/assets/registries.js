@@ -307,7 +307,7 @@ class Registries {
             on: { click: () => this.moment.follow(write) },
           },
           markIcon("edit"),
-          isolated(write.name),
+          isolated(write.label || write.name),
         ),
       );
     }
