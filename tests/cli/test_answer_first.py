@@ -82,7 +82,7 @@ def test_a_long_check_gives_its_answer_before_the_details(monkeypatch):
     monkeypatch.setattr(import_module("failsim.limits.time_limit"), "FOR_CHECK", [press_ctrl_c])
     steps, roles = [{"do": "Move-ClusterGroup App"}], {"App": {"max_downtime": "1ms"}}
     result = invoke("check", document() | {"steps": steps, "expect": {"roles": roles}})
-    assert result.stderr.startswith("a.yaml: FAIL: roles: App: expected at most")
+    assert result.stderr.startswith("a.yaml: FAIL: App is down for 2 s, but its limit is 0.001 s. Looking for details")
 
 
 def test_ctrl_c_while_shortening_keeps_the_failure(monkeypatch):

@@ -86,20 +86,18 @@ def test_usage_error_points_to_the_subcommand_help(capsys: pytest.CaptureFixture
     assert called(capsys, "rnu")[2].endswith("did you mean 'run'? See 'failsim --help'\n")
 
 
-def test_scenario_without_expectations_reports_nothing_checked(
-    capsys: pytest.CaptureFixture[str], tmp_path: Path
-) -> None:
-    """The last line says that nothing was checked, and the loss is reported."""
+def test_scenario_without_expectations_warns_of_its_loss(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+    """The last line has the loss, and an earlier one says how to make it fail."""
     file = tmp_path / "x.yaml"
     file.write_text(Path(EDIT).read_text(encoding="utf-8").split("expect:", maxsplit=1)[0], encoding="utf-8")
     for arguments in (("run",), ("check",), ("sweep", "--seeds", "1")):
         status, out, _ = called(capsys, *arguments, str(file))
         assert status == 0
-        assert "the scenario has no 'expect:'" in out.splitlines()[-1]
-        assert "lost" in out
+        assert out.splitlines()[-1] == "WARNING: Port = 8080 is lost, because it was set while Spooler was offline."
+        assert "add 'changes: survive' under 'expect:'" in out
         assert "✓" not in out
     several = " ".join(called(capsys, "run", str(file), str(file))[1].split())
-    assert "so nothing can fail; 1 registry change is lost" in several
+    assert several.count("x.yaml: WARNING: Port = 8080 is lost, because") == 2
 
 
 def test_demo_writes_its_scenario_as_a_starting_point(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -225,7 +223,11 @@ def test_met_expectations_exit_0(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, "run", EDIT)
     assert (status, err) == (0, "")
     assert "LOST (offline-edit)" in out
-    assert "run this instead in cmd.exe (Spooler is offline again afterward; " in " ".join(out.split())
+    assert 'Fix: make the change before cluster resource "Spooler" /offline, ' in out
+    assert "run this instead" not in " ".join(out.split())
+
+    _, out, _ = called(capsys, "run", EDIT, "--verbose")
+    assert "Or run this instead in cmd.exe (Spooler is offline again afterward; " in " ".join(out.split())
 
 
 def test_failed_expectation_exits_1(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -233,7 +235,7 @@ def test_failed_expectation_exits_1(capsys: pytest.CaptureFixture[str], tmp_path
     (tmp_path / "x.yaml").write_text(text, encoding="utf-8")
     status, out, _ = called(capsys, "run", str(tmp_path / "x.yaml"))
     assert status == 1
-    assert "expected kept, found lost (offline-edit)" in out
+    assert out.splitlines()[-1] == "FAIL: Port = 8080 is lost, because it was set while Spooler was offline."
 
 
 def test_json_is_an_object_for_one_and_a_list_for_several(capsys: pytest.CaptureFixture[str]) -> None:
@@ -259,7 +261,8 @@ def test_json_is_an_object_for_one_and_a_list_for_several(capsys: pytest.Capture
         "extent": None,
         "then": "Spooler is offline again afterward; continue with 'Start-ClusterResource -Name Spooler'",
         "shell": "cmd",
-        "fix": """make this change before 'cluster resource "Spooler" /offline', while Spooler is still online""",
+        "fix": 'make the change before cluster resource "Spooler" /offline, while Spooler is still online. '
+        "It is then kept",
     }
 
 
@@ -408,7 +411,8 @@ def test_lane_command_wraps_after_a_backslash_or_hyphen() -> None:
 def test_every_timeline_renders(name: str) -> None:
     out = io.StringIO()
     show_scenario(verdict_of(name), Console(file=out, width=100))
-    assert out.getvalue().splitlines()[-1].startswith("PASS: ")
+    is_warned = any(note.code == "unchecked-loss" for note in verdict_of(name).all_warnings)
+    assert out.getvalue().splitlines()[-1].startswith("WARNING: " if is_warned else "PASS: ")
 
 
 @pytest.mark.slow

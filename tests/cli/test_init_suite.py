@@ -464,7 +464,7 @@ def test_a_new_suite_expects_each_way_to_fail_and_a_report_shows_the_unexpected_
     assert CliRunner().invoke(main, command).exit_code == 0
 
     TABLE.write_text("".join(f"{row}\n" for row in read_rows() if "nodes: A" not in row), "utf-8")
-    assert "First failure: step 4: nodes: A: expected Up" in CliRunner().invoke(main, command).stdout
+    assert "First failure: A is Down at 5 min 1 s, but should be Up." in CliRunner().invoke(main, command).stdout
 
 
 @pytest.mark.parametrize(

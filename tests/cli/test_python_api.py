@@ -73,8 +73,8 @@ SET_PORT = r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81"
 @pytest.mark.parametrize(
     ("label", "expect", "word", "name"),
     [
-        ({}, {}, "UNCHECKED LOSS", "Port = 81"),
-        ({"as_": "edit"}, {}, "UNCHECKED LOSS", "edit"),
+        ({}, {}, "WARNING", "Port = 81"),
+        ({"as_": "edit"}, {}, "WARNING", "edit"),
         ({"as_": "edit"}, {"writes": {"edit": "lost"}}, "PASS", "edit"),
         ({}, {"changes": "survive"}, "FAIL", "Port = 81"),
     ],

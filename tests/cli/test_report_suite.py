@@ -47,14 +47,13 @@ def test_the_log_has_a_line_for_a_pass_and_the_cause_of_a_failure():
 @pytest.mark.slow
 def test_every_report_has_the_same_headline():
     save(a=FAILS)
-    what = HEADLINE.partition(".")[0]
     for command in "run", "check":
         lines = call(f"{command} suite/a.yaml").stdout.splitlines()
-        assert f"Not as expected: {what}" in lines[:5]
         assert lines[-1].startswith(f"FAIL: {HEADLINE}")
     call("report suite")
     assert f'message="{HEADLINE}"' in Path("failsim-reports/junit.xml").read_text("utf-8")
-    assert f"<h2>FAIL: {what}.</h2>" in Path("failsim-reports/a.html").read_text("utf-8")
+    # The page tells of the crash in its next sentence.
+    assert "<h2>FAIL: Shop is on N2, but should be on N1.</h2>" in Path("failsim-reports/a.html").read_text("utf-8")
 
 
 @pytest.mark.extra
@@ -64,7 +63,7 @@ def test_the_cause_of_each_failure_is_wrapped(monkeypatch):
     slow = CRASH + "expect: {roles: {Shop: {max_downtime: 5s}}}\n"
     save(a=slow, b=FAILS, c=slow)
     lines = call("report suite --verbose").stderr.splitlines()
-    assert sum("N1 crashed at 0 s" in line for line in lines) == 3
+    assert sum(line.startswith("    N1 crashed at 0 s, then") for line in lines) == 3
     assert max(map(len, lines[:-1])) <= 60
 
 

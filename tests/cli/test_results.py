@@ -191,7 +191,9 @@ def test_a_narrow_cp1252_console_wraps_neither_findings_nor_commands(monkeypatch
 
 def test_an_expected_loss_is_called_a_loss():
     lost, kept = (ROOT / "scenarios" / name for name in ("offline-edit.yaml", "safe-procedure.yaml"))
-    assert call("run", lost).stdout.endswith("\nPASS: 1 registry change is lost, as expected.\n")
+    assert call("run", lost).stdout.endswith(
+        "\nPASS: Port = 8080 is lost, as expected, because it was set while Spooler was offline.\n"
+    )
     assert call("run", lost, kept).stdout.endswith(
         "\nPASS: 2 of 2 scenarios passed; in 1 of them a change is lost, as expected.\n"
     )
@@ -200,10 +202,9 @@ def test_an_expected_loss_is_called_a_loss():
 
 
 @pytest.mark.parametrize(
-    ("expect", "remark"),
-    [("", "no 'expect:' to check"), ("expect: {resources: {Spooler: {state: Online}}}", "'expect:' does not cover")],
+    ("expect", "remark"), [("", ""), ("expect: {resources: {Spooler: {state: Online}}}", "; every expectation is met")]
 )
 def test_a_loss_that_nothing_expects_is_not_called_expected(expect, remark):
     Path("a.yaml").write_text(CLUSTER.steps(*LOSING.splitlines()).to_yaml() + expect, "utf-8")
     last = call("run", "a.yaml").stdout.splitlines()[-1]
-    assert ("is lost" in last, remark in last, "lost, as expected" in last) == (True, True, False)
+    assert last == f"WARNING: Port = 8080 is lost, because it was set while Spooler was offline{remark}."

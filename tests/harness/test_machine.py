@@ -154,7 +154,7 @@ def test_it_fails_on_a_stranded_change():
         write("Port", 1)
     machine.move(ROLE)
     machine.sim.do("Start-ClusterResource Orders")
-    with pytest.raises(AssertionError, match=r"a change is stranded \(offline-edit\)"):
+    with pytest.raises(AssertionError, match=r"Port = 1 is stranded \(offline-edit\)"):
         machine.check_updates()
 
 

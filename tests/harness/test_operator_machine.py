@@ -26,12 +26,9 @@ def shrink(machine):
     return [call for call in calls if "=" in call], str(caught.value)
 
 
-def apply_fix(machine, message):
-    """Run the commands in the message, and return the port that the role has after a restart and a move."""
-    commands = [line.strip() for line in message.splitlines() if line.startswith("  ")]
-    assert commands
-    for command in commands:
-        assert machine.sim.do(command).status == 0
+def edit_on_the_owner(machine):
+    """Edit on A while the role is online, and return the port that the role has after a restart and a move."""
+    machine.edit_on(name="Port", node="A")
     machine.stop("Shop")
     machine.start("Shop")
     machine.move("Shop")
@@ -52,8 +49,8 @@ def test_an_edit_on_a_passive_node_gets_a_fix_that_keeps_it():
     steps, message = shrink(machine)
     assert steps == ["edit_on(name='Port', node='B')"]
     assert "stranded (wrong-node)" in message
-    assert "Fix: run this instead in PowerShell:" in message
-    assert apply_fix(machine(), message) == 1080
+    assert message.endswith("\nFix: make the change on A, which owns Shop at that time. It is then kept.")
+    assert edit_on_the_owner(machine()) == 1080
 
 
 @pytest.mark.slow
@@ -62,12 +59,10 @@ def test_an_offline_edit_gets_a_fix_that_keeps_it():
     steps, message = shrink(machine)
     assert steps == ["stop_and_edit(name='Port')"]
     assert "stranded (offline-edit)" in message
-    assert """Fix: make this change before 'Stop-ClusterGroup 'Shop'', while Till is still online.""" in message
-    assert "not tested" not in message
-
-    stopped = machine()
-    stopped.stop("Shop")
-    assert apply_fix(stopped, message) == 1080
+    assert message.endswith(
+        "\nFix: make the change before Stop-ClusterGroup 'Shop', while Till is still online. It is then kept."
+    )
+    assert edit_on_the_owner(machine_class("A", "B")()) == 1080
 
 
 def test_an_edit_after_a_stop_is_lost_at_the_start():

@@ -122,7 +122,10 @@ def test_a_loss_and_its_tested_fix_are_shown_once(play):
 
     *_, loss, heading, command, _ = end(player, "move", role="Orders", node="B")["output"].splitlines()
     assert "is lost (wrong-node)" in loss
-    assert heading == "Fix: run this instead in PowerShell:"  # an untested fix would say so here
+    # An untested fix would say so here.
+    assert heading == (
+        "Fix: make the change on A, which owns Orders at that time. It is then kept. Or run this instead in PowerShell:"
+    )
     assert end(player, "witness-online")["output"] == ""
 
     player = play(cluster)

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 import failsim
-from failsim.judge.wording import format_elapsed
+from failsim.judge.wording import format_duration, format_elapsed
 from failsim.playground.own_actions import list_settings
 from failsim.playground.own_game import OwnGame
 from failsim.playground.page import build_page
@@ -73,7 +73,7 @@ def test_pytest_gets_the_outcome_of_an_edit_and_a_crash(browser, cluster, tmp_pa
     assert result.resources[plan.groups[role].resources[0]]["node"] == new_owner
     edit = next(write for write in result.told if write.label == "edit-1")
     assert f"The change to {setting.name} on {owner} at {format_elapsed(edit.at)} is {edit.fate}" in log
-    downtime = format_elapsed(result.availability.roles[role].downtime)
+    downtime = format_duration(result.availability.roles[role].downtime)
     assert any(role in bar and f"down for {downtime}" in bar for bar in bars)
 
 

@@ -168,7 +168,7 @@ def test_in_ci_the_summary_says_what_was_lost(project: Project, monkeypatch: pyt
     monkeypatch.setenv("CI", "true")
     project.write("scenarios/port.yaml", WRONGLY_EXPECTED)
     summary = next(line for line in project.run("scenarios").outlines if line.startswith("FAILED"))
-    assert summary.endswith("writes: edit: expected kept, found lost (offline-edit)")
+    assert summary.endswith(" - Port = 8080 is lost, because it was set while Spooler was offline")
 
 
 def test_junit_output_includes_the_timeline(project: Project) -> None:
@@ -179,8 +179,8 @@ def test_junit_output_includes_the_timeline(project: Project) -> None:
     (suite,) = junitparser.JUnitXml.fromfile(str(project.folder / "junit.xml"))
     (case,) = suite
     assert case.name == TITLE
-    assert case.result[0].message == "writes: edit: expected kept, found lost (offline-edit)"
-    assert "Fix: make this change before " in case.result[0].text
+    assert case.result[0].message == "Port = 8080 is lost, because it was set while Spooler was offline"
+    assert "Fix: make the change before " in case.result[0].text
 
 
 def test_invalid_scenario_is_a_one_line_error_with_its_location(project: Project) -> None:
@@ -312,7 +312,8 @@ def test_every_schedule_is_explored_on_request(project):
     once.stdout.fnmatch_lines(["failsim: scenarios that ran with only one of their possible timings: 1;*"])
     every = project.run("open.yaml", "--failsim-check", "-m", "failsim_open")
     every.assert_outcomes(failed=1)
-    every.stdout.fnmatch_lines(["*expected kept, found *", "To repeat this run:", "  failsim replay fs1-*"])
+    loss = "Port = 8080 is lost, because NODE1 crashed at 20 s, before the cluster saved it"
+    every.stdout.fnmatch_lines([loss, "To repeat this run:", "  failsim replay fs1-*"])
 
 
 def test_each_variant_is_a_test_with_its_own_golden_verdict(project: Project) -> None:

@@ -11,6 +11,7 @@ from failsim.registry import KeyPath, Value, physical
 from failsim.report.moment import ABSENT
 from tests.library import NAMES, ROOT, scenario, verdict_of
 from tests.report import hostile
+from tests.support.clusters import ORDERS
 
 RACE = scenario("race-with-failover")
 
@@ -32,11 +33,18 @@ def results(found: failsim.Scenario) -> list[object]:
 def test_run_shows_fates_reasons_and_advice() -> None:
     run = failsim.run(scenario("offline-edit"))
     shown = parsed(run)
-    edit = run.writes["edit"]
-    assert "edit: LOST (offline-edit)" in shown.text_content()
-    assert [item.text_content() for item in next(shown.iter("ul"))] == list(edit.why)
-    assert "stale-read at 21.3 s: " in shown.text_content()
-    assert [block.text_content().splitlines() for block in shown.iter("pre")] == [list(edit.advice)]
+    (edit,) = run.writes["edit"]
+    assert "edit: Port = 8080 is LOST (offline-edit)" in shown.text_content()
+    assert [item.text_content() for item in next(shown.iter("ul"))] == list(edit.story)
+    assert f"Fix: {edit.advised.fix}." in [line.text_content() for line in shown.iter("p")]
+    assert "stale-read" not in shown.text_content()  # it only repeats the loss
+    assert list(shown.iter("pre")) == []
+
+
+def test_run_shows_commands_if_the_fix_needs_them() -> None:
+    run = ORDERS.steps(r"reg add HKLM\SOFTWARE\Contoso\Billing /v Port /d 81 /f").run()
+    (write,) = run.writes
+    assert [block.text_content().splitlines() for block in parsed(run).iter("pre")] == [list(write.advice)]
 
 
 def test_moment_shows_each_value_its_location_and_its_origin() -> None:

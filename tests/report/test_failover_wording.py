@@ -8,6 +8,7 @@ import pytest
 
 import failsim
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import format_elapsed
 from failsim.report.console.terminal import console, show_run
 from failsim.report.timeline import timeline
 from tests.library import scenario, verdict_of
@@ -32,16 +33,16 @@ steps:
 BOTH_DOWN = TWO_SITES + "  - {at: 40s, fault: crash, node: W1}\n"
 
 
-def printed(verdict: Verdict, width: int = 400) -> str:
+def printed(verdict: Verdict, width: int = 400, *, verbose: bool = False) -> str:
     file = StringIO()
-    show_run(verdict, console(file, width=width))
+    show_run(verdict, console(file, width=width), verbose=verbose)
     return " ".join(file.getvalue().split())
 
 
 @pytest.mark.parametrize(
     ("name", "expected", "wrong"),
     [
-        ("05-crash-before-save", "check the latest changes on the new owner node", "Move-ClusterGroup"),
+        ("05-crash-before-save", "Fix: wait until the cluster has saved the change", "Move-ClusterGroup"),
         (
             "10-site-outage",
             "site East crashed at 20 s, then W1, W2 and the witness kept quorum with 3 of 5",
@@ -49,13 +50,8 @@ def printed(verdict: Verdict, width: int = 400) -> str:
         ),
         ("12-forced-quorum", "checkpoint rolled back to the copy on W1", "E1 and E2 crashed"),
         ("13-rolling-patch", "NODE1 node Paused, back in the cluster", "> NODE1 starts again"),
-        ("14-failed-rollback", "Spooler tried to start on NODE2", "came online"),
+        ("14-failed-rollback", "as Spooler was starting on NODE2", "came online"),
         ("14-failed-rollback", "reverted a change at 2 min 0.1 s and the start failed again", "profile wsfc"),
-        (
-            "14-failed-rollback",
-            "Remove-ClusterCheckpoint -Force -ResourceName",
-            'Checkpoint -ResourceName "Spooler" -C',
-        ),
     ],
 )
 def test_a_lesson_says_what_happened(name: str, expected: str, wrong: str) -> None:
@@ -64,16 +60,28 @@ def test_a_lesson_says_what_happened(name: str, expected: str, wrong: str) -> No
     assert wrong not in text
 
 
+def test_the_command_that_removes_a_checkpoint_does_not_prompt() -> None:
+    text = printed(verdict_of("14-failed-rollback"), verbose=True)
+    assert "Remove-ClusterCheckpoint -Force -ResourceName" in text
+    assert 'Checkpoint -ResourceName "Spooler" -C' not in text
+
+
 def test_a_restarted_node_starts_in_its_own_lane() -> None:
     assert "NODE1: node Paused, back in the cluster" in printed(failsim.run(scenario("13-rolling-patch")), width=60)
 
 
 @pytest.mark.parametrize(
     "expected",
-    ["release 2022, 91 s simulated", "fault: crash (owner of Billing)", "exit code 1: A cluster node is not available"],
+    ["2 nodes, release 2022", "fault: crash (owner of Billing)", "exit code 1: A cluster node is not available"],
 )
 def test_the_timeline_names_the_release_the_owner_and_the_error(expected: str) -> None:
     assert expected in printed(failsim.run(failsim.loads(TWO_SITES)))
+
+
+def test_the_simulated_time_needs_verbose() -> None:
+    run = failsim.run(failsim.loads(TWO_SITES))
+    assert "simulated" not in printed(run)
+    assert f"release 2022, {format_elapsed(run.ended_at)} simulated" in printed(run, verbose=True)
 
 
 @pytest.mark.parametrize(("until", "ended", "shown"), [("", 3630, 100), ("until: 1h", 3600, 3600)])
@@ -109,5 +117,5 @@ steps:
     do: [Stop-ClusterResource Web, 'Remove-ItemProperty HKLM:\SOFTWARE\Contoso\Web Port', Start-ClusterResource Web]
 """
     output = printed(failsim.run(failsim.loads(text)))
-    assert "check the latest changes on the new owner node" in output
+    assert "Fix: wait until the cluster has saved the change" in output
     assert r'reg add "\\NODE2' not in output

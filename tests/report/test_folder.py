@@ -57,7 +57,8 @@ def test_a_failing_scenario_is_reported_with_status_1(capsys: pytest.CaptureFixt
     (tmp_path / "x.yaml").write_text(text, encoding="utf-8")
     status, _, err = called(capsys, "report", str(tmp_path / "x.yaml"), *PLAIN, "--out", str(tmp_path))
     assert status == 1
-    assert err.startswith(f"{tmp_path / 'x.yaml'}: FAIL\n    writes: edit: expected kept, found lost (offline-edit)\n")
+    loss = "Port = 8080 is lost, because it was set while Spooler was offline"
+    assert err.startswith(f"{tmp_path / 'x.yaml'}: FAIL\n    {loss}\n")
     assert 'failures="1"' in (tmp_path / "junit.xml").read_text(encoding="utf-8")
 
 

@@ -20,6 +20,7 @@ import failsim
 from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.history.schema import schema
+from failsim.judge.shown_failures import describe_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times
 from failsim.report.markdown import markdown
@@ -75,7 +76,7 @@ def test_hostile_name_is_escaped() -> None:
     printable = "".join(char if char.isprintable() else " " for char in verdict.begin.scenario)
     assert shown[0] == ("h1", " ".join(printable.split()))
     (write,) = verdict.writes
-    assert ("h2", f"{write.label}: lost (offline-edit)") in shown
+    assert ("h2", f"{write.label}: {write.name} is lost (offline-edit)") in shown
     assert ("li", write.why[0]) in shown
     assert ("code", "\n".join(write.advice) + "\n") in shown
     assert ("th", "S<b>*x*</b> | `q` $") in [("th", text) for _, text in shown]
@@ -101,8 +102,9 @@ def test_junit_tells_a_reader_what_failed_and_why() -> None:
     (case,) = [case for case in failed if case.result]
     assert case.name == "writes: edit"
     (result,) = case.result
-    assert result.message == verdict.failures[0] == "writes: edit: expected kept, found lost (offline-edit)"
-    for line in (*verdict.writes["edit"].why, *verdict.writes["edit"].advice):
+    assert result.message == "Port = 8080 is lost, because it was set while Spooler was offline"
+    (edit,) = verdict.writes["edit"]
+    for line in (*edit.story, f"Fix: {edit.advised.fix}."):
         assert line in result.text
     assert {each.name: each.value for each in failed.properties()}["replay"] == verdict.replay
     assert next(case.classname for case in passed) == "offline-edit"
@@ -121,7 +123,7 @@ expect:
     verdict = failsim.run(failsim.loads(text + wrong))
     found = etree.fromstring(junit([verdict]))
     messages = [line for case in found.iter("failure") for line in str(case.get("message")).split("; ")]
-    assert sorted(messages) == sorted(each.replace("1024", "event ID 1024") for each in verdict.failures)
+    assert sorted(messages) == sorted(describe_failure(verdict, line) for line in verdict.failure_lines)
     assert len(found.findall(".//failure")) == 6
 
 

@@ -8,28 +8,22 @@ from failsim.report.page.index_row import build_row
 from tests.support.failing_runs import CRASH, FAIL, PLAIN, scenario
 
 CRASH_B = "{at: 60s, fault: crash, node: B}"
-UNEXPECTED = "events: expected none, found event ID"
+LOGGED = "the event log has event ID"
 
 
 @pytest.mark.parametrize(
-    ("steps", "expect", "what", "trigger"),
+    ("steps", "expect", "what"),
     [
-        (
-            FAIL,
-            "events: []",
-            f"App: {UNEXPECTED} 1069",
-            "the process of Web ended at 60 s, and the cluster noticed at 65 s",
-        ),
-        (CRASH, "events: []", f"App: {UNEXPECTED} 1135", "A crashed at 60 s"),
-        (f"{{do: Stop-ClusterGroup App}}, {CRASH_B}", "events: []", f"{UNEXPECTED} 1135", ""),
-        (FAIL, "events: [1135, 1177]", "events: expected event IDs 1135, 1177, found event ID 1069", ""),
-        (CRASH, "events: [], roles: {App: {node: A}}", "App: expected on A, found on B", "A crashed at 60 s"),
+        (FAIL, "events: []", f"App: {LOGGED} 1069 after the process of Web ended at 60 s, but should have none"),
+        (CRASH, "events: []", f"App: {LOGGED} 1135 after A crashed at 60 s, but should have none"),
+        (f"{{do: Stop-ClusterGroup App}}, {CRASH_B}", "events: []", f"{LOGGED} 1135, but should have none"),
+        (FAIL, "events: [1135, 1177]", f"{LOGGED} 1069, but should have event IDs 1135, 1177"),
+        (CRASH, "events: [], roles: {App: {node: A}}", "App is on B after A crashed at 60 s, but should be on A"),
     ],
 )
-def test_the_role_and_the_trigger_belong_to_the_failure(steps, expect, what, trigger):
+def test_the_role_and_the_trigger_belong_to_the_failure(steps, expect, what):
     run = failsim.run(scenario(PLAIN, steps, expect))
-    headline = build_headline(run, run.failure_lines)
-    assert (headline.what, headline.trigger) == (what, trigger)
+    assert build_headline(run, run.failure_lines).what == what
 
 
 def test_the_first_cause_is_that_of_the_role_in_the_headline():
@@ -40,5 +34,5 @@ def test_the_first_cause_is_that_of_the_role_in_the_headline():
     row = build_row(
         "", failsim.run(scenario(cluster, steps, "roles: {Web: {online: true}, Db: {max_downtime: 1s}}")), ()
     )
-    assert row.what.startswith("Db: ")
+    assert row.what == "Db is down for 21 s, but its limit is 1 s. The run has 1 more failure."
     assert "Cause: Detecting the crash takes 20 s" in row.why

@@ -63,7 +63,7 @@ def test_cut_off_node_differs_from_a_dead_one(fault, state, label, is_cut_off):
 def test_lost_site_takes_its_witness_and_the_quorum():
     result = run("{at: 10s, fault: crash, site: East}", expect="{quorum: kept}")
     picture = opening_picture(result)
-    assert find_opening(result).what == "quorum: expected kept, found lost."
+    assert find_opening(result).what == "quorum is lost, but should be kept."
     assert (picture.parts[0].site, picture.parts[0].problem) == ("East", "offline")
     assert [node.label for node in picture.nodes] == ["no power", "no power", "no quorum"]
     assert not picture.votes.has_quorum
@@ -103,14 +103,14 @@ def test_story_opens_on_the_outage_that_fails_not_on_an_earlier_one():
     result = run(*steps, expect="{roles: {Orders: {max_downtime: 5s}, Reports: {max_downtime: 1min}}}")
     opening = find_opening(result)
     assert (opening.is_failure, result.history[opening.position].at) == (True, 60_000_000)
-    assert opening.what == "Orders: expected at most 5 s of downtime, found 22 s."
+    assert opening.what == "Orders is down for 22 s, but its limit is 5 s."
     assert opening.why.startswith("W1 crashed at 60 s")
 
 
 def test_outage_is_not_blamed_for_a_wrong_owner():
     result = run("{at: 1s, do: Move-ClusterGroup Reports -Node E2}", expect="{roles: {Reports: {owner: E1}}}")
     assert result.passed is False
-    assert find_opening(result).what == "Reports: expected on E1, found on E2."
+    assert find_opening(result).what == "Reports is on E2, but should be on E1."
     assert [role.node for role in opening_picture(result).roles if role.is_subject] == ["E2"]
 
 

@@ -29,7 +29,7 @@ def output(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_misplaced_role_is_named_without_an_expected_state(output, command):
-    assert "Shop: expected on N1, found on N2" in output(command, MISPLACED)
+    assert "Shop is on N2 after N1 crashed at 0 s, but should be on N1" in output(command, MISPLACED)
 
 
 def test_a_misplaced_role_fails_its_own_junit_case(output):

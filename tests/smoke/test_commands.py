@@ -20,6 +20,7 @@ steps: [{do: <stop>}, {do: '<edit>', as: edit}, {do: <start>}]
 expect: {writes: {edit: kept}}
 """
 LOSS = {"loss.yaml": scenario(OFFLINE_EDIT)}
+LOST = "FAIL: Port = 81 is lost, because it was set while Svc was offline."
 CLUSTER_FILE = {"cluster.yaml": scenario()}
 EXPORTS = {
     f"{port}.reg": reg_file(r"[HKEY_LOCAL_MACHINE\SOFTWARE\App]", f'"Port"=dword:{port:08x}') for port in (80, 81)
@@ -28,11 +29,11 @@ EXPORTS = {
 EXAMPLES = {
     "demo": Command("demo", 0, "silently reverts a registry change", "offline-edit"),
     "survive": Command("survive cluster.yaml --require one-node --no-suggest --jobs 1", 0, "PASS", files=CLUSTER_FILE),
-    "run": Command("run loss.yaml", 1, "expected kept, found lost (offline-edit)", "FAIL", files=LOSS),
+    "run": Command("run loss.yaml", 1, "Port = 81 is LOST (offline-edit)", LOST, files=LOSS),
     "sweep": Command("sweep loss.yaml --seeds 3 --jobs 1", 1, "3 runs", "offline-edit", "FAIL", files=LOSS),
     "compare": Command("compare loss.yaml --policy overwrite --policy merge", 0, "lost", "kept", files=LOSS),
-    "blame": Command("blame loss.yaml", 0, "lost (offline-edit)", "preceded by 'Start-ClusterResource", files=LOSS),
-    "check": Command("check loss.yaml --jobs 1", 1, "expected kept, found lost (offline-edit)", "FAIL", files=LOSS),
+    "blame": Command("blame loss.yaml", 0, "LOST (offline-edit)", "before Stop-ClusterResource Svc", files=LOSS),
+    "check": Command("check loss.yaml --jobs 1", 1, "Port = 81 is LOST (offline-edit)", LOST, files=LOSS),
     "runbook": Command(
         "runbook change.ps1 --cluster cluster.yaml",
         1,
@@ -106,7 +107,7 @@ def test_report():
 def test_replay():
     write_files(LOSS)
     token = failsim.run("loss.yaml", seed=1).replay
-    Command(f"replay {token}", 1, "expected kept, found lost (offline-edit)").verify()
+    Command(f"replay {token}", 1, "Port = 81 is LOST (offline-edit)", LOST).verify()
 
 
 def test_hive_from_reg():
@@ -127,7 +128,7 @@ def test_live():
     # The step's fate does not depend on real time, so a busy machine cannot change it.
     text = "steps: [{on: B, do: '<edit>', as: edit}]\nexpect: {writes: {edit: kept}}"
     files = {"live.yaml": scenario(text, cluster(release=2003))}
-    Command("live live.yaml --dir nodes --speed 600", 1, "found stranded (wrong-node)", files=files).verify()
+    Command("live live.yaml --dir nodes --speed 600", 1, "Port = 81 is STRANDED (wrong-node)", files=files).verify()
     assert b"regf" in Path("nodes/B/SYSTEM").read_bytes()
 
 

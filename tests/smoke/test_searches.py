@@ -150,7 +150,7 @@ WRONG_PASSES = {
     "blame for a loss without a label or a fix": Command(
         "blame scenario.yaml --at-most 1",
         1,
-        "step 1 lost (checkpoint-damaged)",
+        "Port = 81 is LOST (checkpoint-damaged)",
         "No fix was found",
         files={
             "scenario.yaml": scenario("steps: [{do: '<edit>'}, {at: 10s, fault: disk-loss, node: A}]", cluster("A"))

@@ -90,7 +90,7 @@ def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
     there.get_by_role("button", name="Show the answer").click()
     after = there.locator("body").inner_text()
     assert run.begin.scenario in after
-    assert "edit is lost (offline-edit)" in " ".join(after.split())
+    assert "edit: Port = 8080 is lost (offline-edit)" in " ".join(after.split())
 
 
 @pytest.mark.slow

@@ -123,11 +123,11 @@ def test_worst_write_is_listed_first_with_its_explanation(opened: Opened) -> Non
     there = opened(page(verdict_of("ping-pong")))
     cards = there.locator(".card")
     assert [" ".join(text.split()) for text in there.locator(".card summary").all_inner_texts()] == [
-        "repair is lost (offline-edit)",
-        "mistake is kept",
+        "repair: Port = 9100 is lost (offline-edit)",
+        "mistake: Port = 91000 is kept",
     ]
     assert [card.get_attribute("open") is not None for card in cards.all()] == [True, False]
-    assert "Fix: run this instead in cmd.exe" in cards.first.inner_text()
+    assert "run this instead in cmd.exe" in cards.first.inner_text()
     assert "Port = 9100 on NODE2 is lost." in there.inner_text(".answer")
 
 

@@ -33,7 +33,7 @@ def test_advice_for_a_script_is_in_its_language(file: str, data: str, shell: str
 
 def test_cmdlets_in_place_of_reg_are_tried_in_a_scenario() -> None:
     edit = r'reg add HKLM\SOFTWARE\Contoso /v Site /d "a \"b\""'
-    (write,) = STRING_VALUE.steps(OFFLINE, f"{edit} /f", ONLINE).run().writes
+    (write,) = STRING_VALUE.steps("Stop-ClusterResource R", f"{edit} /f", "Start-ClusterResource R").run().writes
     assert write.advice[1].endswith("""-Name "Site" -Type String -Value 'a "b"' }""")
     assert (write.advised.tried, write.advised.fate) == (True, "kept")
     assert "in PowerShell" in write.advised.heading(write.fate)
