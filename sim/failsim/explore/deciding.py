@@ -189,7 +189,8 @@ def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope
     for before, after in zip(map(_describe_ending, stated), map(_describe_ending, others), strict=True):
         for subject in before | after:
             if before.get(subject) != after.get(subject):
-                return f"{subject} {after.get(subject, 'does not exist')}{scope and ' in one of the timings tried'}"
+                where = " in one of the timings tried" if "a sample" in scope else scope
+                return f"{subject} {after.get(subject, 'does not exist')}{where}"
     return ""
 
 
