@@ -77,7 +77,7 @@ def test_a_run_shows_what_it_meets(cluster, steps, shown):
 def test_searches_report_what_only_some_runs_meet(cluster, key):
     scenario = load(cluster, CRASH, "may")
     assert list_shown(failsim.check(scenario, jobs=1)) == [key]
-    assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == [key]
+    assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == [key, "witness_owner"]
     assert failsim.run(scenario).scenario_notes == ()
 
 

@@ -94,7 +94,8 @@ def test_changing_the_node_is_preferred_to_changing_the_time() -> None:
 @pytest.mark.extra
 def test_a_time_at_the_boundary_comes_with_the_safe_fix() -> None:
     output = CliRunner().invoke(main, ["blame", str(ROOT / "scenarios" / "01-edit-while-offline.yaml")]).output
-    assert "no safety margin. Fix: make this change before 'Stop-ClusterResource" in " ".join(output.split())
+    assert "Fix: make the change before Stop-ClusterResource" in output
+    assert "safety margin" not in output
 
 
 def test_a_failure_without_a_loss_does_not_look_like_a_pass(tmp_path) -> None:
@@ -102,7 +103,7 @@ def test_a_failure_without_a_loss_does_not_look_like_a_pass(tmp_path) -> None:
     steps = "steps: [{fault: crash, node: N1}]\nexpect: {roles: {G: {max_downtime: 1s}}}"
     file.write_text(WINDOW.partition("steps:")[0] + steps, encoding="utf-8")
     output = " ".join(CliRunner().invoke(main, ["blame", str(file)]).output.split())
-    assert "but the scenario fails: roles: G: expected at most 1 s of downtime" in output
+    assert "but the scenario fails: G is down for 19 s, but its limit is 1 s" in output
 
 
 def test_run_without_a_loss_gets_no_blame() -> None:

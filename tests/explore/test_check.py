@@ -285,19 +285,20 @@ def test_cli_output_matches_the_result(capsys: pytest.CaptureFixture[str]) -> No
     assert document == failsim.check(failsim.load(file)).to_json()
     status, out, _ = called(capsys, "check", file)
     assert status == 0
-    assert "edit is always lost, as expected" in out
+    assert "● edit: Port = 8080 is LOST (offline-edit), as expected" in out
+    assert out.endswith("PASS: edit is lost, as expected. No failure with any possible timing.\n")
 
 
 @pytest.mark.extra
-def test_cli_explains_labels_when_no_step_has_one(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_cli_shows_the_fate_of_a_step_without_a_label(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
     unlabelled = "".join(line for line in text.split("expect:")[0].splitlines(keepends=True) if "as: " not in line)
     file = tmp_path / "unlabelled.yaml"
     file.write_text(unlabelled, encoding="utf-8")
     status, out, _ = called(capsys, "check", str(file))
     assert status == 0
-    assert "is lost (offline-edit)" in out
-    assert "give it a label, such as 'as: edit'" in " ".join(out.split())
+    assert "Port = 8080 is LOST (offline-edit)" in out
+    assert out.endswith("WARNING: Port = 8080 is lost, because it was set while Spooler was offline.\n")
 
 
 @pytest.mark.extra

@@ -130,6 +130,7 @@ def test_no_check_mark_is_printed_next_to_a_loss() -> None:
     steps = f"steps: [{{on: B, do: '{EDIT}', as: edit}}]\nexpect: {{resources: {{R: Online}}}}\n"
     result = check(failsim.loads(QUICK + steps))
     assert (result.passed, result.unjudged) == (True, ("edit",))
-    assert shown(result).endswith(", but edit is stranded, which 'expect:' does not cover. This pass has 1 warning.\n")
+    last_line = "WARNING: no failure with any possible timing, but edit is stranded, which 'expect:' does not cover.\n"
+    assert shown(result).endswith(last_line)
     safe = check(failsim.runbook("change.ps1", failsim.loads(QUICK), text=EDIT))
     assert shown(safe).endswith("PASS: no failure with any possible timing.\n")

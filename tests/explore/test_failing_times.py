@@ -109,7 +109,7 @@ def test_a_role_with_two_resources_is_one_expectation():
     expect: {roles: {App: {state: Online}}}
     """
     scenario = failsim.loads(text)
-    reason = "App: expected Online, but for Disk found Offline. Trigger: taken offline by step 1."
+    reason = "the resource Disk of App is Offline after the role was taken offline by step 1, but should be Online."
     assert summarize_run(failsim.run(scenario)).reason == reason
     for result in (failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
         assert add_summary(result.to_json(), scenario)["summary"]["reason"].startswith("1 expectation can fail")

@@ -180,7 +180,7 @@ def test_the_terminal_ends_with_the_window_and_says_it_once(tmp_path):
         assert (result.exit_code, result.output.splitlines()[-1]) == (1, f"FAIL: {window}")
         assert fix in " ".join(result.output.split())
         assert "offline-edit" not in result.output
-    assert "(offline-edit), only if" in " ".join(call("check", str(file), "--verbose").output.split())
+    assert "edit: Port = 81 is LOST (offline-edit) in some timings" in call("check", str(file), "--verbose").output
 
 
 def test_pages_and_notebooks_escape_the_picture(tmp_path):

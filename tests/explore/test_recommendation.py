@@ -15,6 +15,7 @@ from failsim.cli.runbook import runbook
 from failsim.explore.repair.trial import run_baseline
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history.fates import Fate
+from failsim.judge.fixes.advice import USE_CLUSTER_COMMAND
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
@@ -23,11 +24,16 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook import procedure as procedure_check
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.procedure import describe_fix
+from tests.support.builder import Draft, do, fault, nodes
 
 APP = r"SOFTWARE\Fabrikam\App"
 SERVICES = r"SYSTEM\CurrentControlSet\Services"
 STOP, START = "Stop-ClusterResource App", "Start-ClusterResource App"
 EDIT = rf"Set-ItemProperty HKLM:\{APP} Port 81"
+LATER_EDIT = rf"Set-ItemProperty HKLM:\{APP} Port 82"
+KEPT = ". It is then kept"
+
+ROLE = nodes("A", "B", "C", release=2022).checkpoint("Role", "App", APP, Port=80)
 
 CLUSTER = r"""scenario: One role
 cluster:
@@ -75,13 +81,86 @@ def test_editing_before_the_stop_is_recommended_first() -> None:
     verdict = failsim.run(plan(STOP, EDIT, rf"Set-ItemProperty HKLM:\{APP} Mode fast", START))
     for label in ("s2", "s3"):
         write = verdict.writes[label]
-        assert write.advised.heading(write.fate).startswith(f"Fix: make this change before '{STOP}', while App is")
+        assert write.advised.heading(write.fate).startswith(f"Fix: make the change before {STOP}, while App is")
         assert write.advice[0].startswith("Start-ClusterResource")  # still the commands in place of the edit
 
 
 def test_an_edit_is_not_moved_above_a_backup() -> None:
     lost = failsim.run(plan(STOP, rf"reg export HKLM\{APP} old.reg", EDIT, START)).writes["s3"]
-    assert (lost.fate, lost.advised.fix) == (Fate.LOST, "")
+    assert (lost.fate, lost.advised.fix) == (
+        Fate.LOST,
+        f"wait until App is online on A, and make the change there{KEPT}",
+    )
+
+
+BEFORE_STOP = f"make the change before {STOP}, while App is still online"
+AWAIT_START = "wait until App is online on A, and make the change there"
+OVERWRITTEN = f"{KEPT} until a later change overwrites it"
+OFFLINE = ROLE.resource("Role", "App", state="Offline")
+SIMPLEST_FIXES = {
+    "offline": (ROLE.steps(STOP, EDIT, START), BEFORE_STOP + KEPT),
+    "one list": (ROLE.steps({"do": [STOP, EDIT, START]}), BEFORE_STOP + KEPT),
+    "after a sleep": (ROLE.steps(STOP, "Start-Sleep 30", EDIT, START), BEFORE_STOP + KEPT),
+    "passive node": (
+        ROLE.steps(do(EDIT, on="B"), "Move-ClusterGroup Role -Node B"),
+        f"make the change on A, which owns Role at that time{KEPT}",
+    ),
+    "offline on a passive node": (
+        ROLE.steps(STOP, do(EDIT, on="B"), START),
+        f"make the change before {STOP}, and on A, where App is still online{KEPT}",
+    ),
+    "after a crash": (
+        ROLE.steps(fault("crash", "A"), do(EDIT, on="B", at="+1s")),
+        f"wait until App is online on B, and make the change there{KEPT}",
+    ),
+    "just before a crash": (
+        ROLE.steps(EDIT, fault("crash", "A", at="+100ms")),
+        "wait until the cluster has saved the change, which takes 0.2 s. "
+        "If a failure comes sooner, make the change again when the role is online",
+    ),
+    "initially offline": (OFFLINE.steps(EDIT, START), AWAIT_START + KEPT),
+    "edited again after the start": (ROLE.steps(STOP, EDIT, START, LATER_EDIT), BEFORE_STOP + OVERWRITTEN),
+    "initially offline, and edited again": (OFFLINE.steps(EDIT, START, LATER_EDIT), AWAIT_START + OVERWRITTEN),
+    "edited twice while offline": (ROLE.steps(STOP, EDIT, LATER_EDIT, START), BEFORE_STOP + KEPT),
+}
+
+
+@pytest.mark.parametrize(("draft", "fix"), SIMPLEST_FIXES.values(), ids=SIMPLEST_FIXES)
+def test_run_and_blame_give_the_simplest_fix(draft: Draft, fix: str) -> None:
+    (lost,) = (write for write in draft.run().writes if not write.survives)
+    (cure,) = failsim.blame(draft.load()).values()
+    assert cure is not None
+    assert (lost.advised.fix, cure.simplest) == (fix, fix)
+
+
+def test_an_edit_does_not_wait_until_after_a_later_edit_of_the_same_value() -> None:
+    """The later edit is kept while App is starting. Waiting until App is online would replace it with the first."""
+    slow = OFFLINE.resource("Role", "App", timing={"resource_online": "30s"})
+    first, later = slow.steps(EDIT, f"{START} -Wait 0", do(LATER_EDIT, at="10s")).run().writes
+    assert (first.fate, first.advised.fix, later.fate) == (Fate.LOST, "", Fate.KEPT)
+
+
+@pytest.mark.parametrize("then", [do("Move-ClusterGroup Role -Node B"), fault("crash", "A", at="+1s", for_="1min")])
+def test_no_node_is_restarted_to_spread_an_edit_of_the_cluster_database(then: dict[str, str]) -> None:
+    draft = ROLE.steps(r"Set-ItemProperty HKLM:\Cluster Port 81", then)
+    (write,) = draft.run().writes
+    assert (write.advised.fix, write.advice) == (USE_CLUSTER_COMMAND, ())
+    assert dict(failsim.blame(draft.load())) == {"step 1": None}
+
+
+@pytest.mark.parametrize(("owner", "by_default"), [("A", "28.1 s"), ("B", "21.1 s")])
+def test_a_failing_check_shows_the_longest_downtime_of_any_witness_holder(owner: str, by_default: str) -> None:
+    """A holds the witness in a single run. If the crashed node holds it, the takeover adds 7 s."""
+    quorum = {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"}
+    pair = ROLE.cluster(nodes=["A", "B"], quorum=quorum).role("Role", owner=owner)
+    draft = pair.steps(fault("crash", owner, at="20s")).expect(roles={"Role": {"max_downtime": "5s"}})
+    failure = "roles: Role: expected at most 5 s of downtime, found {}"
+    assert draft.run().failures == (failure.format(by_default),)
+
+    checked = failsim.check(draft.load())
+    assert checked.failures == (failure.format("28.1 s"),)
+    assert checked.counterexample is not None
+    assert failsim.replay(checked.counterexample, draft.load()).failures == checked.failures
 
 
 @pytest.mark.extra

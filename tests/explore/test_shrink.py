@@ -113,7 +113,7 @@ MINIMUM = r"""
 scenario: The write 'edit' is lost (offline-edit)
 about: >
   At 1.2 s, an operator set HKLM\SOFTWARE\Contoso\Spooler\Port to 1 on NODE1. Spooler was offline, so the cluster did
-  not save the change. At 1.3 s, Spooler came online on NODE1, and the cluster restored its checkpoint over the change.
+  not save the change. At 1.3 s, as Spooler was starting on NODE1, the cluster restored its checkpoint over the change.
 cluster:
   nodes: [NODE1]
   groups:

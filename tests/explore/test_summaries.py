@@ -70,7 +70,8 @@ def test_each_failing_token_is_printed_once_and_a_long_one_needs_verbose(
 
 
 def test_markdown_calls_an_expected_loss_a_loss() -> None:
-    assert "**PASS:** 1 registry change is lost, as expected." in markdown(failsim.run(scenario("offline-edit")))
+    verdict = "**PASS:** Port = 8080 is lost, as expected, because it was set while Spooler was offline."
+    assert verdict in markdown(failsim.run(scenario("offline-edit")))
 
 
 @pytest.mark.extra

@@ -45,7 +45,7 @@ def test_proof_holds_for_any_node_without_a_vote() -> None:
     checked = check(cluster("A, B", FAILS + TYPED, "model: NodeMajority"))
     assert checked.complete
     assert set(checked.writes["later"].fates) == {"kept", "stranded"}
-    description = "connected node number 2 loses its quorum vote instead of the first"
+    description = "dynamic quorum picks another node to give up its vote"
     assert checked.writes["later"].fates["kept"].departures == (description,)
     named = check(cluster("A, B", FAILS + TYPED, "model: NodeMajority, lower_priority: B"))
     assert (named.schedules, named.writes["later"].always) == (1, "kept")

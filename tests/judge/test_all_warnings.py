@@ -61,7 +61,8 @@ def test_each_command_has_the_same_warnings(case, command):
     strict = result.as_strict()
 
     assert list_codes(result) == [note["code"] for note in result.to_json().get("all_warnings", ())] == codes
-    assert result._repr_html_().count("<li>Warning: ") == len(codes)
+    page, is_loss = result._repr_html_(), codes == ["unchecked-loss"]  # the verdict itself warns of a loss
+    assert (page.count("<li>Warning: "), "WARNING" in page) == (len(codes) - is_loss, is_loss)
     assert (result.passed, strict.passed, strict.to_json()["passed"]) == (True, not codes, not codes)
     assert len(strict.reasons) == len(strict.as_strict().reasons) == len(codes)
 

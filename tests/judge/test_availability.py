@@ -221,7 +221,7 @@ def test_every_report_explains_the_outage():
         assert line in text
     assert f"{line.partition(': ')[2]} Billing is down at the end." in explain_failures(found, found.failures)
     assert "lost quorum: 1 of 3 votes; event 1177 logged" in out.getvalue()
-    assert out.getvalue().endswith("FAIL: quorum: expected kept, found lost. Trigger: A and B crashed at 20 s.\n")
+    assert out.getvalue().endswith("FAIL: quorum is lost after A and B crashed at 20 s, but should be kept.\n")
     (outage,) = found.to_json()["availability"]["roles"]["Billing"]["outages"]
     assert (outage["start"], outage["end"], outage["cause"]) == (20, None, "quorum-lost")
 
@@ -292,7 +292,7 @@ def test_steps_that_never_complete_are_reported_once():
     out = StringIO()
     show_scenario(found, console(out, width=200))
     assert len(found.failures) == 3  # golden verdicts store each of them
-    assert out.getvalue().partition("FAIL: ")[0].count("never completed") == 1
+    assert out.getvalue().count("never completed") == 1
     assert "step 1 (Restart-Computer -Force) never completed, nor did 2 later steps" in out.getvalue()
 
 
@@ -307,7 +307,7 @@ def test_check_says_what_varies_and_that_a_downtime_is_an_example(tmp_path, caps
         main(["check", str(file)])
     text = " ".join(capsys.readouterr().out.split())
     assert "the delay before step 2 varies from 5 s to 6 s" in text
-    assert "s in one run; other timings may be worse" in text
+    assert text.endswith("taken offline by step 1, but its limit is 1 s. Other timings may be worse.")
 
 
 @pytest.mark.long

@@ -1,5 +1,7 @@
 """The fix that the rules suggest for a change, before any search tests it: its steps, and its whole text."""
 
+import re
+
 import failsim
 from failsim.history.fates import Fate
 from failsim.judge.fixes.advice import SAMPLES, USE_CLUSTER_COMMAND, Advice
@@ -99,7 +101,7 @@ LOSSES = {
     "offline": (case(STOP, edit("A")), "Start reg Stop"),
     "offline, then started": (case(STOP, edit("A"), START), "Start reg Stop"),
     "offline, labeled next step": (case(STOP, edit("A"), {"do": START, "as": "start"}), "Start reg Stop"),
-    "offline, in a procedure": (procedure(STOP, edit("A"), {"do": START, "as": "line 3"}), "cluster reg cluster"),
+    "offline, in a procedure": (procedure(STOP, edit("A"), {"do": START, "as": "line 3"}), "Start reg Stop"),
     "offline, moved before": (case(STOP, TO_B, edit("A")), "Start reg Stop"),
     "offline, unread checkpoint": (
         case(edit("A", 80), app={"state": "Offline"}, engine={"saves_on_offline": False}),
@@ -136,10 +138,10 @@ LOSSES = {
     "cluster stopped, rejected removal": (case(STOP_CLUSTER, edit("A"), REMOVE), ""),
     "cluster stopped, rejected start": (case(STOP_CLUSTER, edit("A"), START), "Start Start reg"),
     "disk fails": (case(fault(DISK_ERRORS), edit("B"), release=2003), ""),
-    "disk recovers": (case(STOP, fault(DISK_ERRORS, for_="9s"), edit("A"), release=2003), "cluster reg"),
+    "disk recovers": (case(STOP, fault(DISK_ERRORS, for_="9s"), edit("A"), release=2003), "Start reg"),
     "disk has recovered": (
         case(STOP, fault(DISK_ERRORS), fault("quorum-online"), edit("A"), release=2003),
-        "cluster reg cluster",
+        "Start reg Stop",
     ),
     "checkpoint damaged later": (
         case(edit("A", name="Size"), at(5, fixed(edit("B"))), at(9, DAMAGE), crash("A"), engine=SAVES_WHEN_STOPPING),
@@ -246,17 +248,27 @@ UNPROTECTED = {
 }
 
 
+VERBS = {"online": "Start", "start": "Start", "offline": "Stop", "addcheckpoints": "Add", "removecheckpoints": "Remove"}
+
+
+def name_verb(command):
+    switch = re.match(r"cluster .*? /(\w+)", command)
+    return VERBS[switch[1]] if switch else command.split()[0].partition("-")[0]
+
+
 @table("scenario, steps", LOSSES | IMPLICIT_DELETES | UNPROTECTED)
 def test_fixes(scenario, steps, request):
-    """`steps`: the program or the cmdlet's verb of each command, after `words` if the fix is also described."""
+    """`steps`: the cmdlet's verb or the program of each command, after `words` if the fix is also described.
+
+    A scenario that uses cluster.exe gets its fix in that syntax. Each such command is named after its cmdlet.
+    """
     verdict = run(scenario)
     write = next(iter(verdict.writes.get("fixed", verdict.writes)))
     advice = write.advised
     assert_text(
         request, (advice.heading(write.fate), *advice.commands) if advice.commands else filter(None, [advice.fix])
     )
-    verbs = [command.split()[0].partition("-")[0] for command in advice.commands]
-    assert ["words"] * bool(advice.fix) + verbs == steps.split()
+    assert ["words"] * bool(advice.fix) + list(map(name_verb, advice.commands)) == steps.split()
 
 
 @table("steps", {"passive node": (), "offline": (STOP,), "no fix": (crash("A"),)})
@@ -291,10 +303,7 @@ def test_a_hive_edit_of_a_private_property_becomes_a_cluster_command(subkey, dat
             "Fix: run this instead (the change is kept until a later one overwrites it):",
         ),
         "costs": (Advice(tried=True, costs=("a", "b")), "Fix: run this instead (this breaks 'a' and 'b'):"),
-        "better order": (
-            Advice(tried=True, fix="edit first"),
-            "Fix: edit first. If you cannot change the order, run this instead:",
-        ),
+        "better order": (Advice(tried=True, fix="edit first"), "Fix: edit first. Or run this instead:"),
     },
 )
 def test_heading_of_a_tested_fix(advice, heading):

@@ -119,16 +119,19 @@ def test_a_corrected_script_does_not_copy_an_identity(command):
     assert correct("a.cmd", command).text == command
 
 
-@pytest.mark.parametrize(("node", "fix"), [("NODE1", ""), ("NODE2", UNCOVER)])
+REORDER = "make the change before cluster res App /off, while App is still online. It is then kept"
+
+
+@pytest.mark.parametrize(("node", "fix"), [("NODE1", REORDER), ("NODE2", UNCOVER)])
 def test_an_offline_edit_of_a_passive_node_is_not_moved_to_the_owner(node, fix):
     edit = rf"reg add \\{node}\HKLM\{APP} /v Url /d https://{node} /f"
     commands, text = advise("cluster res App /off", edit, "cluster res App /on")
-    assert (bool(commands), text) == (not fix, fix)
+    assert (bool(commands), text) == (fix == REORDER, fix)
 
 
 def test_a_list_of_nodes_stays_in_the_checkpointed_key():
     commands, fix = advise(rf"reg add \\NODE2\HKLM\{APP} /v Members /d NODE1,NODE2 /f")
-    assert (bool(commands), fix) == (True, "")
+    assert (bool(commands), fix) == (True, "make the change on NODE1, which owns G at that time. It is then kept")
 
 
 OWN_DATA = "make the change on every node, each with its own value; NodeId may be valid on only one node"

@@ -218,16 +218,19 @@ def test_advice_to_delete_a_key_everywhere_helps_although_one_node_creates_it_ag
     assert check_advice(plan)["kept by the advice"]
 
 
-def test_advice_uses_cmdlets_under_wsfc() -> None:
-    cmdlets = 0
+def test_advice_under_wsfc_keeps_the_syntax_of_the_steps() -> None:
+    """The generated steps use cluster.exe. Without one of those, the advice uses cmdlets."""
+    cluster_commands = 0
     for seed in range(sizes.sized(3, 400)):
         plan = random_plan(seed).under(Profile.WSFC)
         verdict = failsim.run(plan)
         lines = [line for write in verdict.writes for line in write.advice]
-        assert not any(line.startswith("cluster ") for line in lines), f"seed {seed}: {lines}"
-        cmdlets += any("-Cluster" in line for line in lines)
+        uses_cluster_exe = any(each.text.startswith("cluster ") for each in verdict.reading.commands.values())
+        own, other = ("cluster ", "-Cluster") if uses_cluster_exe else ("-Cluster", "cluster ")
+        assert not any(other in line for line in lines), f"seed {seed}: {lines}"
+        cluster_commands += any(own in line for line in lines)
         assert not tried(plan, verdict, Counter()), f"seed {seed}"
-    assert cmdlets
+    assert cluster_commands
 
 
 @pytest.mark.bulk(first=1)

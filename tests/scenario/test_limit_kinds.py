@@ -94,7 +94,7 @@ def test_an_objective_that_applies_to_nothing_is_rejected(write, text, row, mess
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["run", "check", "report --form junit"])
+@pytest.mark.parametrize("command", ["run --verbose", "check --verbose"])
 def test_the_upgrade_line_appears_only_where_its_edit_works(write, command):
     def call(*content):
         result = CliRunner().invoke(main, [*command.split(), write(*content), "--strict"], catch_exceptions=False)

@@ -216,15 +216,21 @@ def test_a_search_covers_a_range_of_waits_before_an_ineffective_fault():
 
 def test_a_pass_says_that_a_command_failed():
     verdict = failsim.run(load("steps: [{do: Start-ClusterNode N1}]\nexpect: {quorum: kept}"))
-    assert summarize_scenario(verdict).endswith("; 1 command failed.")
+    assert summarize_scenario(verdict).endswith("; 1 command failed; every expectation is met.")
 
 
-def test_a_fix_says_that_it_replaces_the_other_commands_of_its_step():
+@pytest.mark.parametrize(
+    ("repeat", "then"),
+    [
+        ("", "R is offline again afterward"),
+        (", repeat: 2, every: 1min", "it replaces the whole step, and leaves out its cluster commands"),
+    ],
+)
+def test_a_fix_says_if_it_replaces_the_other_commands_of_its_step(repeat, then):
     commands = r"[Stop-ClusterResource R, 'Set-ItemProperty HKLM:\SOFTWARE\A Port 1', Start-ClusterResource R]"
     cluster = r"{release: 2022, nodes: [A], groups: {G: {resources: {R: {checkpoints: SOFTWARE\A}}}}}"
-    assert "replaces the whole step" in str(
-        failsim.run(loads(f"cluster: {cluster}\nsteps: [do: {commands}]")).to_json()
-    )
+    verdict = failsim.run(loads(f"cluster: {cluster}\nsteps: [{{do: {commands}{repeat}}}]"))
+    assert verdict.writes[1].advised.then == then
 
 
 def run_without_first_node(step):

@@ -195,7 +195,7 @@ def test_taskkill_fails_a_resource_only_on_its_node(command, fails):
     listed = CLUSTER.resource("G", "App", parameters={"ServiceName": "AppSvc"}).load()
     result = failsim.check_procedure("a.cmd", listed, text=f"{ADD} X /d 1\n{command}")
     assert result.passed is True
-    assert ("App failed" in shown(result)) is fails
+    assert ("the process of App ended" in shown(result)) is fails
 
 
 @pytest.mark.parametrize(
