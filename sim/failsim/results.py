@@ -294,12 +294,24 @@ def summarize(result: check.Check | sweep.Sweep) -> JsonObject:
 
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
-    """Yield a run for each failure. If there is none, yield one for each fate of a write, with the losses first."""
+    """Yield the runs of `list_example_tokens`."""
+    return (_replay(token, result.scenario) for token in list_example_tokens(result))
+
+
+def list_example_tokens(result: check.Check | sweep.Sweep) -> list[str]:
+    """Return a run for each failure. If there is none, return one for each loss, and then for each other fate."""
+    if result.failing:
+        return list(dict.fromkeys(each.replay for each in result.failing.values() if each.replay))
+
+    tokens = [each.replay for each in result.unlabeled.values()]
     fates = [each for writes in result.writes.values() for each in writes.fates.items()]
     fates.sort(key=lambda each: all(Fate(part).survives for part in each[0].split("+")))
-    examples = [*result.failing.values()] or [*result.unlabeled.values(), *(example for _, example in fates)]
-    for token in dict.fromkeys(each.replay for each in examples if each.replay):
-        yield _replay(token, result.scenario)
+    tokens += (example.replay for _, example in fates)
+    if isinstance(result, sweep.Sweep) and not result.scenario.expect.stated:
+        tokens += (share.replay for role in result.availability.roles.values() for share in role.ends_down.values())
+    elif isinstance(result, check.Check) and result.availability and not result.scenario.expect.stated:
+        tokens += (each.replay or "" for each in result.availability.comes_back.values() if each.always is False)
+    return list(dict.fromkeys(filter(None, tokens)))
 
 
 def _replay(token: str, scenario: Scenario) -> Run:

@@ -24,6 +24,7 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook import procedure as procedure_check
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.procedure import describe_fix
+from tests.library import ROOT
 from tests.support.builder import Draft, do, fault, nodes
 
 APP = r"SOFTWARE\Fabrikam\App"
@@ -121,6 +122,18 @@ SIMPLEST_FIXES = {
     "initially offline": (OFFLINE.steps(EDIT, START), AWAIT_START + KEPT),
     "edited again after the start": (ROLE.steps(STOP, EDIT, START, LATER_EDIT), BEFORE_STOP + OVERWRITTEN),
     "initially offline, and edited again": (OFFLINE.steps(EDIT, START, LATER_EDIT), AWAIT_START + OVERWRITTEN),
+    "the service is stopped first": (
+        ROLE.steps("Stop-Service App", STOP, EDIT, START),
+        f"make the change before Stop-Service App, while App is still online{KEPT}",
+    ),
+    "on a node that is cut off": (
+        ROLE.steps(fault("unplug", "A", at="10s"), EDIT),
+        f"wait until App is online on B, and make the change there{KEPT}",
+    ),
+    "a step expects the old value": (
+        ROLE.steps(STOP, {"expect": {"registry": {"A": {rf"HKLM\{APP}": {"Port": 80}}}}}, EDIT, START),
+        AWAIT_START + KEPT,
+    ),
     "edited twice while offline": (ROLE.steps(STOP, EDIT, LATER_EDIT, START), BEFORE_STOP + KEPT),
 }
 
@@ -131,6 +144,12 @@ def test_run_and_blame_give_the_simplest_fix(draft: Draft, fix: str) -> None:
     (cure,) = failsim.blame(draft.load()).values()
     assert cure is not None
     assert (lost.advised.fix, cure.simplest) == (fix, fix)
+
+
+def test_a_repair_is_not_moved_ahead_of_the_failure_that_it_repairs() -> None:
+    run = failsim.run(failsim.load(ROOT / "scenarios" / "ping-pong.yaml"))
+    (repair,) = (write for write in run.writes if not write.survives)
+    assert "make the change before" not in repair.advised.fix
 
 
 def test_an_edit_does_not_wait_until_after_a_later_edit_of_the_same_value() -> None:

@@ -131,3 +131,45 @@ def test_a_warning_names_a_lost_setting_that_no_step_writes(command, end):
 def test_the_timeline_tells_a_part_from_its_node_or_role(steps, row):
     _, lines = print_result("run", CLUSTER.steps(*steps))
     assert row in [" ".join(line.split()) for line in lines]
+
+
+SEARCHES = ["check", "sweep --seeds 8"]
+UNPROTECTED = r"reg add HKLM\SOFTWARE\Other /v A /d 1 /f"
+
+
+@pytest.mark.parametrize("command", ["run", *SEARCHES])
+@pytest.mark.parametrize("first", [UNPROTECTED, r"Set-ItemProperty HKLM:\SOFTWARE\Missing Port 1"])
+def test_a_lost_change_is_named_before_a_lesser_problem(command, first):
+    _, lines = print_result(command, CLUSTER.steps(first, STOP, EDIT, START))
+    assert lines[-1] == f"WARNING: {LOST.removesuffix('.')}; 1 other change does not survive."
+
+
+@pytest.mark.parametrize("command", ["run", *SEARCHES])
+def test_only_a_role_that_no_command_stops_is_an_unexpected_loss(command):
+    _, crashed = print_result(
+        command, CLUSTER.steps(fault("crash", "APP1", at="20s"), fault("crash", "APP2", at="30s"))
+    )
+    _, stopped = print_result(command, CLUSTER.steps(STOP))
+    assert (crashed[-1].split()[:2], stopped[-1].split()[0]) == (["WARNING:", "Orders"], "PASS:")
+
+
+def test_a_report_shows_the_timing_with_the_loss():
+    racing = CLUSTER.steps(do(EDIT, at={"between": ["0s", "30s"]}), fault("crash", "APP1", at="20s"))
+    _, lines = print_result("report --check", racing)
+    assert LOST in " ".join(" ".join(lines).split())
+
+
+def test_a_sweep_says_what_it_found():
+    down = CLUSTER.steps(fault("crash", "APP1", at="20s"), fault("crash", "APP2", at="30s"))
+    _, lines = print_result("sweep --seeds 4", down.expect(quorum="kept", roles={"Orders": {"max_downtime": "10s"}}))
+    text = " ".join(" ".join(lines).split())
+    assert "quorum is lost, but should be kept. This happens in 4 of 4 runs" in text
+    assert "after APP1 crashed at 20 s and APP2 crashed at 30 s" in text
+
+
+@pytest.mark.parametrize("stop", [{"do": "Stop-Service OrderSvc"}, {"fault": "fail", "resource": "OrderSvc"}])
+@pytest.mark.parametrize("start", ["0s", "4s", "9s"])
+def test_an_edit_after_the_service_ends_can_be_lost_wherever_the_health_checks_fall(stop, start):
+    steps = CLUSTER.steps(stop | {"at": start}, do(EDIT, at="+2s"), "Start-Service OrderSvc")
+    exit_code, lines = print_result("check", steps.expect(changes="survive"))
+    assert (exit_code, lines[-1].split(",")[0]) == (1, "FAIL: Port = 8080 is lost")

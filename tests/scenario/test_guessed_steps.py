@@ -52,6 +52,7 @@ def test_move_is_not_silently_taken_for_the_command_of_cmd():
         (f"steps: [{{10s: {STOP}}}]", f"write 'at: 10s' and 'do: {STOP}'"),
         (f"steps: [{{action: {STOP}}}]", f"write 'do: {STOP}'"),
         ("steps: [{stop: My Shop}]", "write 'do: Stop-ClusterGroup \"My Shop\"'"),
+        ("expect: {failovers: 1}", "write 'roles: {ROLE: {max_failovers: 1}}'"),
         ("steps: [stop Shop]", f"write 'do: {STOP}'"),
         ("steps: [{move: Shop}]", "write 'do: Move-ClusterGroup Shop'"),
         ("steps: [{failover: Shop}]", "write 'do: Move-ClusterGroup Shop'"),

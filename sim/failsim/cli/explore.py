@@ -432,7 +432,8 @@ def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, 
         drawing = None  # the check shows the picture
     if drawing is not None and drawing.parts:
         cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
-        show_map(to_document(drawing), cells, expect, out, overlapping=drawing.overlapping)
+        drawn = document if "regions" in document else to_document(drawing)
+        show_map(drawn, cells, expect, out, overlapping=drawing.overlapping)
     if "regions" in document:
         show_summary(get_summary(document), out, verbose=verbose)
         return

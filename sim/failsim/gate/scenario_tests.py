@@ -25,7 +25,7 @@ from failsim.gate.known_failures import (
     suggest_accepting,
 )
 from failsim.history.expect import ExpectedRole
-from failsim.history.notes import ScenarioNote, make_assumption, select_assumptions
+from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote, make_assumption, select_assumptions
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE
@@ -33,7 +33,8 @@ from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.outages import Outage
 from failsim.judge.outages.parts import describe_parts
 from failsim.judge.result import decide
-from failsim.judge.wording import summarize_names
+from failsim.judge.shown_failures import state_failure, state_timings
+from failsim.judge.wording import begin_sentence, summarize_names
 from failsim.limits.time_limit import Limits
 from failsim.log_text import blank_unprintable
 from failsim.report.entry_text import use_step_keys
@@ -43,7 +44,7 @@ from failsim.report.headline import build_headline
 from failsim.report.last_line import mark_run
 from failsim.report.result_summary import summarize_run
 from failsim.report.suite_result import Cost, Outcome
-from failsim.results import Check, Run
+from failsim.results import Check, Run, list_example_tokens
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 
@@ -193,7 +194,8 @@ class ReportedRun(Run):
         if self.check.sampled:
             extent = "a sample of others was tried, because a proof needs a larger --budget"
         # The failures of the run that is shown do not say when they occur.
-        located = (f" {line}, {each.condition}." for line, each in self.check.failing.items() if each.condition)
+        lines = (line for line in self.check.failure_lines if state_timings(line))
+        located = (f" {begin_sentence(state_failure(line, self.run))}." for line in lines)
         return f"{shown}; {extent.removesuffix('.')}.{''.join(located)}"
 
 
@@ -236,8 +238,10 @@ def judge_scenario(
         unexpected = (checked.failing[line].replay for line in list_unexpected(scenario, checked.failing))
         if is_excused and (token := next(unexpected, None if run.failures else checked.counterexample)):
             shown = api.replay(token, scenario)
+        elif checked.passed and proof is None:
+            shown = _find_losing_run(scenario, run, checked)
     reported = ReportedRun(shown, scenario, checked, settings.unchecked)
-    reported.is_other_timing, reported.budget = shown is not run, settings.budget
+    reported.is_other_timing, reported.budget = shown is not run and not shown.passed, settings.budget
     reported = reported.as_strict() if settings.strict else reported
     # The run that is shown may lack a failure of another timing, but that must not excuse the first run.
     if is_excused:
@@ -245,6 +249,14 @@ def judge_scenario(
     if settings.budget and checked is not None and mark_run(reported).counted:
         reported.timings = name_timings(is_complete=checked.complete, is_sampled=checked.sampled)
     return reported
+
+
+def _find_losing_run(scenario: Scenario, run: Run, checked: Check) -> Run:
+    """Return a run with the loss that the check warns of, so that the report does not show the change as kept."""
+    if run.loss_warnings or all(note.code != UNCHECKED_LOSS for note in checked.all_warnings):
+        return run
+    others = (api.replay(token, scenario) for token in list_example_tokens(checked))
+    return next((other for other in others if other.loss_warnings), run)
 
 
 def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings) -> Outcome:
@@ -284,7 +296,7 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         return replace(outcome, problem="".join(map(use_step_keys, summary.unresolved[:1])))
     return replace(
         outcome,
-        problem=str(build_headline(result, result.failure_lines)).removesuffix("."),
+        problem=build_headline(result, result.failure_lines).what,
         cause="".join(summary.causes[:1]),
         costs=tuple(_list_costs(scenario, result)),
         is_record=bool(scenario.problems),

@@ -92,10 +92,15 @@ def state_timings(line: str) -> str:
     return when and f". {certain if when == failure.when else possible} {when}"
 
 
+def wants_survival(failure: Failure) -> bool:
+    """Whether a write is expected to survive, which goes without saying."""
+    return Fate.KEPT in failure.expected or not failure.expected
+
+
 def _state_finding(failure: Failure, verdict: Verdict | None, trigger: str) -> str:
     if verdict is not None and (write := find_failing_write(verdict, failure)):
-        is_plain = Fate.KEPT in failure.expected or not failure.expected
-        return state_write(verdict, write) + ("" if is_plain else f"; it should be {' or '.join(failure.expected)}")
+        wanted = "" if wants_survival(failure) else f"; it should be {' or '.join(failure.expected)}"
+        return state_write(verdict, write) + wanted
     if failure.finding is Found.REJECTION:
         return f"{failure.detail} fails with {failure.found}"
     if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING, Wanted.NO_ANOMALY):

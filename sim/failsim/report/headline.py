@@ -3,9 +3,9 @@
 from collections.abc import Collection
 from typing import NamedTuple
 
-from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.shown_failures import find_failing_write, merge_failures, state_failure, word_failure
+from failsim.judge.shown_failures import find_failing_write, merge_failures, state_failure, wants_survival, word_failure
 from failsim.judge.verdict import Verdict
 from failsim.report.picture.opening import find_opening
 
@@ -21,12 +21,13 @@ class Headline(NamedTuple):
     failure: str = ""
     others: tuple[str, ...] = ()
 
-    def __str__(self) -> str:
-        return self.what
-
     def list_untold(self, verdict: Verdict) -> list[str]:
         """Return the other failures, except those that the story of a write explains."""
-        return [line for line in self.others if not find_failing_write(verdict, get_failure(line))]
+        return [line for line in self.others if not _is_told(verdict, get_failure(line))]
+
+
+def _is_told(verdict: Verdict, failure: Failure) -> bool:
+    return wants_survival(failure) and find_failing_write(verdict, failure) is not None
 
 
 def build_headline(verdict: Verdict, failures: Collection[str]) -> Headline:

@@ -8,6 +8,7 @@ inconclusive.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 
 from failsim.history.account import (
     CLUSTERED_REPLICA,
@@ -32,7 +33,7 @@ from failsim.history.fates import LOSSES, Fate
 from failsim.history.notes import UNCHECKED_LOSS
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.lost_settings import describe_lost_settings, group_lost_settings
-from failsim.judge.outages import OutageCause
+from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.shown_failures import find_failing_write, is_detail, name_expectation, state_write
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, inflect
@@ -76,8 +77,8 @@ def summarize_scenario(verdict: Verdict) -> str:
     clauses += describe_unresolved(verdict.unresolved)
     if setting := describe_unexpected_setting(verdict):
         clauses.append(setting)
-    clauses += _describe_writes(verdict, said)
-    if not unmet and (not verdict.writes or expect.roles or _ends_down_unexpectedly(verdict)):
+    clauses += describe_writes(verdict, said)
+    if not unmet and (not verdict.writes or expect.roles or find_unexpected_outages(verdict)):
         clauses.append(_describe_outages(verdict))
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):
         clauses.append(f"{format_count(rejected, 'command')} failed")
@@ -97,7 +98,8 @@ def _describe_outages(verdict: Verdict) -> str:
 
 def has_unexpected_loss(verdict: Verdict) -> bool:
     """Whether a change, or a role, is lost without any expectation that covers it."""
-    return any(note.code == UNCHECKED_LOSS for note in verdict.all_warnings) or _ends_down_unexpectedly(verdict)
+    has_warning = any(note.code == UNCHECKED_LOSS for note in verdict.all_warnings)
+    return has_warning or bool(find_unexpected_outages(verdict))
 
 
 def describe_unexpected_setting(verdict: Verdict) -> str:
@@ -107,12 +109,11 @@ def describe_unexpected_setting(verdict: Verdict) -> str:
     return next(map(describe_lost_settings, group_lost_settings(verdict.monitor)), "")
 
 
-def _ends_down_unexpectedly(verdict: Verdict) -> bool:
-    """A command that stops a role is expected to leave it down."""
-    last = (
-        role.outages[-1] for role in verdict.availability.roles.values() if role.outages and not role.serves_clients
-    )
-    return not verdict.begin.expect.stated and any(outage.cause is not OutageCause.TAKEN_OFFLINE for outage in last)
+def find_unexpected_outages(verdict: Verdict) -> dict[str, Outage]:
+    """Return the outage of each role that ends down without any `expect:`. A command that stops a role intends that."""
+    roles = {} if verdict.begin.expect.stated else verdict.availability.roles
+    last = {name: role.outages[-1] for name, role in roles.items() if role.outages and not role.serves_clients}
+    return {name: outage for name, outage in last.items() if outage.cause is not OutageCause.TAKEN_OFFLINE}
 
 
 def count_expectations(failures: Iterable[str]) -> int:
@@ -129,13 +130,14 @@ def _count_rejected_commands(verdict: Verdict) -> int:
     )
 
 
-def _describe_writes(verdict: Verdict, said: WriteVerdict | None) -> Iterator[str]:
+def is_expected_write(verdict: Verdict, write: WriteVerdict) -> bool:
+    expected = verdict.begin.expect.writes.get(write.label or "")
+    return bool(expected and write.fate in expected.fates and (not expected.causes or write.cause in expected.causes))
+
+
+def describe_writes(verdict: Verdict, said: WriteVerdict | None = None) -> Iterator[str]:
     """Name the worst write unless one is already `said`, and count the others that do not survive."""
-    expected = verdict.begin.expect.writes
-
-    def is_expected(write: WriteVerdict) -> bool:
-        return write.label in expected and write.fate in expected[write.label].fates
-
+    is_expected = partial(is_expected_write, verdict)
     writes = [write for write in verdict.writes if not write.disputed]
     failing = [write for write in writes if not write.survives]
     if not failing and len(writes) > 1:

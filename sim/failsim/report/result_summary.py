@@ -12,19 +12,11 @@ from msgspec.structs import replace
 
 from failsim.declarations.client_waits import group_client_waits
 from failsim.history.account import (
-    CONDITIONAL,
-    DISPUTED,
-    FAILURE_RATES,
-    GUESSED,
-    NOTHING_CHECKED,
-    SECOND_CLUSTER,
-    UNNOTICED_FAULT,
     Location,
 )
 from failsim.history.expect import Expect
 from failsim.history.notes import (
     REJECTED_COMMAND,
-    SCRIPT_ERROR,
     UNCHECKED_LOSS,
     UNMEASURED_DURATION,
     ScenarioNote,
@@ -37,20 +29,18 @@ from failsim.judge.failures.failure import Failure, fail_warnings
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE, explain_new_warnings
-from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE, describe_losses
+from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE
 from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.outages.estimate_wording import (
-    DEFAULT_COVERAGE,
     REGRESSION_LIMITS,
     advise_measuring,
-    describe_coverage,
     describe_ranges,
     format_range,
 )
 from failsim.judge.shown_failures import (
+    describe_failure,
     find_failing_write,
-    is_detail,
     merge_failures,
     name_misplaced_role,
     state_failure,
@@ -66,7 +56,6 @@ from failsim.judge.wording import (
     inflect,
     join_with_and,
     name_result,
-    summarize_names,
 )
 from failsim.report.account import describe_failing_warnings, note_assumptions
 from failsim.report.availability.document import get_availability, get_roles, read_ranges
@@ -74,12 +63,17 @@ from failsim.report.entry_text import use_step_keys
 from failsim.report.headline import build_headline
 from failsim.report.last_line import (
     count_expectations,
-    describe_unexpected_setting,
     get_run_result,
     has_unexpected_loss,
     summarize_scenario,
 )
 from failsim.report.next_step import list_causes, suggest_next_step
+from failsim.report.search_reason import (
+    describe_unexpected_loss,
+    explain_inconclusive,
+    explain_pass,
+    is_same_in_all_runs,
+)
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
 from failsim.syntax.note_wording import Label, NoteParts
@@ -217,7 +211,17 @@ def _omit_retold(summary: Summary, losses: Iterable[ScenarioNote]) -> Summary:
 
 
 def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
-    return tuple(begin_sentence(state_failure(line, _find_example(get_failure(line), runs))) for line in lines)
+    return tuple(begin_sentence(_state_problem(line, runs)) for line in lines)
+
+
+def _state_problem(line: str, runs: Sequence[Verdict]) -> str:
+    """A failure that stands for many runs does not say what was found, so an example does."""
+    failure = get_failure(line)
+    run = _find_example(failure, runs)
+    if run is None or failure.finding is not Found.NOTHING:
+        return state_failure(line, run)
+    own = next(each for each in run.failed if each.key == failure.key)
+    return describe_failure(run, str(own)) + state_timings(line)
 
 
 def _find_example(failure: Failure, runs: Sequence[Verdict]) -> Verdict | None:
@@ -333,11 +337,11 @@ def summarize_search(
     failures = tuple(shortened.get(line, line) for line in failures)
 
     if document["passed"]:
-        reason = _explain_pass(document, expect)
+        reason = explain_pass(document, expect)
         if "seeds" in document and expect and expect.stated and not get_availability(document).get("rates"):
             next_step = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
     elif document["passed"] is None:
-        reason = _explain_inconclusive(document, warnings)
+        reason = explain_inconclusive(document, warnings)
     else:
         how = f", in {len(ways)} ways" if len(ways) > unmet else ""
         clauses = [f"{format_count(unmet, 'expectation')} can fail{how}"] if unmet else []
@@ -381,7 +385,7 @@ def add_summary(
     """`failing`: runs that show the failures, or else the writes. The first gives the summary its reason and causes."""
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
     summary = summarize_search(document, scenario.expect, deciding, role_of, warnings)
-    runs = list(islice(failing, MAX_LISTED if summary.failures else 1))
+    runs = list(islice(failing, MAX_LISTED))
     if (picture := read_picture(document)) and (explained := list_explained(picture, summary.failures)):
         others = [line for line in summary.failures if line not in explained]
         summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
@@ -400,13 +404,19 @@ def _lead_with_failure(summary: Summary, runs: Sequence[Verdict], bounds: Docume
     """Lead with the earliest failure of the first run, and say in which timings it occurs."""
     run = runs[0]
     headline = build_headline(run, run.failure_lines)
-    same = [line for line in summary.failures if get_failure(line).key == get_failure(headline.failure).key][:1]
+    first = get_failure(headline.failure)
+    alike = [line for line in summary.failures if get_failure(line).key == first.key]
+    same = ([line for line in alike if _has_same_outcome(get_failure(line), first)] or alike)[:1]
     when = "".join(map(state_timings, same))
-    is_downtime = get_failure(headline.failure).finding is Found.DOWNTIME
+    is_downtime = first.finding is Found.DOWNTIME
     if is_downtime and not when and (bounds.get("windows") or bounds.get("may")):
         when = ". Other timings may be worse"
     summary = _lead_with(summary, headline.what + when, [line for line in summary.failures if line not in same], runs)
     return replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
+
+
+def _has_same_outcome(one: Failure, other: Failure) -> bool:
+    return (one.fate, one.cause) == (other.fate, other.cause)
 
 
 def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Sequence[Verdict]) -> Summary:
@@ -416,41 +426,24 @@ def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Seq
 
 def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, runs: Sequence[Verdict]) -> Summary:
     """Begin a pass with what happened. A loss that nothing expects replaces its reason."""
+    if loss := describe_unexpected_loss(document, runs):
+        return replace(summary, reason=loss, has_unexpected_loss=True)
+
     for run in runs[:1]:
-        if setting := describe_unexpected_setting(run):
-            return replace(summary, reason=f"{setting}.")
-        unexpected = [write for write in run.writes if not (write.survives or write.label in expect.writes)]
-        write = min(unexpected or run.writes, key=is_detail)
-        is_uniform = len(fates_by_label(document).get(run.name_source(write.id), ())) == 1
-        if unexpected and summary.has_unexpected_loss:
-            scope = "" if is_uniform else "in some timings, "
-            return replace(summary, reason=f"{scope}{state_write(run, write)}.")
-        if write.survives and is_uniform and len(run.writes) == 1:
+        write, *others = run.writes or [None]
+        if write and write.survives and not others and is_same_in_all_runs(document):
             return replace(summary, reason=f"{state_write(run, write)}; {summary.reason}")
     if expect.stated:
         return summary
-
-    for name, role in get_roles(document).items():
-        if _can_stay_down(role):
-            reason = f"{name} can stay down: {role['comes_back']['reason']}."
-            return replace(summary, reason=reason, has_unexpected_loss=True)
-    for name, worst in sorted(read_ranges(document).items(), key=lambda each: -each[1].top)[:1]:
-        return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")
+    roles, ranges = get_roles(document), sorted(read_ranges(document).items(), key=lambda each: -each[1].top)
+    for name, worst in ranges:
+        if not _can_stay_down(roles.get(name, {})):
+            return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")
     return summary
 
 
 def _can_stay_down(role: Document) -> bool:
     return role.get("comes_back", {}).get("always") is False
-
-
-def fates_by_label(document: Document) -> dict[str, list[str]]:
-    """The fates that each label has anywhere in a search, without duplicates."""
-    fates = {label: list(writes["fates"]) for label, writes in document.get("writes", {}).items()}
-    for region in document.get("regions", ()):
-        for label, fate in region["fates"].items():
-            if fate not in fates.setdefault(label, []):
-                fates[label].append(fate)
-    return fates
 
 
 def _list_search_notes(document: Document) -> Iterator[ScenarioNote]:
@@ -484,69 +477,3 @@ def _list_unresolved(document: Document) -> Iterator[str]:
     for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
         if remedy and not any(remedy in line for line in left):
             yield f"To resolve: {use_step_keys(remedy)}"
-
-
-def _describe_scope(document: Document, expect: Expect | None) -> str:
-    """Say what a search covers. It tries one value of each unmeasured duration, which matters only for delays."""
-    coverage = describe_coverage(read_ranges(document)) if expect and expect.depends_on_delays else ""
-    if not coverage and any(note["code"] == UNMEASURED_DURATION for note in document.get("all_warnings", ())):
-        coverage = DEFAULT_COVERAGE
-    if "seeds" in document:
-        return f"in {format_count(document['seeds'], 'run')} {coverage}".rstrip()
-    if document.get("sampled"):
-        return f"in a sample of timings {coverage}".rstrip()
-    return f"with any timing, {coverage}" if coverage else "with any possible timing"
-
-
-def _explain_pass(document: Document, expect: Expect | None) -> str:
-    """A pass can include losses: those that `expect:` asks for, and those that it does not mention."""
-    scope = _describe_scope(document, expect)
-    tolerated = list(dict.fromkeys(each["label"] for each in document.get("loss_windows", ()) if each["tolerated"]))
-    if tolerated:
-        scope += f", except for the tolerated loss of {summarize_names(tolerated)}"
-    if expect is None:
-        return f"no failure {scope}."
-
-    losses = describe_losses(fates_by_label(document))
-    others = [*(loss for label, loss in losses.items() if label not in expect.writes), *document.get("unlabeled", ())]
-    if others and expect.changes is None:
-        return f"no failure {scope}, but {'; '.join(others)}, which 'expect:' does not cover."
-    if not expect.stated:
-        return "the scenario has no 'expect:', so nothing can fail."
-    expected = [loss for label, loss in losses.items() if label in expect.writes and label not in tolerated]
-    expected += [f"{name} is down at the end" for name, role in expect.roles.items() if role.online is False]
-    expected += ["quorum is lost"] if expect.quorum == "lost" else []
-    if expected:
-        return f"{'; '.join(expected)}, as expected. No failure {scope}."
-
-    roles = get_roles(document)
-    if roles and all(role.get("downtime_bound") == 0 for role in roles.values()):
-        return f"{summarize_names(list(roles))} {inflect(len(roles), 'stays', 'stay')} online {scope}."
-    return f"no failure {scope}."
-
-
-def _explain_inconclusive(document: Document, warnings: Iterable[ScenarioNote]) -> str:
-    """The last line of an inconclusive result. `passed_over` lists what could not be analyzed."""
-    if document.get("outdated"):
-        return "the stored runs have no failure, but they are outdated."
-    entries = document.get("passed_over", ())
-    codes = {entry.get("code") for entry in entries}
-    if FAILURE_RATES in codes:
-        return "no failure was found, but this check does not cover 'failure_rates'."
-    if DISPUTED in codes:
-        return "the result depends on checkpoints that are not known."
-    if CONDITIONAL in codes:
-        return "the procedure fails in some cases."
-    if codes == {GUESSED}:
-        return "no loss found, but the cluster is a guess."
-    if codes == {NOTHING_CHECKED} and any(note.code == SCRIPT_ERROR for note in warnings):
-        return "no failure was found, but a script ends with an error."
-    if SECOND_CLUSTER in codes:
-        return "no failure was found, but the surviving side of a split brain is not simulated."
-    if UNNOTICED_FAULT in codes:
-        return "no failure was found, but a run ends too early to confirm that quorum is kept."
-
-    reasons = [f"{format_count(len(entries), 'command')} could not be analyzed"] if entries else []
-    if len(document["left"]) > len(entries):
-        reasons.append("not every timing was checked")
-    return f"no failure was found, but {' and '.join(reasons)}."

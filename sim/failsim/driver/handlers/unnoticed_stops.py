@@ -67,8 +67,7 @@ def vary_next_poll(world: World, name: str) -> None:
 
     Any earlier moment that matters is then one at which a change asks whether the poll comes first.
     """
-    has_edits = any(step.may_write and not isinstance(step.act, Script) for step in world.steps)
-    if not (has_edits and _is_controlled_directly(world, name) and _has_stopped_unnoticed(world, name)):
+    if not (_has_plain_edits(world) and _is_controlled_directly(world, name) and _has_stopped_unnoticed(world, name)):
         return
     role = world.plan.groups[world.plan.resources[name].group]
     if any(map(world.list_checkpoints, role.resources)) and world.choices.pick(LATE_POLL + name, 2, 0):
@@ -80,7 +79,12 @@ def _is_controlled_directly(world: World, name: str) -> bool:
     acts = [step.act for step in world.steps]
     requests = (command.request for act in acts if isinstance(act, Do) for command in act.commands)
     is_killed = any(isinstance(act, Fault) and (act.kind, act.resource) == (FaultKind.FAIL, name) for act in acts)
-    return is_killed or any(isinstance(request, OnService) and request.resource == name for request in requests)
+    is_stopped = any(isinstance(request, OnService) and request.resource == name for request in requests)
+    return is_stopped or (is_killed and _has_plain_edits(world))
+
+
+def _has_plain_edits(world: World) -> bool:
+    return any(step.may_write and not isinstance(step.act, Script) for step in world.steps)
 
 
 def _has_stopped_unnoticed(world: World, name: str) -> bool:

@@ -124,7 +124,8 @@ def _list_earlier_places(case: LossCase, resource: str) -> Iterator[tuple[events
     own, losses = case.command(case.lost[0]), case.run.losses()
     by_step: dict[int, list[events.Command]] = {}
     for event in reading.history[: own.id - 1]:
-        if isinstance(event, events.Fault):  # nobody can foresee it
+        has_bad_value = isinstance(event, events.ProcessEnded) and event.misfit is not None
+        if isinstance(event, events.Fault) or has_bad_value:  # nobody can foresee it
             by_step.clear()
         elif isinstance(event, events.Command) and 0 < event.step <= len(steps) and event.step != own.step:
             by_step.setdefault(event.step - 1, []).append(event)

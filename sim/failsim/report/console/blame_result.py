@@ -6,7 +6,7 @@ from rich.console import Console
 
 from failsim.json_types import JsonObject
 from failsim.judge.fixes.advice import LOSS_FATES
-from failsim.judge.shown_failures import is_detail, state_failure, state_write
+from failsim.judge.shown_failures import describe_failure, is_detail, state_write
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING, format_count
 from failsim.report.console.terminal import (
@@ -69,7 +69,7 @@ def _show_no_loss(verdict: Verdict, out: Console) -> None:
         return
     print_paragraph(out, "No write is lost or stranded, but the scenario fails:", style="bold red")
     for failure in verdict.failure_lines:
-        print_item(out, state_failure(failure, verdict))
+        print_item(out, describe_failure(verdict, failure))
     print_paragraph(out, "'blame' fixes only lost writes. Use 'failsim run' to see the cause of this failure.")
 
 

@@ -17,7 +17,8 @@ from failsim.report.console.exploration_summary import is_expected_loss
 from failsim.report.console.summary import show_problems
 from failsim.report.console.terminal import STYLES, make_printable, print_item, print_paragraph
 from failsim.report.regions import ANYWHERE, describe_region
-from failsim.report.result_summary import fates_by_label, get_summary
+from failsim.report.result_summary import get_summary
+from failsim.report.search_reason import fates_by_label
 
 Document = JsonObject
 Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]

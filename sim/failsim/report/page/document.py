@@ -42,7 +42,8 @@ from failsim.report.page.story_data import build_story_data
 from failsim.report.page.write_data import stories
 from failsim.report.picture import find_opening
 from failsim.report.quorum import name_witness
-from failsim.report.result_summary import Summary, fates_by_label, summarize_run
+from failsim.report.result_summary import Summary, summarize_run
+from failsim.report.search_reason import fates_by_label
 from failsim.report.timeline import CLUSTER_ROW, find_computer, list_outages, shows_outages
 from failsim.syntax.quoting import quote_path
 

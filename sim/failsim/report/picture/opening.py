@@ -22,6 +22,7 @@ from failsim.judge.wording import (
     format_duration,
     format_elapsed,
     inflect,
+    join_with_and,
     name_change,
     summarize_names,
 )
@@ -223,7 +224,8 @@ def describe_trigger(outage: Outage) -> str:
     first = outage.parts[0]
     if first.kind in (Phrase.FAILED, Phrase.PROCESS_ENDED):
         first = replace(first, details=())  # when the cluster noticed is a clause of its own
-    return convert_long_times(describe_parts([first]))
+    causes = first.details if first.kind is Phrase.FAULTS else (first,)
+    return convert_long_times(join_with_and([describe_parts([cause]) for cause in causes]))
 
 
 def _explain(verdict: Verdict, outage: Outage) -> str:
