@@ -80,9 +80,9 @@ def commands(scenario: Scenario) -> str:
 
 def test_editing_before_the_stop_is_recommended_first() -> None:
     verdict = failsim.run(plan(STOP, EDIT, rf"Set-ItemProperty HKLM:\{APP} Mode fast", START))
-    for label in ("s2", "s3"):
+    for label, what in (("s2", "the change"), ("s3", "this change and the earlier ones, in the same order,")):
         write = verdict.writes[label]
-        assert write.advised.heading(write.fate).startswith(f"Fix: make the change before {STOP}, while App is")
+        assert write.advised.heading(write.fate).startswith(f"Fix: make {what} before {STOP}, while App is")
         assert write.advice[0].startswith("Start-ClusterResource")  # still the commands in place of the edit
 
 
@@ -134,7 +134,14 @@ SIMPLEST_FIXES = {
         ROLE.steps(STOP, {"expect": {"registry": {"A": {rf"HKLM\{APP}": {"Port": 80}}}}}, EDIT, START),
         AWAIT_START + KEPT,
     ),
-    "edited twice while offline": (ROLE.steps(STOP, EDIT, LATER_EDIT, START), BEFORE_STOP + KEPT),
+    "edited twice while offline": (
+        ROLE.steps(STOP, EDIT, LATER_EDIT, START),
+        BEFORE_STOP.replace("the change", "this change and the earlier ones, in the same order,") + KEPT,
+    ),
+    "after a script": (
+        ROLE.steps({"script": STOP, "on": "A"}, EDIT, START),
+        f"make the change before the script in step 1, while App is still online{KEPT}",
+    ),
 }
 
 

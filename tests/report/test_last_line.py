@@ -173,3 +173,17 @@ def test_an_edit_after_the_service_ends_can_be_lost_wherever_the_health_checks_f
     steps = CLUSTER.steps(stop | {"at": start}, do(EDIT, at="+2s"), "Start-Service OrderSvc")
     exit_code, lines = print_result("check", steps.expect(changes="survive"))
     assert (exit_code, lines[-1].split(",")[0]) == (1, "FAIL: Port = 8080 is lost")
+
+
+@pytest.mark.parametrize("command", SEARCHES)
+def test_a_change_that_is_always_lost_is_not_said_to_depend_on_the_timing(command):
+    passive = do(rf"Set-ItemProperty HKLM:\{KEY} Mode 1", on="APP2")
+    racing = do(EDIT, at={"between": ["10s", "30s"]})
+    _, lines = print_result(command, CLUSTER.steps(passive, racing, fault("crash", "APP1", at="20s")))
+    assert lines[-1].startswith("WARNING: Mode = 1 is lost")
+
+
+def test_a_read_does_not_change_the_result_of_a_check():
+    failing = CLUSTER.expect(roles={"Orders": {"max_downtime": "19s"}})
+    steps = {"at": "14s", "fault": "fail", "resource": "OrderSvc"}, do(rf"reg query HKLM\{KEY}", at="100s")
+    assert print_result("check", failing.steps(*steps))[0] == print_result("check", failing.steps(steps[0]))[0]

@@ -41,7 +41,7 @@ from failsim.report.entry_text import use_step_keys
 from failsim.report.expected_failure import name_timings
 from failsim.report.failure_text import explain_failures
 from failsim.report.headline import build_headline
-from failsim.report.last_line import mark_run
+from failsim.report.last_line import has_unexpected_loss, mark_run
 from failsim.report.result_summary import summarize_run
 from failsim.report.suite_result import Cost, Outcome
 from failsim.results import Check, Run, list_example_tokens
@@ -212,7 +212,7 @@ def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None,
         settings.until,
         limits.watching(progress) if limits else progress,
         at_most=settings.at_most or AT_MOST,
-        only_expected=True,  # no report shows the availability of a search
+        only_expected=scenario.expect.stated,  # otherwise, a report warns of a role that can stay down
     )
 
 
@@ -252,11 +252,12 @@ def judge_scenario(
 
 
 def _find_losing_run(scenario: Scenario, run: Run, checked: Check) -> Run:
-    """Return a run with the loss that the check warns of, so that the report does not show the change as kept."""
-    if run.loss_warnings or all(note.code != UNCHECKED_LOSS for note in checked.all_warnings):
+    """Return a run with the loss that the check warns of, so that the report does not hide it."""
+    has_warning = any(note.code == UNCHECKED_LOSS for note in checked.all_warnings)
+    if has_unexpected_loss(run) or (scenario.expect.stated and not has_warning):
         return run
     others = (api.replay(token, scenario) for token in list_example_tokens(checked))
-    return next((other for other in others if other.loss_warnings), run)
+    return next(filter(has_unexpected_loss, others), run)
 
 
 def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings) -> Outcome:

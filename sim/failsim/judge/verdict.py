@@ -559,8 +559,11 @@ class Verdict:
         if all(monitor.commands[record.event.command].label for record in monitor.records.values()):
             return ()  # spares a sweep the cost of explaining each write
         lost = (write for write in self.told if write.label is None and not write.survives)
-        fates = {f"a change by {self.name_source(write.id)} is {write.outcome}": write.fate for write in lost}
+        fates = {self.describe_unlabeled(write): write.fate for write in lost}
         return tuple(with_arguments(line, fate=fate) for line, fate in fates.items())
+
+    def describe_unlabeled(self, write: WriteVerdict) -> str:
+        return f"a change by {self.name_source(write.id)} is {write.outcome}"
 
     expected_failure = ""
     """Why the scenario is known to fail. Only a test runner sets it, and it never changes `passed`."""

@@ -30,7 +30,7 @@ MAX_RESULTS = 3
 
 
 def render_results(last: Iterable[object], traceback: TracebackType | None) -> Iterator[tuple[str, str]]:
-    """Yield a title and a text for each result that did not pass, and for the last one.
+    """Yield a title and a text for each result that did not pass, or else for the last one.
 
     Besides the `last` result that failsim returned, the variables of the traceback are searched. They include the parts
     of a failed `assert`, so results need not be kept while the test runs.
@@ -41,7 +41,7 @@ def render_results(last: Iterable[object], traceback: TracebackType | None) -> I
         values += frame.f_locals.values()
     found = {id(each): each for value in (*values, *last) for each in _unpack(value) if type(each) in get_args(Result)}
     results = list(found.values())
-    for result in [each for each in results if not each.passed or each is results[-1]][-MAX_RESULTS:]:
+    for result in [each for each in results if not each.passed][-MAX_RESULTS:] or results[-1:]:
         text = StringIO()
         try:
             _show(result, console(text))

@@ -8,7 +8,6 @@ inconclusive.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
 
 from failsim.history.account import (
     CLUSTERED_REPLICA,
@@ -135,18 +134,23 @@ def is_expected_write(verdict: Verdict, write: WriteVerdict) -> bool:
     return bool(expected and write.fate in expected.fates and (not expected.causes or write.cause in expected.causes))
 
 
+def find_worst_write(verdict: Verdict) -> WriteVerdict:
+    def rank(write: WriteVerdict) -> tuple[bool, ...]:
+        is_expected = is_expected_write(verdict, write)
+        return bool(write.disputed), write.survives, is_expected, write.fate not in LOSSES, is_detail(write)
+
+    return min(verdict.writes, key=rank)
+
+
 def describe_writes(verdict: Verdict, said: WriteVerdict | None = None) -> Iterator[str]:
     """Name the worst write unless one is already `said`, and count the others that do not survive."""
-    is_expected = partial(is_expected_write, verdict)
     writes = [write for write in verdict.writes if not write.disputed]
     failing = [write for write in writes if not write.survives]
     if not failing and len(writes) > 1:
         yield f"{len(writes):,} registry changes survive"
     elif writes and not said and (failing or verdict.passed is not False):
-        said = min(
-            failing or writes, key=lambda write: (is_expected(write), write.fate not in LOSSES, is_detail(write))
-        )
-        yield state_write(verdict, said, ", as expected" if is_expected(said) else "")
+        said = find_worst_write(verdict)
+        yield state_write(verdict, said, ", as expected" if is_expected_write(verdict, said) else "")
     if count := sum(write is not said and not is_detail(write) for write in failing):
         yield f"{format_count(count, 'other change')} {inflect(count, 'does', 'do')} not survive"
 

@@ -72,7 +72,7 @@ from failsim.report.search_reason import (
     describe_unexpected_loss,
     explain_inconclusive,
     explain_pass,
-    is_same_in_all_runs,
+    has_one_fate,
 )
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
@@ -428,10 +428,13 @@ def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, run
     """Begin a pass with what happened. A loss that nothing expects replaces its reason."""
     if loss := describe_unexpected_loss(document, runs):
         return replace(summary, reason=loss, has_unexpected_loss=True)
+    for warning in summary.warnings:
+        if warning.code == UNCHECKED_LOSS:  # no example has it
+            return replace(summary, reason=warning.parts.statement.removesuffix(f" {EXPECT_SURVIVAL}"), retold=())
 
     for run in runs[:1]:
         write, *others = run.writes or [None]
-        if write and write.survives and not others and is_same_in_all_runs(document):
+        if write and write.survives and not others and has_one_fate(document, run, write):
             return replace(summary, reason=f"{state_write(run, write)}; {summary.reason}")
     if expect.stated:
         return summary

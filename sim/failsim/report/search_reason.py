@@ -17,14 +17,14 @@ from failsim.history.fates import LOSSES
 from failsim.history.notes import SCRIPT_ERROR, UNMEASURED_DURATION, ScenarioNote
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages.estimate_wording import DEFAULT_COVERAGE, describe_coverage
-from failsim.judge.verdict import Verdict
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import convert_long_times, format_count, inflect, summarize_names
 from failsim.report.availability.document import get_roles, read_ranges
 from failsim.report.last_line import (
     describe_unexpected_setting,
     describe_writes,
     find_unexpected_outages,
-    is_expected_write,
+    find_worst_write,
     join_clauses,
 )
 
@@ -41,17 +41,20 @@ def fates_by_label(document: Document) -> dict[str, list[str]]:
     return fates
 
 
-def is_same_in_all_runs(document: Document) -> bool:
-    """Whether every change has one fate. A sweep has only the share of each loss of a change without a label."""
-    shares = (each.get("share", 1) for each in document.get("unlabeled", {}).values())
-    return all(share == 1 for share in shares) and all(len(fates) == 1 for fates in fates_by_label(document).values())
+def has_one_fate(document: Document, run: Verdict, write: WriteVerdict) -> bool:
+    """Whether a write has this fate in every run. Without a label, a sweep has only the share of each loss."""
+    if fates := fates_by_label(document).get(run.name_source(write.id)):
+        return len(fates) == 1
+    losses = document.get("unlabeled", {})
+    return not losses if write.survives else losses.get(run.describe_unlabeled(write), {}).get("share") == 1
 
 
 def describe_unexpected_loss(document: Document, runs: Sequence[Verdict]) -> str:
     """Name the worst loss of a change, a setting or a role that nothing expects. Empty if these runs have none."""
     if losing := [run for run in runs if run.loss_warnings]:
-        scope = "" if is_same_in_all_runs(document) else "in some timings, "
-        return scope + join_clauses(*describe_writes(max(losing, key=_loses_a_change)))
+        worst = max(losing, key=lambda run: find_worst_write(run).fate in LOSSES)
+        scope = "" if has_one_fate(document, worst, find_worst_write(worst)) else "in some timings, "
+        return scope + join_clauses(*describe_writes(worst))
 
     for run in runs:
         if setting := describe_unexpected_setting(run):
@@ -59,10 +62,6 @@ def describe_unexpected_loss(document: Document, runs: Sequence[Verdict]) -> str
         for name, outage in find_unexpected_outages(run).items():
             return f"{name} can stay down: {convert_long_times(outage.reason)}."
     return ""
-
-
-def _loses_a_change(run: Verdict) -> bool:
-    return any(write.fate in LOSSES and not is_expected_write(run, write) for write in run.writes)
 
 
 def _describe_scope(document: Document, expect: Expect | None) -> str:

@@ -19,7 +19,18 @@ from failsim.cluster.profile import Profile, Span, Window
 from failsim.cluster.properties import with_profile
 from failsim.cluster.reconfiguration import SetQuorum
 from failsim.cluster.votes import Model
-from failsim.commands.requests import Command, OnGroup, OnNode, OnResource, OnService, Reconfigure
+from failsim.commands.requests import (
+    Command,
+    ExportKey,
+    OnGroup,
+    OnNode,
+    OnResource,
+    OnService,
+    QueryKey,
+    ReadEventLog,
+    ReadProperty,
+    Reconfigure,
+)
 from failsim.declarations.faults import FAULT_SPECS, Component
 from failsim.declarations.faults import FaultKind as FaultKind  # noqa: PLC0414 (part of this public module)
 from failsim.files.text import WESTERN_CODE_PAGE
@@ -229,10 +240,11 @@ class Step(Frozen, kw_only=True):
 
     @property
     def may_write(self) -> bool:
-        """Whether it has any command that is not just about a role, a resource, a service or a node."""
+        """Whether it has any command that neither only reads, nor controls a role, a resource, a service or a node."""
         if isinstance(self.act, Do | App):
             controls = OnGroup | OnNode | OnResource | OnService
-            return not all(isinstance(command.request, controls) for command in self.act.commands)
+            reads = QueryKey | ExportKey | ReadEventLog | ReadProperty
+            return not all(isinstance(command.request, controls | reads) for command in self.act.commands)
         return isinstance(self.act, Script)
 
 

@@ -84,7 +84,10 @@ def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
     earlier = list(islice(_list_earlier_places(case, resource), AT_MOST if is_misplaced else 0))
     for command, edits in earlier:
         change = ScenarioChange(rearrange=partial(_move_ahead, edits, command.step - 1))
-        yield f"make the change before {_name_command(case, command)}, while {resource} is still online", change
+        yield (
+            f"make {_name_edits(edits)} before {_name_command(case, command)}, while {resource} is still online",
+            change,
+        )
 
     if (owner := reading.host_at(resource, position)) != write.node:
         yield f"make the change on {owner}, which owns {role} at that time", on_owner
@@ -92,10 +95,8 @@ def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
     for command, edits in earlier:
         owner = reading.host_at(resource, command.id - 1)
         change = ScenarioChange(rearrange=partial(_move_ahead, edits, command.step - 1, role=role))
-        yield (
-            f"make the change before {_name_command(case, command)}, and on {owner}, where {resource} is still online",
-            change,
-        )
+        where = f"before {_name_command(case, command)}, and on {owner}"
+        yield f"make {_name_edits(edits)} {where}, where {resource} is still online", change
 
     # The control of a recording continues after its end.
     last_step = case.index
@@ -108,10 +109,15 @@ def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
             return
 
 
+def _name_edits(edits: Sequence[int]) -> str:
+    return "the change" if len(edits) == 1 else "this change and the earlier ones, in the same order,"
+
+
 def _name_command(case: LossCase, command: events.Command) -> str:
     """Name a command as it was typed, and add its step if another one has it too."""
-    act = case.run.scenario.steps[command.step - 1].act
-    text = act.name if isinstance(act, Script) else command.text
+    act, text = case.run.scenario.steps[command.step - 1].act, command.text
+    if isinstance(act, Script) and not act.is_manual:
+        return f"the script in step {command.step}"
     is_repeated = any(
         each.text == text and each.step != command.step for each in case.verdict.reading.commands.values()
     )
