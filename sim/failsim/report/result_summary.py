@@ -390,7 +390,7 @@ def add_summary(
         others = [line for line in summary.failures if line not in explained]
         summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
         summary = replace(summary, next_step=picture.fix or summary.next_step)
-    elif runs and runs[0].failed:
+    elif summary.passed is False and runs and runs[0].failed:
         summary = _lead_with_failure(summary, runs, document.get("bounds", {}))
     elif summary.passed:
         summary = _lead_with_outcome(summary, document, scenario.expect, runs)

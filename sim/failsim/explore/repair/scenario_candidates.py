@@ -106,7 +106,8 @@ def _list_window_ends(scenario: Scenario) -> Iterator[int]:
 def propose_added_commands(case: LossCase, node: str | None = None) -> Iterator[ScenarioChange]:
     """Yield changes that add commands before and after the step on `node` (None: its own node), fewest first.
 
-    The commands bring its resources online there, make them save, or recreate their checkpoints.
+    The commands bring its resources online there, make them save, or recreate their checkpoints. For a change
+    that the cluster has made in its database, they make a node save that.
     """
     changes = [
         ScenarioChange(node=node, before=before, after=after) for before, after in _list_surroundings(case, node)
@@ -121,6 +122,10 @@ def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple
     node = str(node or write.node)
     writer = CommandWriter(reading.begin.profile)
     is_node_down = reading.nodes[node].at(position) == "Down"
+
+    if reading.in_database(write.key) and not reading.commands[write.command].names_registry_tool:
+        for restarted in dict.fromkeys((node, *reading.begin.nodes)):
+            yield (), (writer.stop(restarted), writer.start(restarted))
 
     for resource, key in dict.fromkeys((span.resource, span.key) for span in reading.covering(write.key)):
         if resource not in reading.resources or resource in reading.deleted:
