@@ -61,7 +61,7 @@ if TYPE_CHECKING:
         variants,
     )
     from failsim.design.results import Survival
-    from failsim.explore.lossmap import MapError
+    from failsim.explore.maps.loss_map import MapError
     from failsim.explore.runs.token import TokenError
     from failsim.explore.shrink import Shrunk
     from failsim.gate.audit import audit
@@ -142,7 +142,7 @@ _HOMES = {
     "Check": "failsim.results",
     "Fate": "failsim.history.fates",
     "LossMap": "failsim.results",
-    "MapError": "failsim.explore.lossmap",
+    "MapError": "failsim.explore.maps.loss_map",
     "ProcedureResult": "failsim.scripts.runbook.result",
     "SharedFolder": "failsim.harness.storage.folders",
     "Program": "failsim.harness.programs.program",

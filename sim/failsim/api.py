@@ -21,12 +21,12 @@ from failsim.cluster.profile import Profile
 from failsim.declarations.risks import parse_accepted
 from failsim.driver.core.choices import PinnedSource
 from failsim.driver.run import make_choice_source
-from failsim.explore import lossmap
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.causes import diagnose
 from failsim.explore.chance import find_chances
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.deciding import find_deciding
+from failsim.explore.maps import loss_map as lossmap
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.reruns import FOR_CHECK, FOR_FAILURES, Reruns, check_and_rerun
 from failsim.explore.runs.alternatives import judge_run, list_texts, may_be_uncertain
@@ -36,7 +36,7 @@ from failsim.explore.runs.token import ReplayRecipe, decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits
+from failsim.explore.slow_end import estimate_slow_end, needs_slow_end
 from failsim.explore.sweep import sweep as run_sweep
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import list_yaml_files
@@ -48,7 +48,7 @@ from failsim.judge.conditions import OwnerCondition
 from failsim.judge.tracking.monitor import Monitor
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.result_observers import report_result
-from failsim.results import Check, LossMap, Run, Sweep
+from failsim.results import Check, LossMap, QuickCheck, Run, Sweep
 from failsim.scenario import loader
 from failsim.scenario.cases import with_case
 from failsim.scenario.discovery import load_discovered
@@ -360,7 +360,7 @@ def stream(
     checkpoints that matter is first run and judged whole, because its verdict depends on other runs.
     """
     scenario = _with_profile(scenario, profile)
-    if may_be_uncertain(scenario) or list_own_limits(scenario):
+    if may_be_uncertain(scenario) or needs_slow_end(scenario):
         return iter(run(scenario, seed=seed, policy=policy, until=until, naive=naive).history)
     chosen = _parse_policy(policy) or scenario.cluster.policy
     # Only a monitor notices all outdated data that a command reads. A plain ledger needs less memory.
@@ -468,6 +468,7 @@ def check(
 
     Time ranges are covered to the microsecond, with every order of events and every fault of `may:` at any instant.
     If nothing fails but the search stops after `at_most` schedules, `.passed` is None and `.reasons` says why.
+    If a run of the `.picture` fails, that and `.passed` need no search. The other members then search on first use.
 
     - `jobs`: the number of worker processes. They are spawned, so the calling script needs
       `if __name__ == "__main__":`.
@@ -484,9 +485,12 @@ def check(
     if tolerate is not None:
         scenario = replace(scenario, tolerate=to_microseconds(tolerate, "tolerate"))
     reruns = FOR_CHECK if details else FOR_FAILURES
-    result = check_cases(
-        scenario, reruns, policy, until, progress, at_most=at_most, jobs=jobs, only_expected=not details
+    search = partial(
+        check_cases, scenario, reruns, policy, until, progress, at_most=at_most, jobs=jobs, only_expected=not details
     )
+    result = search(stops_early=True)
+    if result.is_probed:
+        result = QuickCheck(**asdict(result), probed=result, search=search)
     return report_result(result.as_strict() if strict else result)
 
 

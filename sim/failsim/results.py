@@ -10,17 +10,20 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property, partial
 from textwrap import shorten
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, Self
+
+from msgspec.structs import replace
 
 from failsim.driver.core.choices import PinnedSource
-from failsim.explore import check, lossmap, sweep
+from failsim.explore import check, sweep
 from failsim.explore.causes import diagnose
 from failsim.explore.chance import Chance
 from failsim.explore.deciding import without_repeats
+from failsim.explore.maps import loss_map as lossmap
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
-from failsim.explore.slow_end import list_own_limits
+from failsim.explore.slow_end import needs_slow_end
 from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
@@ -56,7 +59,7 @@ class Run(Verdict):
         self.has_regression_limits = scenario.has_regression_limits
         self.regression_keys = scenario.regression_keys
         self._estimate = Deferred(find)
-        if list_own_limits(scenario):  # otherwise, neither the warnings nor a saved history need another run
+        if needs_slow_end(scenario):  # otherwise, neither the warnings nor a saved history need another run
             self.add_findings(estimate=self._estimate)
 
     @property
@@ -159,6 +162,35 @@ class Check(check.Check, kw_only=True):
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
 
         return shown(summarize(self))
+
+
+class QuickCheck(Check, kw_only=True):
+    """A check that has failed in a run of its picture. Any member that needs every timing searches on first use."""
+
+    probed: Check
+    search: Callable[[], Check]
+
+    @cached_property
+    def _whole(self) -> Check:
+        return self.search()
+
+    def __getattribute__(self, name: str) -> Any:
+        if name.startswith("_") or name in ("probed", "search", "as_strict"):
+            return super().__getattribute__(name)
+        is_known = name in ("passed", "picture", "plot", "scenario", "policy", "until")
+        return getattr(self.probed if is_known else self._whole, name)
+
+    def as_strict(self) -> Self:
+        return replace(self, probed=self.probed.as_strict(), search=self._search_strictly)
+
+    def _search_strictly(self) -> Check:
+        return self._whole.as_strict()
+
+    def __repr__(self) -> str:
+        return repr(self.probed)
+
+    def _repr_html_(self) -> str:
+        return self.probed._repr_html_()
 
 
 class Sweep(sweep.Sweep, kw_only=True):

@@ -10,10 +10,10 @@ from random import Random
 
 import failsim
 from failsim.driver.core.choices import SeededSource, default_choice
-from failsim.explore.checker.areas import subtract
-from failsim.explore.checker.drawing import OFF_MAP, Drawing
 from failsim.explore.checker.search import PathSearch
 from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.maps.areas import subtract
+from failsim.explore.maps.drawing import OFF_MAP, Drawing
 from failsim.explore.runs.outcome import summarize_outcome
 from tests.support.builder import do, fault, nodes
 

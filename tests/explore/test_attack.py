@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.explore.check import check
-from failsim.explore.lossmap import loss_map
+from failsim.explore.maps.loss_map import loss_map
 from failsim.explore.runs.outcome import summarize_outcome
 from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict

@@ -12,7 +12,7 @@ import failsim
 from failsim.cli import main
 from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import Check, check
-from failsim.explore.lossmap import loss_map
+from failsim.explore.maps.loss_map import loss_map
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sweep import sweep
 from failsim.history.account import Entry, Location, Status

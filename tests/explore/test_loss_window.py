@@ -7,7 +7,7 @@ import pytest
 
 import failsim
 from failsim.explore.checker import map_search
-from failsim.judge.loss_windows.loss_picture import read_picture
+from failsim.judge.loss_picture import read_picture
 from tests.support.builder import do, fault, nodes
 from tests.support.click_runner import call
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 import failsim
 from failsim.cli import main
 from failsim.driver.core.choices import PinnedSource
-from failsim.explore.lossmap import ConvexArea, Fates, LossMap
+from failsim.explore.maps.loss_map import ConvexArea, Fates, LossMap
 from failsim.explore.runs.outcome import summarize_outcome
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.declarations.durations import LIVE_MIGRATION, SECOND, START
-from failsim.explore.lossmap import loss_map
+from failsim.explore.maps.loss_map import loss_map
 from failsim.judge.outages.estimate import DowntimeRange, Unmeasured
 from failsim.judge.outages.estimate_wording import advise_measuring, describe_coverage, describe_ranges, format_range
 from failsim.judge.wording import convert_long_times

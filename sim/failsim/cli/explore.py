@@ -22,7 +22,9 @@ from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIE
 from failsim.explore.checker.search_position import describe_position
 from failsim.explore.checker.strategy import StartMerging
 from failsim.explore.danger.failing_times import MAX_BRANCHES
-from failsim.explore.lossmap import LossMap, MapError, loss_map
+from failsim.explore.maps.loss_map import LossMap, MapError, loss_map
+from failsim.explore.maps.phases import list_axes
+from failsim.explore.maps.picture import draw_phases
 from failsim.explore.runs import open_choices
 from failsim.explore.runs.executors import DaskError
 from failsim.explore.runs.outcome import Outcome
@@ -258,7 +260,7 @@ def check(
     limits = Limits(within, max_memory, jobs, context.meta[STARTED])
     context.with_resource(limits.applied())
     context.with_resource(use_budget(budget))
-    windows = _choose_windows(found, windows, figure)
+    windows = _choose_windows(found, windows, figure, needs_map=as_json)
     if tolerate is not None:
         found = replace(found, tolerate=tolerate)
     found = share_default_run(replace(found))  # a copy, so that the runs of a suite are not all kept
@@ -267,7 +269,8 @@ def check(
         result = None
         if page is not None or not windows:  # a map replaces the list of outcomes, except on the page
             reductions = HISTORIES if search == "histories" else DEFAULT_REDUCTIONS
-            result = search_all(found, policy, until, at_most, jobs, within, reductions, limits.since, max_memory)
+            limited = at_most, jobs, within, reductions, limits.since, max_memory
+            result = search_all(found, policy, until, *limited, stops_early=not (as_json or windows))
         stopped = result is not None and result.interrupted
         drawing = _compute_map(found, windows, policy, until, at_most, limits) if windows and not stopped else None
 
@@ -284,6 +287,8 @@ def check(
         _write_page(page, document, found, document.get("map") or _map_danger(result, limits))
     if figure is not None and drawing is not None:
         _write_map_figure(figure, drawing)
+    elif figure is not None and result is not None and not stopped:
+        _write_picture(figure, result)
     if doubt and not stopped:
         print_stderr(f"{found.file}: INCONCLUSIVE: {doubt}")
         return exit_code(None)
@@ -318,6 +323,8 @@ def search_all(
     since: float | None = None,
     max_memory: int | None = None,
     merge: StartMerging | None = None,
+    *,
+    stops_early: bool = False,
 ) -> Check:
     """Run `check_within` on each case, showing progress."""
     with search_progress(describe_position) as (report_fates, draw):
@@ -340,6 +347,7 @@ def search_all(
                 max_memory,
                 merge,
                 _announce,
+                stops_early=stops_early,
             )
 
         if not scenario.has_open_cases:
@@ -370,22 +378,35 @@ def _compute_map(
     scenario: Scenario, windows: tuple[str, ...], policy: Policy | None, until: int | None, at_most: int, limits: Limits
 ) -> LossMap:
     try:
-        with progress_bar("timings", logs=True) as draw:
-            progress = limits.watching(lambda done, left: draw(done, done + left))
+        with search_progress(describe_position) as (_, draw):  # the time that a search still needs is not known
+            progress = limits.watching(draw)
             return loss_map(scenario, windows, policy=policy, until=until, at_most=at_most, progress=progress)
     except MapError as error:
         fail(f"{scenario.file}: {error}")
 
 
-def _choose_windows(scenario: Scenario, named: tuple[str, ...], figure: str | None) -> tuple[str, ...]:
-    """Return the time ranges to map. Unless --map names any, --figure takes those of the steps."""
+def _choose_windows(
+    scenario: Scenario, named: tuple[str, ...], figure: str | None, *, needs_map: bool
+) -> tuple[str, ...]:
+    """Return the time ranges to map. Unless --map names any, --figure takes those of the steps, or draws the phases."""
     if figure is None:
         return named
     check_figure(figure)
     names = named or tuple(name for name, _ in open_choices.windows(scenario) if name.startswith("step/"))
     if not named and len(names) not in (1, 2):
         fail(f"{scenario.file}: --figure needs one or two steps with 'at: {{between: [...]}}', or --map to name them")
-    return names
+    has_phases = len(list_axes(scenario)) == len(names)
+    return () if has_phases and not (named or needs_map) else names
+
+
+def _write_picture(name: str, checked: Check) -> None:
+    from failsim.report.figures import loss_picture, loss_picture_size  # noqa: PLC0415 - matplotlib is optional
+
+    drawn = None if checked.picture else draw_phases(checked.job)  # a check keeps only the picture of a loss
+    picture = drawn.picture if drawn else checked.picture
+    if picture is None:
+        fail(f"{name}: not written, because no step changes the registry in a number of phases that can be drawn")
+    write_figure(name, partial(loss_picture, picture, title=checked.scenario.title), loss_picture_size(picture))
 
 
 def _write_map_figure(name: str, drawing: LossMap) -> None:

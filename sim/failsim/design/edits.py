@@ -17,17 +17,15 @@ from msgspec.structs import replace
 from failsim.cluster.generation import SECOND
 from failsim.design.model import Design
 from failsim.design.parts import split_design
-from failsim.explore.checker.map_search import try_map
-from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.loss_window import WindowMap
-from failsim.explore.runs.deadline import is_out_of_time, require_time
-from failsim.explore.runs.open_choices import resolve_choice
+from failsim.explore.maps.picture import draw_phases
+from failsim.explore.runs.deadline import is_out_of_time
+from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.events import ResourceState
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.loss_windows.loss_picture import LossPicture
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.node_references import list_other_owners
@@ -122,9 +120,8 @@ def _find_fates(part: Scenario, role: str, steps: list[JsonObject], count: int) 
 def draw_restart(design: Design, edits: KeyEdits) -> LossPicture | None:
     """Return the picture of an edit during a restart of the role; None if it takes too long, or cannot be drawn."""
     with suppress(Exception):  # as above
-        work = CheckJob(build_restart(design, edits))
-        drawing = try_map([resolve_choice(work.scenario, "edit")], work, lambda *_: require_time())
-        return None if drawing is None else WindowMap(drawing, work).draw("An edit")
+        drawn = draw_phases(Job(build_restart(design, edits)), "An edit")
+        return drawn and drawn.picture
     return None
 
 

@@ -16,7 +16,7 @@ Bounds:    the full time windows of the scenario; ties; the faults of `may:` at 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, cached_property, partial
 from itertools import islice
@@ -30,6 +30,7 @@ from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.core.moves import Move, record_moves
 from failsim.driver.core.witness_holder import list_holder_choices
 from failsim.driver.run import RunError, make_choice_source
+from failsim.explore.assumed_settings import DURATION_KEYS
 from failsim.explore.branch_limit import BranchLimit, hold_count, within_budget
 from failsim.explore.checker import strategy
 from failsim.explore.checker.assumptions import Assumptions, initial_assumptions
@@ -89,7 +90,8 @@ from failsim.explore.runs.rerun import RunResult, replay_recipe, run_scenario, s
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
 from failsim.explore.search_result import SearchResult
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict
+from failsim.explore.slow_edits import SlowRun, expects_edits
+from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict, needs_slow_end
 from failsim.history.account import RATES_NOT_COVERED, Entry
 from failsim.history.expect import PROCEDURE, Expect
 from failsim.history.fates import Fate
@@ -110,7 +112,7 @@ from failsim.judge.failures.failure_wording import Found
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached, list_unused_answers
-from failsim.judge.loss_windows.loss_picture import LossPicture
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.loss_windows.loss_window import (
     LossWindow,
     WindowKind,
@@ -206,7 +208,9 @@ class Check(SearchResult, kw_only=True):
     `moves`: the changes of owner that the search has seen.
     `part`: the check of the scenario's own part, if that has answered. Nothing is then proven of the other roles.
     `sampled`: the budget was spent, and a sample of timings stands in for the search. That can pass, but is no proof.
-    `picture`: when a write fails its expectation, if one time range decides that. `str()` gives it as text.
+    `picture`: when a write is lost, if a time range decides that. `str()` gives it as text.
+    `slow_runs`: the picture's probes that fail with slow unmeasured durations.
+    `is_probed`: one of its probes has failed, so there was no search.
     """
 
     schedules: int
@@ -233,6 +237,8 @@ class Check(SearchResult, kw_only=True):
     part: Check | None = None
     picture: LossPicture | None = None
     sampled: bool = False
+    slow_runs: tuple[SlowRun, ...] = ()
+    is_probed: bool = False
 
     @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
@@ -264,32 +270,39 @@ class Check(SearchResult, kw_only=True):
         )
         used = self.assumed_settings if self.passed else ()
         scope = " in a sample of timings"
-        found = find_deciding(self.job, examples, scope=scope, used=used, check_again=self._check_again)
-        return without_repeats(found, self.estimate) if list_own_limits(scenario) else found
+        skipped = DURATION_KEYS if self.picture else ()  # it covers them
+        found = find_deciding(
+            self.job, examples, skipped=skipped, scope=scope, used=used, check_again=self._check_again
+        )
+        return without_repeats(found, self.estimate) if needs_slow_end(scenario) else found
 
     @cached_property
     def estimate(self) -> Estimate:
         """The ranges of the worst downtimes that depend on unmeasured durations. The proof covers their low ends."""
-        if self.part is not None and is_exact(self.part.scenario, self.scenario):
+        if self.part is not None and is_exact(self.part.scenario, self.scenario) and not self.slow_runs:
             return self.part.estimate
         scenario = self.job.scenario
         has_limits = bool(list_own_limits(scenario))
-        if self.interrupted or not self.schedules or not (self.availability or has_limits):
+        has_edits = expects_edits(scenario) and not self.failing
+        if self.interrupted or not self.schedules or not (self.availability or has_limits or has_edits):
             return NO_ESTIMATE
 
         worst = self.danger.worst.values() if self.danger else ()
         examples: list[Timing] = [*read_examples(scenario, (each.run.replay for each in worst)), *self.hints.worst, {}]
         bounds = self.availability.downtime_bounds if self.availability else {}
-        if has_limits:  # the search has no worst case for a `within`
+        if has_limits or has_edits:  # the search has no worst case for a `within`, or for an edit
             examples += (make_choice_source(replace(scenario, has_longest_times=True), seed) for seed in (None, 0, 1))
         if not bounds:  # it finds the longest downtime only below a limit that holds
             examples += list_holder_choices(scenario)
         examples += read_examples(scenario, filter(None, [self.counterexample]))
         longest = self.availability.outage_bounds if self.availability else {}
         search = None if self.failing or self.unfinished or self.sampled else self._find_worst_timings
-        if search and has_limits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`
+        if (
+            search and has_limits
+        ) or has_edits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`
             restore_reserve()
-        estimate = partial(estimate_slow_end, self.job, _list_distinct(*examples))
+        suspects = self.slow_runs if has_edits else None
+        estimate = partial(estimate_slow_end, self.job, _list_distinct(*examples), suspects=suspects)
         found = estimate(bounds=bounds, outage_bounds=longest, search=search)
 
         # A part's bounds allow for a queue that may never form, so they alone should not cause a warning.
@@ -369,7 +382,7 @@ class Check(SearchResult, kw_only=True):
         fates = {label: writes.fates for label, writes in self.writes.items() if writes.has_label}
         losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
         unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
-        slow = self.estimate.warnings if list_own_limits(self.scenario) else ()
+        slow = self.estimate.warnings if needs_slow_end(self.scenario) else ()
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *unused)
 
     @property
@@ -782,6 +795,16 @@ def skip_check(scenario: Scenario, policy: Policy | None, at_most: int, reason: 
     """Return the inconclusive result of a search that is not started, for this reason."""
     work = CheckJob(scenario, policy)
     return _build_result(work, RunCache(work), PartialSearch(Tally(), [()]), {}, at_most, reason)
+
+
+def summarize_runs(work: CheckJob, results: Sequence[RunResult], at_most: int) -> Check:
+    """Return a check that consists of these runs, as a sample."""
+    tally = Tally()
+    for result in results:
+        _count_run(tally, work, result, {})
+    checked = _build_result(work, RunCache(work), PartialSearch(tally, []), tally.found, at_most, None)
+    writes = {label: replace(each, always=None) for label, each in checked.writes.items()}
+    return _with_warnings(replace(checked, writes=writes, sampled=True, is_probed=True), results[0].verdict())
 
 
 def _search_availability(

@@ -20,6 +20,7 @@ Columns:  `check` is also `failsim.check`, which skips step 4 with `details=Fals
           `chance` after a proof, and in a large cluster. After a suite's proof, `deciding` repeats only one timing.
           A loss map makes only `slow_end` and `deciding`.
           No step applies to the cases of a procedure, for which `runbook` has its own searches.
+Picture:  before the search, `maps.answer` draws when an edit is lost. A failure among its runs can replace the search.
 Numbers:  the steps of `check_and_rerun`, which the tuples below select.
 x:        made when the result is first asked for `estimate`, `deciding`, `diagnosis` or `chances`, so a command
           pays only for what it shows. -v: only with `--verbose`.
@@ -34,10 +35,12 @@ from typing import Any
 
 from failsim.explore.branch_limit import hold_count, within_budget
 from failsim.explore.check import Check, accept_sample, check, note_unavoidable_losses
-from failsim.explore.checker.search import Progress
+from failsim.explore.checker.search import AT_MOST, Progress
+from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger.failing_times import locate_failures
 from failsim.explore.danger.search import locate_danger
 from failsim.explore.list_order import note_list_order, note_order_of_test
+from failsim.explore.maps.answer import answer_from_probes, draw_loss, with_picture
 from failsim.scenario.model import Scenario
 
 Reruns = Sequence[Callable[[Check, Progress], Check]]
@@ -56,15 +59,24 @@ def check_and_rerun(
     reruns: Reruns,
     progress: Progress | None,
     on_answer: Callable[[Check], None] = lambda _: None,
+    *,
+    stops_early: bool = False,
     **options: Any,
 ) -> Check:
     """Search with the `options` of `check`, pass the result to `on_answer`, and then make the reruns.
 
+    `stops_early`: if a probe of the picture fails, return that without a search.
     Only this result may pass with a sample. The checks that a rerun makes are inconclusive without a proof.
     """
+    work = CheckJob(scenario, options.get("policy"), options.get("until"))
+    drawn = draw_loss(work)
+    answer = answer_from_probes(work, drawn, options.get("at_most", AT_MOST)) if drawn and stops_early else None
+    if answer is not None:
+        return answer
+
     checked = check(scenario, progress=progress, **options)
     on_answer(checked)
     for rerun in reruns:
         if not checked.interrupted:
             checked = rerun(checked, within_budget(hold_count(progress, checked.schedules)))
-    return accept_sample(checked)
+    return with_picture(accept_sample(checked), drawn)

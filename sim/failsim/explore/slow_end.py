@@ -28,6 +28,7 @@ from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.open_choices import windows
 from failsim.explore.runs.rerun import RunResult
+from failsim.explore.slow_edits import SlowRun, expects_edits, warn_of_slow_loss
 from failsim.explore.unmeasured import Use, list_unmeasured, list_uses, measure_overlap, with_slow_durations
 from failsim.history.events import AnyEvent, Checked, Fault, GroupOwner, Power, ProcessStarted
 from failsim.history.notes import ScenarioNote
@@ -61,6 +62,11 @@ def list_own_limits(scenario: Scenario) -> list[Limit]:
     return [limit._replace(is_declared=True) for limit in limits] if scenario.limits.is_stated else limits
 
 
+def needs_slow_end(scenario: Scenario) -> bool:
+    """Whether slow durations can cause a warning."""
+    return bool(list_own_limits(scenario)) or expects_edits(scenario)
+
+
 def needs_only_verdict(scenario: Scenario) -> bool:
     """Whether it is a suite's test with neither own limits nor optional faults. Its report then shows no worst run."""
     return scenario.is_in_suite and not (scenario.may or list_own_limits(scenario))
@@ -74,12 +80,14 @@ def estimate_slow_end(
     bounds: Mapping[str, int] = {},
     outage_bounds: Mapping[str, int] = {},
     search: Search | None = None,
+    suspects: Iterable[SlowRun] | None = (),
 ) -> Estimate:
-    """Return the ranges of the worst of these runs, and a warning if a limit needs faster durations.
+    """Return the ranges of the worst of these runs, and a warning if a limit or an edit needs faster durations.
 
     `only_run`: the run of the only example, if it is known. `bounds`: by role, the downtime that a search has proven.
     `outage_bounds`: the same for its longest outage.
     `search`: finds more examples, because a fault can be worst at another time if the durations are slow.
+    `suspects`: other runs that may lose an edit. None: the edits are not to be tested.
     """
     scenario = job.scenario
     if scenario.applications:
@@ -93,7 +101,9 @@ def estimate_slow_end(
     has_open_times = scenario.may or any(name.startswith(("step/", "for/")) for name, _ in windows(scenario))
     if not (has_open_times and list_own_limits(scenario)):
         search = None
-    return _Estimator(job, scenario.cluster, list(repeated.values()), bounds, outage_bounds, search).estimate()
+    found = _Estimator(job, scenario.cluster, list(repeated.values()), bounds, outage_bounds, search).estimate()
+    losses = () if suspects is None else warn_of_slow_loss(job, repeated.values(), suspects)
+    return replace(found, warnings=(*found.warnings, *losses))
 
 
 @dataclass

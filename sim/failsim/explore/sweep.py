@@ -31,6 +31,7 @@ from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.check import recheck
 from failsim.explore.checker.vote_reduction import may_be_drawn
 from failsim.explore.deciding import find_deciding, rank_roles, read_examples, without_repeats
+from failsim.explore.maps.picture import list_slow_runs
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import cpu_count, run_tasks
 from failsim.explore.runs.job import Job, Timing
@@ -65,7 +66,7 @@ from failsim.explore.sampling.uptime import (
     warn_of_few_outages,
 )
 from failsim.explore.search_result import SearchResult
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits
+from failsim.explore.slow_end import estimate_slow_end, needs_slow_end
 from failsim.history.account import Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
@@ -274,7 +275,8 @@ class Sweep(SearchResult, kw_only=True):
         worst = read_examples(self.scenario, (role.worst_replay for role in self.availability.roles.values()))
         examples: list[Timing] = [*worst, make_choice_source(self.scenario, 0)]
         search = None if self.failing else self._find_worst_timings
-        return estimate_slow_end(self.job, examples, search=search)
+        suspects = None if self.failing else list_slow_runs(self.job)
+        return estimate_slow_end(self.job, examples, search=search, suspects=suspects)
 
     def _find_worst_timings(self, changed: Scenario) -> list[Mapping[str, int]]:
         seeds = min(self.seeds, SLOW_END_SEEDS)
@@ -302,7 +304,7 @@ class Sweep(SearchResult, kw_only=True):
         losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
         roles = (each for each in self.availability.roles.items() if not is_placeholder(self.scenario, each[0]))
         rough = (make_warning(FEW_OUTAGES, name, f"{name}: {role.warning}.") for name, role in roles if role.warning)
-        slow = self.estimate.warnings if list_own_limits(self.scenario) else ()
+        slow = self.estimate.warnings if needs_slow_end(self.scenario) else ()
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *rough)
 
     def to_json(self) -> JsonObject:

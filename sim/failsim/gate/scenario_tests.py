@@ -25,7 +25,7 @@ from failsim.gate.known_failures import (
     suggest_accepting,
 )
 from failsim.history.expect import ExpectedRole
-from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote, make_assumption, select_assumptions
+from failsim.history.notes import SLOW_EDIT, UNCHECKED_LOSS, ScenarioNote, make_assumption, select_assumptions
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE
@@ -212,6 +212,7 @@ def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None,
         settings.until,
         limits.watching(progress) if limits else progress,
         at_most=settings.at_most or AT_MOST,
+        stops_early=True,
         only_expected=scenario.expect.stated,  # otherwise, a report warns of a role that can stay down
     )
 
@@ -247,7 +248,8 @@ def judge_scenario(
     if is_excused:
         reported.expected_failure = find_excuse(scenario, reported.all_failure_lines)
     if settings.budget and checked is not None and mark_run(reported).counted:
-        reported.timings = name_timings(is_complete=checked.complete, is_sampled=checked.sampled)
+        has_slow_loss = any(note.key == SLOW_EDIT for note in checked.all_warnings)
+        reported.timings = name_timings(is_complete=checked.complete and not has_slow_loss, is_sampled=checked.sampled)
     return reported
 
 
@@ -342,5 +344,7 @@ def explain_result(result: ReportedRun) -> list[str]:
     lines = [*explain_failures(result, result.failure_lines), *unresolved, ""]
     if result.check is not None and (picture := result.check.picture):
         table = (f"    {line}" for line in picture.format_table())
-        lines += map(blank_unprintable, (picture.caption, *table, *filter(None, (picture.window, picture.fix)), ""))
+        lines += map(
+            blank_unprintable, (picture.caption, *table, *filter(None, (picture.note, picture.window, picture.fix)), "")
+        )
     return [*lines, *advice]

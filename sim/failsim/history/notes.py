@@ -27,6 +27,8 @@ UNCHECKED_LOSS, UNCHECKED_OUTAGE, FEW_OUTAGES = "unchecked-loss", "unchecked-out
 ABNORMAL_EXIT, UNPROTECTED_STATE, REVERTED_CHANGE = "abnormal-exit", "unprotected-state", "reverted-change"
 MISSING_DEPENDENCY = "missing-dependency"
 UNMEASURED_DURATION = "unmeasured-duration"
+SLOW_EDIT = "edit"
+"""The key of that warning if it is about a lost edit, and not about a limit on time."""
 UNSHARED_FILE, LEAKED_STATE, FAILED_ASSERT = "unshared-file", "leaked-state", "failed-assert"
 
 WARNING_CODES = (

@@ -111,10 +111,14 @@ class WriteVerdict:
         return f"{name} on {self.node}" if len(self._verdict.nodes_by_change[name]) > 1 else name
 
     @property
+    def step(self) -> int:
+        """The number of its step, from 1."""
+        return self._verdict.monitor.commands[self._command_id].step
+
+    @property
     def source(self) -> str:
         """The label that the user gave its step, or its line in a script. Empty if it has neither."""
-        step = self._verdict.monitor.commands[self._command_id].step
-        return "" if self.label in (None, f"step {step}", f"unlabelled step {step}") else str(self.label)
+        return "" if self.label in (None, f"step {self.step}", f"unlabelled step {self.step}") else str(self.label)
 
     @property
     def outcome(self) -> str:

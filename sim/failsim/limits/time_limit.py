@@ -96,11 +96,13 @@ def check_within(
     max_memory: int | None = None,
     merge: StartMerging | None = None,
     on_answer: Callable[[Check], None] = lambda _: None,
+    *,
+    stops_early: bool = False,
 ) -> Check:
     """Check every schedule for at most `within` microseconds of real time, in at most `max_memory` bytes.
 
     `since`: the start of that time limit, if several searches share it; by default now.
-    `on_answer` receives the result before the searches that only add details.
+    `on_answer` receives the result before the searches that only add details. `stops_early`: see `check_and_rerun`.
     """
     limits = Limits(within, max_memory, jobs, since)
     with limits.applied():
@@ -109,6 +111,7 @@ def check_within(
             FOR_CHECK,
             limits.watching(progress),
             on_answer,
+            stops_early=stops_early,
             policy=policy,
             until=until,
             at_most=at_most,

@@ -20,7 +20,7 @@ from failsim.report.console.sweep_result import show_sweep
 from failsim.report.console.terminal import console, print_item
 from failsim.report.result_summary import add_summary, get_summary
 from failsim.report.survival.console import show_findings, show_survival
-from failsim.results import Check, LossMap, Run, Sweep, summarize, to_document
+from failsim.results import Check, LossMap, QuickCheck, Run, Sweep, summarize, to_document
 from failsim.scenario.model import Fault
 from failsim.scripts.runbook.result import ProcedureResult
 
@@ -51,7 +51,8 @@ def render_results(last: Iterable[object], traceback: TracebackType | None) -> I
 
 
 def _unpack(value: Any) -> Iterable[Any]:
-    return value if type(value) in (list, tuple) else [value]
+    values = value if type(value) in (list, tuple) else [value]
+    return (each.probed if type(each) is QuickCheck else each for each in values)
 
 
 def _show(result: Result, out: Console) -> None:

@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Any
 
 from failsim.history.fates import Fate
-from failsim.judge.loss_windows.loss_picture import LossPicture, read_picture
+from failsim.judge.loss_picture import LossPicture, read_picture
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.account import describe_anomalies, describe_setup, name_write
 from failsim.report.availability.explored import describe_explored

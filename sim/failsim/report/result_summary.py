@@ -17,6 +17,7 @@ from failsim.history.account import (
 from failsim.history.expect import Expect
 from failsim.history.notes import (
     REJECTED_COMMAND,
+    SLOW_EDIT,
     UNCHECKED_LOSS,
     UNMEASURED_DURATION,
     ScenarioNote,
@@ -30,7 +31,7 @@ from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE, explain_new_warnings
 from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE
-from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
+from failsim.judge.loss_picture import list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.outages.estimate_wording import (
     REGRESSION_LIMITS,
@@ -249,7 +250,9 @@ def _add_estimates(summary: Summary, ranges: Mapping[str, DowntimeRange], subjec
     """Say which downtimes are estimated, and how to narrow them."""
     tested = {name: ranges[name] for name in expect.roles if name in ranges}
     lines = tuple(describe_ranges(ranges, subject))
-    if any(note.code == UNMEASURED_DURATION for note in summary.warnings):  # it has a range, and its own advice
+    if any(
+        note.code == UNMEASURED_DURATION and note.key != SLOW_EDIT for note in summary.warnings
+    ):  # it has a range, and its own advice
         return replace(summary, estimates=lines, background=lines if len(ranges) == 1 else ())
     advice = tuple(filter(None, [advise_measuring(tested or ranges)]))
     return replace(summary, estimates=lines + advice, background=advice)

@@ -14,7 +14,7 @@ from failsim.history.account import (
 )
 from failsim.history.expect import Expect
 from failsim.history.fates import LOSSES
-from failsim.history.notes import SCRIPT_ERROR, UNMEASURED_DURATION, ScenarioNote
+from failsim.history.notes import SCRIPT_ERROR, SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages.estimate_wording import DEFAULT_COVERAGE, describe_coverage
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -64,8 +64,17 @@ def describe_unexpected_loss(document: Document, runs: Sequence[Verdict]) -> str
     return ""
 
 
+def has_slow_loss(document: Document) -> bool:
+    """Whether it has the warning that unmeasured durations can lose an edit."""
+    return any(
+        (note["code"], note["key"]) == (UNMEASURED_DURATION, SLOW_EDIT) for note in document.get("all_warnings", ())
+    )
+
+
 def _describe_scope(document: Document, expect: Expect | None) -> str:
     """Say what a search covers. It tries one value of each unmeasured duration, which matters only for delays."""
+    if has_slow_loss(document):
+        return "with the default durations of starts and stops"
     coverage = describe_coverage(read_ranges(document)) if expect and expect.depends_on_delays else ""
     if not coverage and any(note["code"] == UNMEASURED_DURATION for note in document.get("all_warnings", ())):
         coverage = DEFAULT_COVERAGE

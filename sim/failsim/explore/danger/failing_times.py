@@ -9,7 +9,7 @@ Invariant: every time in a range has a failing run. A condition says "only if" j
 Units:     microseconds.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from itertools import combinations, product
 from typing import NamedTuple
@@ -17,10 +17,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
-from failsim.explore.check import Check, Shown, show_run
-from failsim.explore.checker.areas import merge_ranges, negate
-from failsim.explore.checker.drawing import Drawing
-from failsim.explore.checker.map_search import try_map
+from failsim.explore.check import Check
 from failsim.explore.checker.search import (
     INTERRUPTED,
     Leaf,
@@ -29,10 +26,10 @@ from failsim.explore.checker.search import (
     Reduction,
     run_until_stopped,
 )
-from failsim.explore.loss_window import WindowMap
+from failsim.explore.maps.areas import merge_ranges, negate
+from failsim.explore.maps.map_search import try_map
 from failsim.explore.runs.deviations import describe_axis, describe_optional_fault
 from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
-from failsim.explore.runs.outcome import list_fates, summarize_outcome
 from failsim.explore.runs.token import decode_token
 from failsim.judge.failures.expectations import availability_failures
 from failsim.judge.failures.stored_failures import get_failure
@@ -59,10 +56,7 @@ class _Axis(NamedTuple):
 
 
 def locate_failures(checked: Check, progress: Progress) -> Check:
-    """Return the check with a `condition` for each failure that depends on the time of a step or a fault.
-
-    If there is only one such time, the check also gets its `picture`, and a typical failure as its first example.
-    """
+    """Return the check with a `condition` for each failure that depends on the time of a step or a fault."""
     if checked.scenario.case is not None:
         return checked
     search = _FailingTimes(checked, progress)
@@ -77,33 +71,7 @@ def locate_failures(checked: Check, progress: Progress) -> Check:
             condition = _describe(search.scenario, search.get_example(line), axis, ranges, is_exact=search.is_exact)
             names = tuple(filter(None, (axis.after, axis.name))) if search.is_exact else ()
             failing[line] = replace(failing[line], condition=condition, windows=names)
-    checked = replace(checked, failing=failing, interrupted=stop_reason == INTERRUPTED)
-    if search.drawing is None or len(search.names) > 1:
-        return checked
-    return _with_picture(checked, WindowMap(search.drawing, search.work))
-
-
-def _with_picture(checked: Check, window: WindowMap) -> Check:
-    """Add the picture. The shortest example of a loss is at its edge, so replace it with one from the middle."""
-    picture, worst = window.draw(), window.worst
-    if not (picture and worst and worst.is_failure):
-        return checked
-    outcome, shown = summarize_outcome(window.example.verdict()), show_run(window.work, window.example)
-    if list_fates(worst.label, outcome) != [worst.fate]:  # it needs other timers
-        return replace(checked, picture=picture)
-
-    def illustrate(examples: dict[str, Shown], names: Iterable[str]) -> dict[str, Shown]:
-        typical = {
-            name: replace(examples[name], replay=shown.replay, departures=shown.departures)
-            for name in names
-            if name in examples
-        }
-        return {**typical, **examples, **typical}  # they come first
-
-    writes = checked.writes[worst.label]
-    writes = replace(writes, fates={**writes.fates, **illustrate(writes.fates, [worst.fate])})
-    failing = illustrate(checked.failing, outcome.failures)
-    return replace(checked, picture=picture, failing=failing, writes={**checked.writes, worst.label: writes})
+    return replace(checked, failing=failing, interrupted=stop_reason == INTERRUPTED)
 
 
 class _FailingTimes:
@@ -123,7 +91,6 @@ class _FailingTimes:
         ]
         self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
         self.is_exact = False
-        self.drawing: Drawing | None = None
 
     def get_example(self, line: str) -> Mapping[str, int]:
         return decode_token(self.checked.failing[line].replay, self.checked.scenario).choices
@@ -154,7 +121,7 @@ class _FailingTimes:
         mapped = [line for line in self.lines if self.checked.failing[line].schedules]
         if len(self.names) > 2 or not mapped:
             return False
-        self.drawing = drawing = try_map(self.names, self.work, self.progress)
+        drawing = try_map(self.names, self.work, self.progress)
         if drawing is None or mapped != self.lines:
             return False
 

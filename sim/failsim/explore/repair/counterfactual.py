@@ -315,15 +315,18 @@ class LossCase:
         return replace(step, when=At(time))
 
     def _parse(self, line: str | Do) -> Do | Script:
-        if isinstance(line, Do):
-            return line
-        cluster, resources = self.run.scenario.cluster, self.verdict.reading.resources
-        groups = dict.fromkeys((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
-        names = ClusterNames(cluster.nodes, tuple(groups), tuple(resources), node_ids=cluster.node_ids)
-        try:
-            return Do((parse_command(line, names, FileReaders(lambda _: None, lambda _: None)),))
-        except NeedsShellError:  # more than a plain command, such as Invoke-Command
-            return Script(detect_shell(line), line, cluster.nodes[0], line)
+        return line if isinstance(line, Do) else parse_line(line, self.run.scenario, self.verdict)
+
+
+def parse_line(line: str, scenario: Scenario, verdict: Verdict) -> Do | Script:
+    """Parse a suggested command. Raises CommandError."""
+    cluster, resources = scenario.cluster, verdict.reading.resources
+    groups = dict.fromkeys((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
+    names = ClusterNames(cluster.nodes, tuple(groups), tuple(resources), node_ids=cluster.node_ids)
+    try:
+        return Do((parse_command(line, names, FileReaders(lambda _: None, lambda _: None)),))
+    except NeedsShellError:  # more than a plain command, such as Invoke-Command
+        return Script(detect_shell(line), line, cluster.nodes[0], line)
 
 
 def _move_step(step: Step, node: str | None) -> Step:

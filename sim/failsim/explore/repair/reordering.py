@@ -195,26 +195,26 @@ def _suggest_awaiting_save(case: LossCase) -> str:
 # --- rearranging the steps, each of which keeps its original index as its key
 
 
+def run_on_owner(step: Step, role: str) -> Step:
+    """Let an edit run on the owner of the role, even if its commands name another node."""
+    if not isinstance(step.act, Do):
+        return replace(step, act=replace(step.act, owner_of=role)) if isinstance(step.act, Script) else step
+    commands = []
+    for command in step.act.commands:
+        target = getattr(command.request, "target", None)
+        request = replace(command.request, target=replace(target, node=None)) if target else command.request
+        commands.append(replace(command, request=request))
+    return replace(step, act=Do(tuple(commands), owner_of=role))
+
+
 def _redirect(edits: Sequence[int], role: str, steps: NumberedSteps) -> NumberedSteps:
-    """Let the edits run on the owner of the role, even if their commands name another node."""
-
-    def on_owner(step: Step) -> Step:
-        if not isinstance(step.act, Do):
-            return replace(step, act=replace(step.act, owner_of=role)) if isinstance(step.act, Script) else step
-        commands = []
-        for command in step.act.commands:
-            target = getattr(command.request, "target", None)
-            request = replace(command.request, target=replace(target, node=None)) if target else command.request
-            commands.append(replace(command, request=request))
-        return replace(step, act=Do(tuple(commands), owner_of=role))
-
-    return [(index, on_owner(step) if index in edits else step) for index, step in steps]
+    return [(index, run_on_owner(step, role) if index in edits else step) for index, step in steps]
 
 
 def _move_ahead(edits: Sequence[int], target: int, steps: NumberedSteps, role: str = "") -> NumberedSteps:
     """Let the edits take the time of the target, which then follows them. `role`: they also run on its owner."""
     by_index = dict(_redirect(edits, role, steps) if role else steps)
-    others = _remove_steps(edits, steps)
+    others = remove_steps(edits, steps)
     position = list(dict(others)).index(target)
     moved = [(index, replace(by_index[index], when=After())) for index in (*edits, target)]
     moved[0] = edits[0], replace(by_index[edits[0]], when=others[position][1].when)
@@ -228,12 +228,12 @@ def _await_online(edit: int, last_step: int, resource: str, role: str, steps: Nu
     moved = edit, replace(step, when=After())
     if last_step == edit:
         return [*steps[:edit], (edit, replace(wait, when=step.when)), moved, *steps[edit + 1 :]]
-    others = _remove_steps([edit], steps)
+    others = remove_steps([edit], steps)
     position = list(dict(others)).index(last_step) + 1
     return [*others[:position], (edit, wait), moved, *others[position:]]
 
 
-def _remove_steps(removed: Sequence[int], steps: NumberedSteps) -> NumberedSteps:
+def remove_steps(removed: Sequence[int], steps: NumberedSteps) -> NumberedSteps:
     """A step that followed a removed one takes over its time or delay."""
     others: NumberedSteps = []
     inherited: At | After = After()

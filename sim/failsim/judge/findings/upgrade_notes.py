@@ -7,6 +7,7 @@ from failsim.history.account import Location
 from failsim.history.notes import (
     CLUSTER_SERVICE_DISABLED,
     MISSING_ON_REPLICA,
+    SLOW_EDIT,
     UNMEASURED_DURATION,
     ScenarioNote,
     make_note,
@@ -22,7 +23,9 @@ _NEW_RULES = CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA
 
 def explain_new_warnings(warnings: Collection[ScenarioNote]) -> Iterator[ScenarioNote]:
     """Yield the note for a test that only these warnings fail, if all of them are new."""
-    others = [each for each in warnings if each.code != UNMEASURED_DURATION or each.key == STATED_OBJECTIVE]
+    others = [
+        each for each in warnings if each.code != UNMEASURED_DURATION or each.key in (STATED_OBJECTIVE, SLOW_EDIT)
+    ]
     if not (warnings and all(each.code in _NEW_RULES or each.key == NO_DISK.key for each in others)):
         return
     if codes := ", ".join(dict.fromkeys(each.code for each in others)):

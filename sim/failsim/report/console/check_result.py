@@ -15,7 +15,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.loss_windows.loss_picture import list_explained, read_picture
+from failsim.judge.loss_picture import read_picture
 from failsim.judge.shown_failures import is_detail
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, describe_choice, format_count, format_seconds, join_with_and
@@ -36,6 +36,7 @@ from failsim.report.console.terminal import (
     show_title,
 )
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary
+from failsim.report.search_reason import has_slow_loss
 
 Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
@@ -59,24 +60,24 @@ def show_check(
     show_title(out, document["scenario"], f"{file}{format_count(document['schedules'], 'timing')} checked")
     summary, picture = get_summary(document, expect), read_picture(document)
     if picture:
-        show_picture(picture, summary.failures, out)
+        show_picture(picture, summary.failures, out, verbose=verbose)
     for line in describe_bounds(document["bounds"]) if verbose or not picture else ():
         if line != DEFAULT_END:  # the summary counts that
             print_item(out, convert_long_times(line), style="dim")
 
     examples = _Examples(replay, ReplayPrinter(out, verbose=verbose), out, verbose)
     for label, writes in document["writes"].items():
-        is_drawn = picture and picture.fix and label == picture.label and list_explained(picture, summary.failures)
-        if is_drawn and not verbose:
-            _show_typical(label, document["counterexample"], examples)
+        if picture and picture.window and label in picture.labels and not verbose:
+            continue
         # In a test of availability, a label can just name a step, such as a reboot.
-        elif writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
+        if writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
             out.print()
             _show_label(label, document, expect, examples)
 
     if has_commands:
         _explain_no_writes(document, expect, out)
-    out.print()
+    if verbose or not picture:
+        out.print()
     # The last line of a pass has the coverage.
     with_coverage = verbose or not (summary.passed and expect.depends_on_delays)
     is_only_about_writes = document["writes"] and not (expect.depends_on_delays or verbose)
@@ -182,7 +183,9 @@ def _show_label(label: str, document: Document, expect: Expect, examples: _Examp
         own = [write for write in verdict.told if verdict.name_source(write.id) == label]
         failing = [write for write in own if not write.survives]
         scope = "" if document["schedules"] == 1 and document["complete"] else " in the timings checked"
-        if writes["always"] and document["schedules"] > 1:
+        if writes["always"] and has_slow_loss(document):
+            scope = " with the default durations"
+        elif writes["always"] and document["schedules"] > 1:
             scope = " in every timing"
         if len(fates) > 1 or writes["without"]:  # that counts the timings with no write
             scope = " in some timings"
@@ -199,13 +202,6 @@ def _show_label(label: str, document: Document, expect: Expect, examples: _Examp
         show_advice(min(shown, key=is_detail), out, verbose=examples.verbose)
         if verdict.failures:
             examples.show_token(example["replay"], example["departures"])
-
-
-def _show_typical(label: str, token: str, examples: _Examples) -> None:
-    """The picture has the fates, and a fix for every timing, so one example of the loss is enough."""
-    print_paragraph(examples.out, "For example:")
-    show_story(min(examples.replay(token).writes[label], key=lambda write: write.survives), examples.out)
-    examples.tokens.show(token, indent=2)
 
 
 def summarize_fates(writes: Document, *, complete: bool) -> str:

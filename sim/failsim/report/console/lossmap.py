@@ -11,7 +11,7 @@ from rich.text import Text
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
-from failsim.judge.loss_windows.loss_picture import LossPicture, format_cell, list_explained, read_picture
+from failsim.judge.loss_picture import LossPicture, format_cell, list_explained, read_picture
 from failsim.judge.wording import format_seconds
 from failsim.report.console.exploration_summary import is_expected_loss
 from failsim.report.console.summary import show_problems
@@ -46,15 +46,15 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     print_paragraph(out, document["scenario"], style="bold")
     summary = get_summary(document, expect)
     if picture := read_picture(document):
-        show_picture(picture, summary.failures, out)
+        show_picture(picture, summary.failures, out, verbose=True)
     else:
         _show_grid(document, cells, expect, out, overlapping=overlapping)
     show_problems(summary, out)
 
 
-def show_picture(picture: LossPicture, failures: Sequence[str], out: Console) -> None:
+def show_picture(picture: LossPicture, failures: Sequence[str], out: Console, *, verbose: bool = False) -> None:
     """Print the picture. If it explains one of the failures, its sentences are left to the end of the result."""
-    out.print()
+    picture = picture if verbose else picture.fit(out.width)
     print_paragraph(out, picture.caption, style="dim")
     out.print()
     for line in picture.format_table(out.width):
@@ -63,6 +63,8 @@ def show_picture(picture: LossPicture, failures: Sequence[str], out: Console) ->
             text.highlight_regex(rf"(?<= ){format_cell((fate,))}\b", style)
         out.print(text, soft_wrap=True)
     out.print()
+    if picture.note:
+        print_paragraph(out, picture.note, style="dim")
     for line in filter(None, () if list_explained(picture, failures) else (picture.window, picture.fix)):
         print_paragraph(out, line)
 

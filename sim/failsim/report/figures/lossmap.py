@@ -1,8 +1,9 @@
 """Draws the loss map: a write's fate as a function of one or two timings."""
 
 from collections.abc import Iterator, Sequence
+from itertools import zip_longest
 from math import ceil
-from textwrap import fill
+from textwrap import fill, wrap
 from typing import Any
 
 import numpy as np
@@ -12,7 +13,7 @@ from matplotlib.patches import Patch, Polygon, Rectangle
 from matplotlib.ticker import MaxNLocator
 
 from failsim.json_types import Frozen
-from failsim.judge.loss_windows.loss_picture import Cell, LossPicture, format_cell
+from failsim.judge.loss_picture import Cell, LossPicture, format_cell
 from failsim.judge.wording import format_elapsed
 from failsim.report.colors import COLOURS, GREY, PALE, SKY, YELLOW
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
@@ -81,14 +82,21 @@ def loss_picture(picture: LossPicture, ax: Axes | None = None, *, title: str = "
             "function", functions=(lambda at: np.interp(at, times, places), lambda x: np.interp(x, places, times))
         )
         ax.set(xlim=(times[0], times[-1]), ylim=(len(picture.rows) - 0.5, -0.5), frame_on=False)
-        ax.set_xticks(times, [fill(heading, 12) for heading in picture.headings])
+        starts = zip_longest(picture.headings, picture.phases, fillvalue="")
+        ax.set_xticks(times, [_label_start(*each) for each in starts], size="small")
         ax.set_yticks(range(len(picture.rows)), [shown(row.name) for row in picture.rows])
         ax.tick_params(axis="y", length=0)
-        ax.set_xlabel(wrapped(f"{picture.caption.removesuffix(':')} (not to scale)", 100), loc="left")
+        ax.set_xlabel(
+            wrapped(f"{picture.caption.removesuffix(':')} (not to scale). {picture.note}".rstrip(), 100), loc="left"
+        )
         ax.set_title(wrapped(picture.window or title, 75))
         return ax
 
     return into(ax, loss_picture_size(picture), draw)
+
+
+def _label_start(time: str, phase: str) -> str:
+    return "\n".join((time.replace(" to ", "\nto "), *wrap(phase, 14))).rstrip()
 
 
 def _choose_color(cell: Cell) -> str:
@@ -98,7 +106,7 @@ def _choose_color(cell: Cell) -> str:
 
 
 def loss_picture_size(picture: LossPicture) -> tuple[float, float]:
-    return max(6.5, 1.5 + 0.85 * len(picture.times)), 1.2 + 0.4 * len(picture.rows)
+    return max(6.5, 1.5 + 0.95 * len(picture.times)), 2.2 + 0.4 * len(picture.rows)
 
 
 MAP_SIZE, STRIP_WIDTH = (4.2, 3.9), 5.2

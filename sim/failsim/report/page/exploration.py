@@ -11,7 +11,7 @@ from typing import Any
 
 from failsim.json_types import JsonObject
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.loss_windows.loss_picture import read_picture
+from failsim.judge.loss_picture import read_picture
 from failsim.judge.shown_failures import merge_failures
 from failsim.judge.wording import convert_long_times, summarize_departures
 from failsim.report.availability.charts import chart_downtime

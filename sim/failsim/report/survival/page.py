@@ -7,7 +7,7 @@ import msgspec
 
 from failsim.declarations.risks import Risk, Urgency
 from failsim.json_types import JsonObject
-from failsim.judge.loss_windows.loss_picture import LossPicture
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.wording import RESULT_WORDS, format_count, summarize_names
 from failsim.report.page.answer import render_list, render_notes
 from failsim.report.page.document import embed_json, fill_template, read_asset

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from msgspec import Struct, field
 
-from failsim.explore.checker.areas import Bounds, ConvexArea, add_piece, negate
 from failsim.explore.checker.region import PathRegion, SymbolicDuration
 from failsim.explore.checker.zone import UNBOUNDED, Zone
+from failsim.explore.maps.areas import Bounds, ConvexArea, add_piece, negate
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome
 

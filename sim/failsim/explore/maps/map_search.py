@@ -21,9 +21,7 @@ from msgspec.structs import replace
 from failsim.driver.core.choices import default_choice
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun, RunError, make_choice_source
-from failsim.explore.checker.areas import ConvexArea, add_piece, have_overlap, subtract
 from failsim.explore.checker.assumptions import Assumptions, initial_assumptions
-from failsim.explore.checker.drawing import OFF_MAP, Drawing, Ending, MapError, SumNeeded
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.checker.optimism import Optimism
 from failsim.explore.checker.region import PathRegion
@@ -33,6 +31,8 @@ from failsim.explore.checker.slicing_plan import STATED_PREFIXES, Slice
 from failsim.explore.checker.state_merging import MergedState, MergingSearch, forget_unread, judge_ended_outcome
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
+from failsim.explore.maps.areas import ConvexArea, add_piece, have_overlap, subtract
+from failsim.explore.maps.drawing import OFF_MAP, Drawing, Ending, MapError, SumNeeded
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure

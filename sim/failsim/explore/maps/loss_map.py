@@ -1,6 +1,6 @@
 """Loss maps: the exact times, along one or two windows, at which a write is kept or lost.
 
-The search is in `checker.map_search`. This module starts it, and builds a `LossMap` from what it finds.
+The search is in `maps.map_search`. This module starts it, and builds a `LossMap` from what it finds.
 
 Invariant: every run that draws the windows lies in a piece with its fates. Where pieces with different fates overlap,
            another choice decides the outcome.
@@ -21,10 +21,6 @@ from failsim.checkpoint.policy import Policy
 from failsim.driver.run import make_choice_source
 from failsim.explore.assumed_settings import DURATION_KEYS
 from failsim.explore.check import check
-from failsim.explore.checker.areas import Bounds, ConvexArea, add_piece, have_overlap, negate
-from failsim.explore.checker.drawing import Drawing
-from failsim.explore.checker.drawing import MapError as MapError  # noqa: PLC0414 - a released name
-from failsim.explore.checker.map_search import draw_map
 from failsim.explore.checker.search import (
     AT_MOST,
     INTERRUPTED,
@@ -35,19 +31,32 @@ from failsim.explore.checker.search import (
 )
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.deciding import find_deciding
-from failsim.explore.loss_window import WindowMap
+from failsim.explore.maps.areas import Bounds, ConvexArea, add_piece, have_overlap, negate
+from failsim.explore.maps.drawing import Drawing
+from failsim.explore.maps.drawing import MapError as MapError  # noqa: PLC0414 - a released name
+from failsim.explore.maps.map_search import draw_map
+from failsim.explore.maps.picture import draw_phases
+from failsim.explore.maps.region_picture import draw_regions
 from failsim.explore.runs import open_choices
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.deviations import describe_axis
 from failsim.explore.search_result import SearchResult
+from failsim.explore.slow_edits import warn_of_slow_loss
 from failsim.explore.slow_end import list_own_limits
 from failsim.explore.unmeasured import with_slow_durations
-from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions, select_warnings
+from failsim.history.notes import (
+    SLOW_EDIT,
+    ScenarioNote,
+    merge_notes,
+    notes_to_json,
+    select_assumptions,
+    select_warnings,
+)
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.failures.failure import fail_warnings
 from failsim.judge.failures.uncertainty import CERTAIN
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached
-from failsim.judge.loss_windows.loss_picture import LossPicture
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.outages.estimate import NO_ESTIMATE
 from failsim.scenario.model import Scenario
 
@@ -224,6 +233,15 @@ def loss_map(
         with suppress(MapError):  # slow durations can tie two windows together
             run_until_stopped(lambda: draw_map(slow, slowed, 2 * drawing.schedules, None), lambda: slow.left)
     skipped = DURATION_KEYS if any(ending.outcome.failures for ending in slow.pieces) else ()
+
+    drawn = draw_phases(work)
+    suspects = drawn.search.slow_runs if drawn else ()
+    slow_losses = () if lines else warn_of_slow_loss(work, [(work.pin({}), default)], suspects)
+    picture = None
+    if len(names) == 1 and drawn and [axis.name for axis in drawn.search.axes] == names:
+        picture = drawn.picture
+    elif len(names) == 1 and is_whole:
+        picture = draw_regions(drawing, scenario)
     return LossMap(
         scenario=scenario,
         policy=policy,
@@ -231,7 +249,7 @@ def loss_map(
         windows=tuple(zip(names, drawing.list_bounds(), strict=False)),
         parts=_list_parts(drawing),
         summed=drawing.summed,
-        picture=WindowMap(drawing, work).draw() if is_whole and len(names) == 1 else None,
+        picture=picture,
         schedules=drawing.schedules,
         left=(*unfinished, *map(describe_unresolved, unresolved)),
         failures=tuple(map(str, lines)),
@@ -245,7 +263,8 @@ def loss_map(
         run_warnings=select_warnings(
             *default.scenario_notes,
             *default.step_warnings,
-            *estimate.warnings,
+            *(note for note in estimate.warnings if note.key != SLOW_EDIT),
+            *slow_losses,
             *drawing.accounts.failed_steps,
             *list_unreached(default.monitor, drawing.accounts.not_reached or ()),
             *list_unchecked_losses(expect, {}, default.unlabeled_losses),

@@ -1,0 +1,114 @@
+"""Adds the picture by phases to a check. If one of its probes fails, that is the answer, and no search is needed."""
+
+from collections.abc import Iterable
+from itertools import chain
+
+from msgspec.structs import replace
+
+from failsim.explore.check import Check, Shown, show_run, summarize_runs, validate_pins
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.maps.picture import Drawn, draw_phases
+from failsim.explore.runs.accounts import describe_unresolved
+from failsim.explore.runs.alternatives import judge_run, list_variants
+from failsim.explore.runs.outcome import list_fates, summarize_outcome
+from failsim.explore.runs.rerun import RunResult
+from failsim.judge.loss_windows.loss_window import may_be_unavoidable
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import join_with_and
+
+
+def draw_loss(work: CheckJob) -> Drawn | None:
+    """Return the picture. If the checkpoints are not known, it is that of the first cluster that has a loss."""
+    validate_pins(work)
+    drawn = draw_phases(work)
+    if drawn is None or not work.scenario.assumed_checkpoints:
+        return drawn
+    for number, variant in enumerate(
+        list_variants(work.scenario, (run.verdict() for run in drawn.search.runs.values()))
+    ):
+        other = draw_phases(replace(work, scenario=variant.apply(work.scenario))) if number else drawn
+        if other and other.picture.window:
+            facts = join_with_and([fact.text for fact in variant.facts])
+            note = f"{other.picture.note} The picture assumes that {facts}.".lstrip() if facts else other.picture.note
+            picture = replace(other.picture, note=note)
+            return drawn._replace(picture=picture, example=None if number else drawn.example)
+    return drawn
+
+
+def answer_from_probes(work: CheckJob, drawn: Drawn, at_most: int) -> Check | None:
+    """Return a check that consists of the probes, if they show a failure that nothing could excuse."""
+    scenario, example = work.scenario, drawn.example
+    if example is None or scenario.expected_failure or scenario.known_failures or scenario.is_in_suite:
+        return None
+    if scenario.assumed_checkpoints or scenario.inferred:
+        return _answer_for_all_clusters(work, drawn, example, at_most)
+    runs = [example, *(run for run in drawn.search.runs.values() if _adds_no_doubt(run.verdict()))]
+
+    # Only its window says whether `tolerate` accepts an unavoidable loss.
+    failures = [summarize_outcome(run.verdict()).failures for run in runs]
+    if all(may_be_unavoidable(line) for lines in failures for line in lines):
+        return None
+    if scenario.tolerate is not None:
+        runs = [run for run, lines in zip(runs, failures, strict=True) if not any(map(may_be_unavoidable, lines))]
+    checked = summarize_runs(work, runs, at_most) if runs else None
+    if checked is None or not checked.failing:
+        return None
+    return with_picture(replace(checked, schedules=drawn.search.count), drawn._replace(example=runs[0]))
+
+
+def _answer_for_all_clusters(work: CheckJob, drawn: Drawn, example: RunResult, at_most: int) -> Check | None:
+    """Prefer a run that fails on every cluster that the scenario allows. If none does, the result is inconclusive."""
+    judged = ((run, judge_run(run, work)) for run in chain([example], drawn.search.list_failing_runs()))
+    certain = ((run, each) for run, each in judged if any(map(each.is_certain, run.verdict().failure_lines)))
+    run, uncertainty = next(certain, None) or (example, judge_run(example, work))
+    checked = summarize_runs(work, [run], at_most)
+    if all(map(may_be_unavoidable, checked.failing)):
+        return None
+
+    unresolved = (*checked.unresolved, *uncertainty.unresolved)
+    checked = replace(
+        checked,
+        schedules=drawn.search.count,
+        failing={line: shown for line, shown in checked.failing.items() if uncertainty.is_certain(line)},
+        unresolved=unresolved,
+        left=tuple(map(describe_unresolved, unresolved)),
+        uncertainty=uncertainty,
+        assumptions=(*checked.assumptions, *uncertainty.assumptions),
+    )
+    return None if checked.passed else with_picture(checked, drawn._replace(example=run))
+
+
+def _adds_no_doubt(run: Verdict) -> bool:
+    """The picture shows a rejected or interrupted edit, so the runs that have one need not be explained too."""
+    return not (run.unresolved or run.step_warnings)
+
+
+def with_picture(checked: Check, drawn: Drawn | None) -> Check:
+    """Add the picture of a loss. The shortest example of a loss is at its edge, so prefer one from the middle."""
+    if drawn is None:
+        return checked
+    checked = replace(checked, slow_runs=tuple(drawn.search.slow_runs))
+    label = drawn.picture.label
+    is_accepted = checked.passed and not checked.unjudged  # as expected, or tolerated
+    has_loss = drawn.example is not None or (checked.passed is None and checked.uncertainty.alternatives)
+    if not (has_loss and label) or (is_accepted and len(drawn.picture.phases) == 1):
+        return checked
+    checked = replace(checked, picture=drawn.picture)
+    if drawn.example is None:
+        return checked
+
+    outcome, shown = summarize_outcome(drawn.example.verdict()), show_run(checked.job, drawn.example)
+
+    def illustrate(examples: dict[str, Shown], names: Iterable[str]) -> dict[str, Shown]:
+        typical = {
+            name: replace(examples[name], replay=shown.replay, departures=shown.departures)
+            for name in names
+            if name in examples
+        }
+        return {**typical, **examples, **typical}  # they come first
+
+    writes = dict(checked.writes)
+    if label in writes:
+        fates = writes[label].fates
+        writes[label] = replace(writes[label], fates=fates | illustrate(fates, list_fates(label, outcome)))
+    return replace(checked, failing=illustrate(checked.failing, outcome.failures), writes=writes)

@@ -1,0 +1,136 @@
+"""The fix for an edit with a time range: make it on the owner while the role is online (KB 174070).
+
+Invariant: the edit was kept at each time that the fix names, in each reference run and cluster variant that was tried.
+Units:     microseconds.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+
+from msgspec.structs import replace
+
+from failsim.cluster.generation import SECOND
+from failsim.commands.arguments import CommandError
+from failsim.driver.core.choices import PinnedSource
+from failsim.explore.maps.phases import INSET, PhaseSearch, Reference
+from failsim.explore.maps.timeline import shorten_command
+from failsim.explore.repair.counterfactual import parse_line
+from failsim.explore.repair.reordering import remove_steps, run_on_owner
+from failsim.explore.runs.alternatives import list_variants
+from failsim.explore.runs.pinned_scenario import renumber_choices
+from failsim.explore.runs.rerun import RunResult
+from failsim.history import events
+from failsim.history.fates import Fate
+from failsim.judge.fixes.suggested_writes import select_top_level_writes
+from failsim.judge.verdict import Verdict
+from failsim.scenario.model import At, Do, Step
+
+
+def suggest_safe_time(search: PhaseSearch, example: RunResult) -> str:
+    """Return the fix for the edit that the example loses; empty if it has none."""
+    verdict = example.verdict()
+    lost = next((each for each in verdict.writes if each.step in search.view.steps and not each.survives), None)
+    if lost is None:
+        return ""
+    if manual := verdict.rules.find_manual_fix(lost.id):
+        return f"Fix: {manual}."
+    resources = [span.resource for span in verdict.reading.covering(lost.event.key)]
+    if not resources or (edit := _build_edit(search, verdict, lost.step)) is None:
+        return ""
+
+    role = verdict.reading.resources[resources[0]].group
+    trial = _Trial(search, verdict, lost.step, run_on_owner(edit, role))
+    places = []
+    if stops := list(_list_stops(role, trial.references[0][1])):
+        for lead, words in ((INSET, "before"), (SECOND, "at least 1 s before")):
+            if trial.is_kept(partial(_list_times_before, role, lead)):
+                places.append(f"{words} {shorten_command(stops[0].text)}")
+                break
+    if trial.is_kept(partial(_list_times_after, role)):
+        places.append("after the role is back")
+    advice = f"make the change on the owner while {role} is online: {', or '.join(places)}"
+    return f"Fix: {advice}. That kept it in {trial.kept} sampled timings." if places else ""
+
+
+def _build_edit(search: PhaseSearch, verdict: Verdict, number: int) -> Step | None:
+    """Return the step as plain commands that can run on any node. A script may name its own nodes."""
+    scenario = search.job.scenario
+    step = scenario.steps[number - 1]
+    if isinstance(step.act, Do):
+        return step
+    own = select_top_level_writes([write.event for write in verdict.writes if write.step == number])
+    lines = dict.fromkeys(verdict.command_writer.edit(event, scenario.cluster.nodes[0]) for event in own)
+    try:
+        acts = [parse_line(line, scenario, verdict) for line in lines if line]
+    except CommandError:
+        return None
+    commands = tuple(command for act in acts if isinstance(act, Do) for command in act.commands)
+    return Step(act=Do(commands), label=f"step {number}") if len(commands) == len(lines) else None
+
+
+class _Trial:
+    """Runs of the scenario in which `edit` replaces the step with this number. `kept`: how many confirm a fix."""
+
+    def __init__(self, search: PhaseSearch, example: Verdict, number: int, edit: Step) -> None:
+        self.edit, self.example = edit, example
+        self.kept = 0
+        scenario = search.job.scenario
+        others = remove_steps([number - 1], list(enumerate(scenario.steps)))
+        numbers = {index + 1: new for new, (index, _) in enumerate(others, 1)}
+        self.steps = tuple(step for _, step in others)
+        choices = renumber_choices(scenario.choices, numbers.get)
+
+        # The default, the last of the extremes that have the scenario's own durations, and the slowest.
+        references = [timeline.reference for timeline in search.timelines]
+        usual, slow = ([each for each in references if bool(each.durations) is kind] for kind in (False, True))
+        chosen = [usual[0], usual[3], *slow[:1]]
+        chosen = [each._replace(job=each.job.changed(steps=self.steps, choices=choices)) for each in chosen]
+        self.references = [(each, self._run(each)) for each in chosen]
+
+    def _run(self, reference: Reference) -> Verdict:
+        return reference.job.rerun(PinnedSource(reference.job.scenario.choices, reference.source)).verdict()
+
+    def is_kept(self, find_times: Callable[[Verdict], Sequence[int]]) -> bool:
+        """Whether the edit is kept at these times of each run without it, and there is such a time in each."""
+        count = 0
+        for reference, calm in self.references:
+            times = find_times(calm)
+            if not times:
+                return False
+            for at in times:
+                job = reference.job.changed(steps=(*self.steps, replace(self.edit, when=At(at))))
+                for variant in list_variants(job.scenario, [self.example]):
+                    run = self._run(reference._replace(job=replace(job, scenario=variant.apply(job.scenario))))
+                    if not self._is_safe(run, calm):
+                        return False
+                count += 1
+        self.kept += count
+        return True
+
+    def _is_safe(self, run: Verdict, calm: Verdict) -> bool:
+        own = [write for write in run.writes if write.step == len(self.steps) + 1]
+        if any(write.fate is Fate.UNPROTECTED for write in own):  # whenever it is made, if it has no checkpoint
+            return all(write.survives or write.fate is Fate.UNPROTECTED for write in own)
+        has_new_failure = {each.key for each in run.failed} - {each.key for each in calm.failed}
+        return bool(own) and all(write.survives for write in own) and not has_new_failure
+
+
+def _list_stops(role: str, run: Verdict) -> Iterator[events.Command]:
+    """Yield the command that first interrupts the role. If a fault does, nobody can foresee that."""
+    for outage in run.outages.get(role, ())[:1]:
+        by_id = {event.id: event for event in run.history}
+        own = (each for each in run.history if isinstance(each, events.ResourceState | events.ProcessEnded))
+        first = next((each for each in own if run.reading.resources[each.resource].group == role), None)
+        event: events.AnyEvent | None = first
+        while event and event.because and not isinstance(event, events.Command):
+            event = by_id[event.because[0]]
+        if isinstance(event, events.Command) and event.at <= outage.start:
+            yield event
+
+
+def _list_times_before(role: str, lead: int, run: Verdict) -> list[int]:
+    return [command.at - lead for command in _list_stops(role, run) if command.at >= lead]
+
+
+def _list_times_after(role: str, run: Verdict) -> list[int]:
+    return [outage.end + INSET for outage in run.outages.get(role, ()) if outage.end is not None]

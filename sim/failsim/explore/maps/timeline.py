@@ -1,0 +1,165 @@
+"""Divides a run into phases: the periods between two events that can change the fate of an edit.
+
+Units: microseconds.
+"""
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby, product
+from operator import attrgetter
+from textwrap import shorten
+from typing import NamedTuple
+
+from failsim.declarations.faults import FaultKind, describe_fault
+from failsim.history import events
+from failsim.judge.loss_picture import DOWN, PASSIVE
+from failsim.judge.tracking.history_index import HistoryIndex
+from failsim.judge.wording import name_change
+
+STOPPED = "not running"
+"""The resource's process has ended, but the cluster has not noticed."""
+
+OWNER = "its owner"
+"""Stands for whichever node runs the resource."""
+
+MAX_COMMAND = 32
+
+_STATES = {"OnlinePending": "starting", "OfflinePending": "stopping"}
+
+_CHANGES = {
+    "Online": "is online",
+    "OnlinePending": "begins to start",
+    "OfflinePending": "begins to stop",
+    "Offline": "goes offline",
+    "Failed": "fails",
+}
+
+_FAULTS: dict[str, str] = {
+    FaultKind.CRASH: "{node} crashes",
+    FaultKind.BOOT: "{node} boots",
+    FaultKind.FAIL: "the process of {resource} ends",
+}
+
+
+class View(NamedTuple):
+    """What a timeline follows: the resources that checkpoint the edited keys, on the edited nodes.
+
+    `steps`: the numbers of the steps whose time varies. Their own events begin no phase.
+    `follows_writes`: the edits are made by other steps, so they and their saves begin phases too.
+    `is_on_owner`: each edit is made on the node that runs the resource.
+    """
+
+    steps: frozenset[int]
+    resources: tuple[str, ...] = ()
+    nodes: tuple[str, ...] = ()
+    follows_writes: bool = False
+    is_on_owner: bool = True
+
+    @property
+    def follows_owner(self) -> bool:
+        return self.is_on_owner and len(self.nodes) > 1
+
+    @property
+    def places(self) -> list[tuple[str, str]]:
+        """Each resource on each node, in the order of a phase's `states`."""
+        return list(product(self.resources, [OWNER] if self.follows_owner else self.nodes))
+
+
+class Phase(NamedTuple):
+    """`name`: the event or command that begins it. `key`: identifies it in runs with other timings."""
+
+    start: int
+    name: str
+    states: tuple[str, ...]
+    key: object
+
+
+def list_phases(run: HistoryIndex, view: View) -> Iterator[Phase]:
+    """Yield a phase for the start of the run, and for each instant at which something in the view happens."""
+    stopped: set[str] = set()
+    states = _read_states(run, view, 0, stopped)
+    yield Phase(0, "the run begins", states, states)
+    for at, instant in groupby(run.history[1:], attrgetter("at")):
+        happened = list(instant)
+        for event in happened:
+            if isinstance(event, events.ProcessEnded):
+                stopped.add(event.resource)
+            elif isinstance(event, events.ResourceState):
+                stopped.discard(event.resource)
+
+        before, states = states, _read_states(run, view, happened[-1].id - 1, stopped)
+        own_first = sorted(happened, key=lambda event: getattr(event, "node", None) not in view.nodes)
+        marker = next(filter(None, (_name_marker(run, view, event) for event in own_first)), "")
+        if states != before:
+            yield Phase(at, _name_change_of_state(run, view, happened, marker), states, states)
+        elif marker:
+            yield Phase(at, marker, states, (states, marker))
+
+
+def _read_states(run: HistoryIndex, view: View, index: int, stopped: set[str]) -> tuple[str, ...]:
+    def read(resource: str, node: str) -> str:
+        if node == OWNER and resource in run.states:
+            node = run.host_at(resource, index) or ""
+        if node not in run.nodes or run.nodes[node].at(index) == "Down":
+            return DOWN
+        if resource not in run.states or run.host_at(resource, index) != node:
+            return PASSIVE
+        state = run.state_at(resource, index)
+        return STOPPED if state == "Online" and resource in stopped else _STATES.get(state, state.lower())
+
+    return tuple(read(*place) for place in view.places)
+
+
+def _name_marker(run: HistoryIndex, view: View, event: events.AnyEvent) -> str:
+    """Name an event that can change a fate without changing a state. Empty for any other."""
+    match event:
+        case events.Fault(fault=fault, parameters=parameters):
+            if fault in _FAULTS and "ended" not in parameters and (event.node or "resource" in parameters):
+                return _FAULTS[fault].format(node=event.node, resource=parameters.get("resource"))
+            text = " ".join(filter(None, (describe_fault(fault, parameters), event.node and f"on {event.node}")))
+            return f"'{shorten(text, MAX_COMMAND, placeholder=' ...')}' happens"
+        case events.Power(on=on) if event.node in view.nodes:
+            return f"{event.node} {'boots' if on else 'shuts down'}"
+        case events.Restored(resource=resource) if resource in view.resources and event.node in view.nodes:
+            return f"{_name_checkpoint(view, resource)} is restored"
+        case events.Saved(resource=resource) if resource in view.resources and view.follows_writes:
+            return f"{_name_checkpoint(view, resource)} is saved"
+        case events.CheckpointAdded(resource=resource) if resource in view.resources:
+            return f"{_name_checkpoint(view, resource)} is added"
+        case events.CheckpointRemoved(resource=resource) if resource in view.resources:
+            return f"{_name_checkpoint(view, resource)} is removed"
+        case events.Write(rejected=False) if run.commands[event.command].step not in view.steps:
+            is_covered = any(span.resource in view.resources for span in run.covering(event.key))
+            return f"{name_change(event)} is made" if is_covered else ""
+    return ""
+
+
+def _name_checkpoint(view: View, resource: str) -> str:
+    return "the checkpoint" if len(view.resources) == 1 else f"the checkpoint of {resource}"
+
+
+def _name_change_of_state(run: HistoryIndex, view: View, happened: Sequence[events.AnyEvent], marker: str) -> str:
+    """Prefer the cause of a change to its effect: a fault, then a move, then a command."""
+    roles = {run.resources[name].group for name in view.resources if name in run.resources}
+    changes = [each for each in happened if isinstance(each, events.ResourceState) and each.resource in view.resources]
+    if marker and any(isinstance(event, events.Fault | events.Power) for event in happened):
+        return marker
+    for event in happened:
+        if isinstance(event, events.GroupOwner) and event.group in roles:
+            is_named = event.owner in view.nodes and not view.follows_owner
+            return f"{event.group} moves to {event.owner if is_named else 'another node'}"
+    for event in happened:
+        is_own = isinstance(event, events.Command) and event.step not in view.steps and not event.names_registry_tool
+        if isinstance(event, events.Command) and is_own and (not changes or changes[-1].state in _STATES):
+            return f"{shorten_command(event.text)} runs"
+    if changes:
+        return f"{changes[-1].resource} {_CHANGES.get(changes[-1].state, 'changes its state')}"
+    for event in happened:
+        if isinstance(event, events.NodeState) and event.node in view.nodes:
+            return f"{event.node} {'leaves the cluster' if event.state == 'Down' else 'is back'}"
+    return marker or f"the process of {' or '.join(view.resources)} ends"
+
+
+def shorten_command(text: str) -> str:
+    """Leave out the options, and the object too if that is long."""
+    words = text.partition(" -")[0]
+    return words if len(words) <= MAX_COMMAND else text.split(maxsplit=1)[0]
