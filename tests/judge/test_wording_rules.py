@@ -65,7 +65,7 @@ def test_choices():
         ),
     },
 )
-def test_loss_window(kind, length, accepted, text):
+def test_loss_picture(kind, length, accepted, text):
     window = LossWindow(label="edit", location=Location(3), kind=WindowKind(kind), rules=(), failures=(), length=length)
     assert (window.accepted, window.describe_under("somebody moves G")) == (accepted, f"if G is moved, {text}")
     assert (window.to_json()["line"], window.to_json()["seconds"]) == (3, length and length / 1e6)

@@ -208,7 +208,7 @@ def main() -> None:
     pictures |= {
         "layers.svg": draw_layers(),
         "design-review.png": capture_review(),
-        "loss-window.png": draw_loss(),
+        "when-lost.png": draw_loss(),
         "lost-edit.png": capture_lost_edit(),
         "outage-bar.png": capture_outage(),
     }

@@ -11,7 +11,7 @@ def test_the_timelines_show_the_current_runs() -> None:
 
 
 def test_the_text_of_the_loss_picture_matches_its_map() -> None:
-    assert f"![{map_lesson().picture.window}]" in (DOCS / "how-to" / "loss-window.md").read_text(encoding="utf-8")
+    assert f"![{map_lesson().picture.window}]" in (DOCS / "how-to" / "when-lost.md").read_text(encoding="utf-8")
 
 
 def test_the_layers_show_the_current_contract() -> None:
