@@ -16,6 +16,7 @@ from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
+from failsim.judge.later_findings import NO_FINDINGS, attach_findings
 from tests.library import ROOT, scenario
 
 WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")
@@ -97,7 +98,8 @@ def test_guided_sweep_is_deterministic_and_first_runs_replay() -> None:
         again = failsim.replay(share.replay)
         assert again.diverged is None
         result = run_scenario(of, source=make_guided_source(of, share.first_seed))
-        assert to_lines(again.history) == to_lines(result.history)
+        # A replay also saves what its reruns with slow starts have found.
+        assert to_lines(attach_findings(again.history, NO_FINDINGS)) == to_lines(result.history)
 
 
 @pytest.mark.extra

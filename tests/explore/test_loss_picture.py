@@ -1,4 +1,4 @@
-"""A failing check states the window of a loss, draws it, shows a typical example, and gives a fix for every timing."""
+"""A failing check says in which phases an edit is lost, draws them, and gives a tested fix."""
 
 import json
 from itertools import pairwise
@@ -6,8 +6,7 @@ from itertools import pairwise
 import pytest
 
 import failsim
-from failsim.explore.checker import map_search
-from failsim.judge.loss_picture import read_picture
+from failsim.judge.loss_picture import PictureRow, read_picture
 from tests.support.builder import do, fault, nodes
 from tests.support.click_runner import call
 
@@ -15,7 +14,12 @@ SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop"
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81"
 STOP, START = do("Stop-ClusterGroup Shop", at="20s"), do("Start-ClusterGroup Shop", at="50s")
 BACK = do("Move-ClusterGroup Shop A", at="60s")
-FIX = "Fix: make the change before {} at 20 s. It is then kept in every timing."
+FIX = "Fix: make the change on the owner while Shop is online: {}. That kept it in {} sampled timings."
+AROUND_STOP = "before Stop-ClusterGroup Shop, or after the role is back"
+LOST = (
+    "Port = 81 is lost if it is set from when Till goes offline ({}) until the checkpoint is restored (50.1 s), "
+    "while Till is offline or starting."
+)
 
 
 def edit(low="1s", high="100s", on="A"):
@@ -29,50 +33,57 @@ def build(*steps, cluster=SHOP):
 RESTART = build(edit(), STOP, START)
 VARYING = SHOP.cluster(timing={"resource_offline": {"between": ["2s", "9s"]}})
 
+OTHER = {**edit(on="B"), "do": SET.replace("Port", "Other"), "as": "other"}
+CRASH = build(edit(), fault("crash", "A", at="20s"))
+SHARED = build(
+    edit(),
+    do("Stop-ClusterGroup Web", at="20s"),
+    do("Start-ClusterGroup Web", at="50s"),
+    cluster=SHOP.checkpoint("Web", "Site", r"SOFTWARE\Shop", Port=80),
+)
+
 WINDOWS = {
-    "a restart": (
-        RESTART,
-        "Port = 81 is lost if it is set between 21 s and 50.1 s, while Till is offline or starting: "
-        "from when Till goes offline until its checkpoint is restored.",
-        FIX.format("Stop-ClusterGroup Shop"),
-    ),
+    "a restart": (RESTART, LOST.format("21 s to 40 s"), FIX.format(AROUND_STOP, 6)),
     "a stop time that varies": (
         build(edit(), STOP, START, cluster=VARYING),
-        "Port = 81 is lost if it is set from when Till goes offline (22 s to 29 s) until its checkpoint is restored "
-        "(50.1 s), while Till is offline or starting.",
-        FIX.format("Stop-ClusterGroup Shop"),
+        LOST.format("22 s to 29 s"),
+        FIX.format(AROUND_STOP, 6),
     ),
     "a range that begins after the stop": (
         build(edit("30s"), STOP, START),
-        "Port = 81 is lost if it is set between 30 s and 50.1 s, while Till is offline or starting: "
-        "from the start of its range until its checkpoint is restored.",
-        "",
+        LOST.format("30 s to 40 s"),
+        FIX.format(AROUND_STOP, 6),
     ),
     "a move": (
         build(edit(), do("Move-ClusterGroup Shop", at="20s")),
-        "Port = 81 is stranded if it is set between 21 s and 100 s, while A is passive: "
-        "from when Till goes offline until the end of its range.",
-        FIX.format("Move-ClusterGroup Shop"),
+        "Port = 81 is stranded if it is set from when Shop moves to another node (21 s to 40 s) "
+        "until the end of its range (100 s), while A is passive.",
+        FIX.format("before Move-ClusterGroup Shop, or after the role is back", 6),
     ),
-    "a start soon after the stop, which is not the cause": (
+    "a start that a slow stop can overlap, so that the role may not come back": (
         build(edit(), STOP, do("Start-ClusterGroup Shop", at="25s")),
-        "Port = 81 is lost if it is set between 21 s and 25.1 s, while Till is offline or starting: "
-        "from when Till goes offline until its checkpoint is restored.",
-        FIX.format("Stop-ClusterGroup Shop"),
+        "Port = 81 is lost or stranded if it is set from when Till goes offline (21 s to 40 s) "
+        "until the checkpoint is restored (25.1 s or later), while Till is offline or starting.",
+        FIX.format("before Stop-ClusterGroup Shop", 3),
     ),
-    "an edit that follows the role, so that no one node has the states": (
+    "an edit that follows the role": (
         build(edit(high="55s", on={"owner_of": "Shop"}), STOP, do("Move-ClusterGroup Shop", at="30s"), START, BACK),
-        "Port = 81 is lost if it is set between 21 s and 50.1 s: "
-        "from when Till goes offline until its checkpoint is restored.",
-        FIX.format("Stop-ClusterGroup Shop"),
+        LOST.format("21 s to 40 s"),
+        FIX.format(AROUND_STOP, 8),
     ),
-    "a crash, which no fix can foresee": (
-        build(edit(), fault("crash", "A", at="20s")),
-        "Port = 81 is lost if it is set between 19.8 s and 20 s, while Till is online: "
-        "from 0.2 s before A crashes until A crashes. It can also be rejected between 20 s and 100 s.",
-        "",
+    "a failed process": (
+        build(edit(), fault("fail", resource="Till", at="20s")),
+        "Port = 81 can be lost if it is set from when the process of Till ends (20 s) "
+        "until the checkpoint is restored (25.6 s), while Till is not running or failed or starting.",
+        FIX.format("after the role is back", 3),
     ),
 }
+
+
+def read_fates(picture, label="edit"):
+    """Return the fates in each phase, by its name."""
+    (row,) = (row for row in picture.rows if row.label == label)
+    return {phase: " or ".join(cell) for phase, cell in zip(picture.phases, row.cells, strict=True)}
 
 
 @pytest.mark.parametrize(("scenario", "window", "fix"), WINDOWS.values(), ids=WINDOWS)
@@ -82,11 +93,27 @@ def test_the_window_is_merged_over_its_causes(scenario, window, fix):
     assert failsim.loss_map(scenario, "edit").picture == picture
 
 
-def test_the_states_are_omitted_if_another_step_has_the_range():
+def test_a_crash_loses_what_is_not_yet_saved():
+    picture = failsim.check(CRASH).picture
+    assert read_fates(picture) == {
+        "the range begins": "kept",
+        "0.2 s before A crashes": "lost",
+        "A crashes": "rejected",
+    }
+    assert "is lost if it is set from 0.2 s before A crashes (19.8 s) until A crashes (20 s)." in picture.window
+
+
+def test_a_phase_is_named_by_its_true_distance_from_the_crash():
+    picture = failsim.check(build(edit(high="19.9s"), fault("crash", "A", at="20s"))).picture
+    assert (picture.phases[-1], picture.earliest[-2]) == ("0.2 s before A crashes", 19_800_000)
+
+
+def test_another_step_can_have_the_range():
     stop = do("Stop-ClusterGroup Shop", at={"between": ["1s", "40s"]})
     picture = failsim.check(build(do(SET, at="30s", on="A", as_="edit"), stop, START)).picture
-    assert picture.window == "Port = 81 is lost if step 2 comes between 1 s and 29 s."
-    assert [row.name for row in picture.rows] == ["Port = 81"]
+    assert picture.window.startswith("Port = 81 is lost if step 2 comes from the start of its range (1 s) until ")
+    assert list(read_fates(picture).values()) == ["lost", "kept"]
+    assert (picture.earliest[1], picture.latest[1]) == (10_000_000, 29_000_000)  # a stop takes 1 s to 20 s
 
 
 def test_a_fate_of_the_whole_range_has_no_boundaries():
@@ -96,8 +123,12 @@ def test_a_fate_of_the_whole_range_has_no_boundaries():
 
 def test_a_silent_loss_comes_before_a_longer_rejection():
     picture = failsim.check(build(edit(), STOP, fault("crash", "A", at="25s"))).picture
-    assert picture.window.startswith("Port = 81 is ")
-    assert picture.window.endswith("It can also be rejected between 25 s and 100 s.")
+    assert picture.window.startswith("Port = 81 is lost if it is set from when Till goes offline ")
+    assert read_fates(picture)["A crashes"] == "rejected"
+
+
+def test_a_rejection_is_not_called_another_loss():
+    assert "another such period" not in failsim.check(CRASH).picture.window
 
 
 def test_no_column_repeats_the_one_before():
@@ -105,9 +136,35 @@ def test_no_column_repeats_the_one_before():
     assert all(one != other for one, other in pairwise(zip(*(row.cells for row in picture.rows), strict=True)))
 
 
-def test_rows_with_the_same_change_are_named_by_their_labels():
-    picture = failsim.check(build(edit(), STOP, START, do(SET, at="2min", on="B", as_="again"))).picture
-    assert [row.name for row in picture.rows if row.label] == ["edit", "again"]
+def test_two_edits_have_a_row_each():
+    picture = failsim.check(build(edit(), STOP, START, OTHER)).picture
+    assert [row.name for row in picture.rows] == ["Till on A", "Till on B", "Port = 81", "Other = 81"]
+    assert read_fates(picture) == read_fates(failsim.check(RESTART).picture)
+    assert set(read_fates(picture, "other").values()) == {"stranded"}
+
+
+AGAIN = build(edit(), STOP, START, {**edit("110s", "120s", on="B"), "as": "again"})
+
+
+def test_rows_with_the_same_change_have_different_names():
+    assert len({row.name for row in failsim.check(AGAIN).picture.rows if row.label}) == 2
+
+
+def test_an_edit_that_only_another_edit_saves_is_not_drawn_as_kept():
+    checked = failsim.check(AGAIN)
+    assert set(checked.writes["again"].fates) == {"kept", "stranded"}
+    assert "kept or stranded" in read_fates(checked.picture, "again").values()
+
+
+def test_a_shared_key_has_the_phases_of_the_other_role():
+    picture = failsim.check(SHARED).picture
+    assert [row.name for row in picture.rows] == ["Till on A", "Site on A", "Port = 81"]
+    lost = [phase for phase, fate in read_fates(picture).items() if fate == "lost"]
+    assert lost == ["Site goes offline", "Start-ClusterGroup Web runs"]
+
+
+def test_a_shared_key_names_the_checkpoint_that_reverts_the_edit():
+    assert failsim.check(SHARED).picture.window.endswith("because the checkpoint of Site covers the same key.")
 
 
 @pytest.mark.parametrize("key", [r"SOFTWARE\Litware, Inc.", r"SOFTWARE\Margie's"])
@@ -117,23 +174,44 @@ def test_punctuation_in_a_key_does_not_blur_the_window(key):
     assert failsim.check(build(step, STOP, START, cluster=punctuated)).picture == failsim.check(RESTART).picture
 
 
-def test_the_picture_has_the_states_above_the_fates():
+def test_the_table_has_a_line_for_each_phase():
     assert failsim.check(RESTART).picture.format_table() == [
-        "From       1 s     20 s      21 s     50 s      50.1 s  51.1 s  to 100 s",
-        "Till on A  online  stopping  offline  starting          online",
-        "Port = 81  kept              LOST               kept",
+        "From when                     Earliest  Latest  Till on A  Port = 81",
+        "the range begins              1 s               online     kept",
+        "Stop-ClusterGroup Shop runs   20 s              stopping   kept",
+        "Till goes offline             21 s      40 s    offline    LOST",
+        "Start-ClusterGroup Shop runs  50 s              starting   LOST",
+        "the checkpoint is restored    50.1 s            starting   kept",
+        "Till is online                51.1 s    80.1 s  online     kept",
     ]
 
 
-def test_in_a_narrow_terminal_time_runs_downward():
+def test_in_a_narrow_terminal_the_columns_stay_aligned():
     lines = failsim.check(RESTART).picture.format_table(40)
-    assert [line.split() for line in lines[3:5]] == [["21", "s", "offline", "LOST"], ["50", "s", "starting", "LOST"]]
+    assert len({line.index(fate) for line in lines for fate in ("kept", "LOST") if fate in line}) == 1
 
 
-def test_a_fate_of_one_instant_has_a_column():
-    picture = failsim.check(build(edit(high="20s"), fault("crash", "A", at="20s"))).picture
-    assert picture.headings[-2:] == ["at 20 s", "20 s"]
-    assert picture.rows[-1].cells == (("kept",), ("lost",), ("lost", "rejected"))
+def test_to_fit_a_screen_the_picture_drops_the_nodes_and_then_the_states():
+    picture = failsim.check(build(edit(), STOP, START, OTHER)).picture
+    assert picture.fit(120) == picture
+    assert picture.fit(70).rows == (PictureRow("State", picture.rows[0].cells), *picture.rows[2:])
+
+    brief = picture.fit(30)
+    assert [row.name for row in brief.rows] == ["Port = 81", "Other = 81"]
+    assert read_fates(brief) == {
+        "the range begins": "kept",
+        "Till goes offline": "lost",
+        "the checkpoint is restored": "kept",
+    }
+    assert brief.times == (1_000_000, 21_000_000, 50_100_000, 100_000_000)
+    assert brief.note.endswith("For every phase, add --verbose.")
+
+
+def test_a_range_that_ends_at_a_crash_ends_with_the_loss():
+    checked = failsim.check(build(edit(high="20s"), fault("crash", "A", at="20s")))
+    assert checked.picture.headings[-2:] == ["19.8 s", "20 s"]
+    assert checked.picture.rows[-1].cells == (("kept",), ("lost",))
+    assert "rejected" in checked.writes["edit"].fates  # only in the last instant, which is not a phase
 
 
 def test_the_example_is_from_the_middle_of_the_longest_cause():
@@ -154,10 +232,13 @@ def test_a_passing_check_draws_nothing_but_its_map_does():
     assert failsim.loss_map(safe, "edit").picture.rows[-1].cells == (("kept",),)
 
 
-def test_a_map_that_is_too_expensive_leaves_the_verdict(monkeypatch):
-    monkeypatch.setattr(map_search, "EFFORT", 1)
-    checked = failsim.check(RESTART)
-    assert (checked.passed, checked.picture) == (False, None)
+def test_the_duration_of_a_save_can_be_mapped(tmp_path):
+    slow = SHOP.cluster(timing={"checkpoint_save": {"between": ["200ms", "5s"]}})
+    scenario = build(do(SET, at="10s", on="A", as_="edit"), fault("crash", "A", at="12s"), cluster=slow)
+    (file := tmp_path / "save.yaml").write_text(scenario.to_yaml(), encoding="utf-8")
+    lines = call("check", str(file), "--map", "checkpoint_save/Till/00000001/1").output.splitlines()
+    assert {"0.2 s  kept", "2 s    LOST"} <= set(lines)
+    assert lines[-1] == "FAIL: edit can be lost if checkpoint_save for Till is between 2 s and 5 s."
 
 
 def test_a_map_follows_few_paths():
@@ -194,7 +275,7 @@ def test_pages_and_notebooks_escape_the_picture(tmp_path):
         failsim.check(file)._repr_html_(),
         failsim.loss_map(file, "edit")._repr_html_(),
     ):
-        assert '<th scope="row">&lt;b&gt; = 1</th><td colspan="2" data-shows="kept">' in html
+        assert '<th scope="col">&lt;b&gt; = 1</th>' in html
 
 
 @pytest.mark.slow
@@ -209,15 +290,23 @@ def test_a_figure_of_two_ranges_shows_the_write_that_is_lost(tmp_path):
     first = do(SET.replace("Port", "Other"), at={"between": ["1s", "5s"]}, on="A", as_="first")
     (file := tmp_path / "two.yaml").write_text(build(first, edit("10s"), STOP, START).to_yaml(), encoding="utf-8")
     call("check", str(file), "--figure", str(figure := tmp_path / "two.svg"))
-    assert all(text in figure.read_text("utf-8") for text in ("<!-- lost -->", "the fate of edit"))
+    assert all(text in figure.read_text("utf-8") for text in ("<!-- LOST -->", "<!-- Port = 81 is lost if "))
 
 
 def test_an_incomplete_map_is_not_saved(tmp_path):
     pytest.importorskip("matplotlib")
     (file := tmp_path / "restart.yaml").write_text(RESTART.to_yaml(), encoding="utf-8")
-    result = call("check", str(file), "--at-most", "2", "--figure", str(figure := tmp_path / "lost.png"))
+    result = call(
+        "check", str(file), "--map", "edit", "--at-most", "2", "--figure", str(figure := tmp_path / "lost.png")
+    )
     assert "not written, because the map is incomplete" in result.output
     assert not figure.exists()
+
+
+def test_an_incomplete_map_does_not_deny_the_loss_that_it_draws(tmp_path):
+    (file := tmp_path / "restart.yaml").write_text(RESTART.to_yaml(), encoding="utf-8")
+    output = call("check", str(file), "--map", "edit", "--at-most", "2").output
+    assert "LOST" not in output or "no failure was found" not in output
 
 
 def test_a_figure_needs_a_time_range(tmp_path):
@@ -232,4 +321,5 @@ def test_a_figure_needs_a_time_range(tmp_path):
 def test_the_reviews_page_draws_a_restart(tmp_path):
     (file := tmp_path / "cluster.yaml").write_text(SHOP.to_yaml(), encoding="utf-8")
     assert call("survive", str(file), "--jobs", "1", "--page", str(page := tmp_path / "review.html")).exit_code == 0
-    assert "An edit is lost if it is made between 21 s and 30.1 s, while Till is" in page.read_text("utf-8")
+    window = "from when Till goes offline (21 s or later) until the checkpoint is restored (30.1 s or later)"
+    assert f"An edit is lost or stranded if it is made {window}" in page.read_text("utf-8")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from failsim.explore import reruns
 from failsim.pytest_plugin import hooks
 from failsim.report import result_observers
 from tests.support.builder import do, nodes
@@ -16,6 +17,7 @@ FILES = {
     "window.yaml": SHOP.steps(*RESTART, do(EDIT, at={"between": ["30s", "90s"]}, as_="edit")).expect(changes="survive"),
 }
 TITLE = "- failsim: result -"
+WINDOW = "FAIL: * from when Till goes offline (30 s to 40 s) until the checkpoint is restored (50.1 s), *"
 
 
 def run_tests(project, text):
@@ -33,9 +35,9 @@ def run_tests(project, text):
         ("failsim.run('window.yaml').passed", "* LOST (offline-edit)"),
         ("failsim.run('unchecked.yaml').as_strict().passed", "FAIL: *"),
         ("failsim.run('kept.yaml').writes[1].fate == 'lost'", "PASS: *"),
-        ("failsim.check('window.yaml').passed", "Port = 81 *LOST *kept*"),
-        ("failsim.check('window.yaml').writes['edit'].always == 'kept'", "FAIL: *between 30 s and 50.1 s*"),
-        ("failsim.loss_map('window.yaml', 'edit').passed", "FAIL: *between 30 s and 50.1 s*"),
+        ("failsim.check('window.yaml').passed", "Till goes offline *30 s *40 s *offline *LOST"),
+        ("failsim.check('window.yaml').writes['edit'].always == 'kept'", WINDOW),
+        ("failsim.loss_map('window.yaml', 'edit').passed", WINDOW),
         ("failsim.sweep('window.yaml', seeds=9, jobs=1).passed", "window.yaml: 9 runs *"),
         ("failsim.check_procedure('change.ps1', 'shop.yaml').passed", "change.ps1:2: lost (offline-edit): *"),
         (
@@ -62,6 +64,28 @@ def test_only_the_failed_result_is_shown_wherever_it_was_made(project, text):
     result = run_tests(project, text)
     result.stdout.fnmatch_lines([f"*{TITLE}*", "window.yaml: *"])
     assert result.stdout.str().count(TITLE) == 1
+
+
+@pytest.mark.parametrize("arguments", [["test_it.py"], ["window.yaml", "--failsim-check"]])
+def test_a_failing_probe_is_shown_without_a_search(project, monkeypatch, arguments):
+    monkeypatch.delattr(reruns, "check")
+    project.write("window.yaml", FILES["window.yaml"].to_yaml())
+    project.write("test_it.py", "import failsim\ndef test_it():\n    assert failsim.check('window.yaml').passed")
+    result = project.run(*arguments)
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*Till goes offline *LOST", "*Kept phases were sampled.*"])
+
+
+@pytest.mark.parametrize("options", [[], ["--failsim-check"]])
+def test_an_edit_that_needs_a_fast_stop_or_start_fails_a_strict_test(project, options):
+    edit = do(EDIT, at={"between": ["53s", "90s"]}, as_="edit")
+    shop = nodes("A", "B", release=2022).key(r"SOFTWARE\Shop", Port=80)
+    shop = shop.role("Shop", service="Till", disks=["Data"], checkpoints=[r"SOFTWARE\Shop"])
+    restart = do("Stop-ClusterGroup Shop", at="20s"), do("Start-ClusterGroup Shop", at="50s")
+    project.write("late.yaml", shop.steps(*restart, edit).expect(changes="survive").to_yaml())
+    result = project.run("late.yaml", "--failsim-strict", *options)
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*unmeasured-duration*is lost if Data takes*"])
 
 
 def test_a_result_does_not_outlive_its_test(project, monkeypatch):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from lxml import html
+from msgspec.structs import replace
 
 import failsim
 from failsim.history.ledger import Ledger
@@ -114,9 +115,10 @@ def test_a_time_is_written_as_in_a_scenario() -> None:
 
 @pytest.mark.slow
 def test_a_check_shows_each_fate_with_its_shortest_schedule() -> None:
-    checked = failsim.check(RACE)
+    checked = failsim.check(replace(RACE, expected_failure="so that the display has the whole search"))
     fates = checked.writes["edit"].fates
-    assert rows(checked)[1:] == [
+    shown = rows(checked)
+    assert shown[shown.index(["result", "simplest example"]) + 1 :] == [
         [fate.upper(), "".join(shown.departures) or "the default timing"] for fate, shown in fates.items()
     ]
     assert "edit depends on the timing" in parsed(checked).text_content()
@@ -165,7 +167,7 @@ def test_hostile_names_are_escaped() -> None:
             "style",  # of the picture
         }
         assert len(shown.findall(".//style")) == len(shown.find_class("loss-picture"))
-        of_picture = {"class", "tabindex", "role", "aria-label", "scope", "colspan", "data-shows"}
+        of_picture = {"class", "tabindex", "role", "aria-label", "scope", "rowspan", "data-shows"}
         assert {name for element in shown.iter() for name in element.attrib} <= {"style", *of_picture}
         assert not any((ord(char) < 32 and char != "\n") or char == "\u202e" for char in shown.text_content())
     assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()
@@ -187,7 +189,7 @@ def test_result_is_one_line_in_a_terminal() -> None:
     for result in (*results(RACE), *more):
         assert len(repr(result)) < 250
         assert "\n" not in repr(result)
-    assert repr(checked).endswith(f"; {checked.schedules} schedules; edit kept or rejected or lost>")
+    assert repr(checked).endswith(f"FAIL; {checked.probed.schedules} schedules; edit lost or kept>")  # only its probes
     assert [repr(run.writes), repr(run.writes["edit"])] == ["<writes: edit>", "<edit: kept>"]
     assert repr(failsim.replay(checked.writes["edit"].fates["lost"].replay).writes["edit"]) == "<edit: lost (unsaved)>"
 

@@ -254,11 +254,11 @@ def test_adjacent_regions_merge_within_a_row() -> None:
     assert [(patch.get_x(), patch.get_x() + patch.get_width()) for patch in ax.patches] == [(0, 11), (12, 13)]
 
 
-def test_map_of_several_writes_shows_all_or_the_chosen_one() -> None:
+def test_map_of_several_writes_shows_the_one_whose_time_varies_or_the_chosen_one() -> None:
     text = (ROOT / "scenarios" / "race-with-failover.yaml").read_text(encoding="utf-8")
     jobs = "  - at: 50s\n    do: reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Jobs /t REG_DWORD /d 7 /f\n    as: jobs\n"
     drawing = failsim.loss_map(failsim.loads(text.replace("until:", f"{jobs}until:")), "edit")
-    assert [label.get_text() for label in drawing.plot(axes()).get_yticklabels()][-2:] == ["Port = 8080", "Jobs = 7"]
+    assert [label.get_text() for label in drawing.plot(axes()).get_yticklabels()] == ["Spooler on NODE1", "Port = 8080"]
     with pytest.raises(ValueError, match="several writes; pass write='edit' or write='jobs'"):
         failsim.loss_map(drawing.scenario, "edit", "step/2").plot(axes())
     with pytest.raises(ValueError, match="no write 'job'; pass write='edit'"):

@@ -153,7 +153,7 @@ def test_the_readmes_suite_passes_and_then_catches_the_harmful_change(tmp_path: 
 
 def test_the_readmes_pytest_test_fails_with_the_picture(tmp_path: Path) -> None:
     next(follow_readme(tmp_path))
-    with chdir(tmp_path), pytest.raises(AssertionError, match=r"Port = 8080 +kept +LOST +kept"):
+    with chdir(tmp_path), pytest.raises(AssertionError, match=r"OrderSvc goes offline +21 s +40 s +offline +LOST"):
         runpy.run_path("test_restart.py")["test_the_edit_survives_at_any_time"]()
 
 

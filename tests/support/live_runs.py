@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import failsim
+from failsim.explore.runs.rerun import run_scenario
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.live.backend import LiveBackend
@@ -33,7 +34,7 @@ def summarize(verdict: Verdict) -> dict[str, Any]:
 def same(live: LiveRun, name: str) -> bool:
     """Return whether the live run has the same verdict as the simulation."""
     asked = scenario(name)
-    simulated = Verdict(failsim.run(asked).history, file=asked.file)
+    simulated = Verdict(run_scenario(asked).history, file=asked.file)  # a live run has no reruns with slow starts
     return summarize(Verdict(live.history, file=asked.file)) == summarize(simulated)
 
 

@@ -75,8 +75,7 @@ def test_a_check_has_a_page_with_its_map(capsys: pytest.CaptureFixture[str], tmp
     both = ("--map", "edit", "--map", "step/2", "--page", str(file))
     status, out, err = called(capsys, "check", race, "--jobs", "1", *both)
     assert (status, err) == (1, f"Wrote {file}\n")
-    assert "edit: Port = 8080 is KEPT in some timings" in out
-    assert "edit: Port = 8080 is LOST (unsaved) in some timings" in out
+    assert "FAIL: Port = 8080 is lost if it is set from 0.3 s before NODE1 crashes" in out
     assert "step 1 (edit), 10 s to 40 s" in out
     text = file.read_text(encoding="ascii")
     assert '"unit":"schedule"' in text
