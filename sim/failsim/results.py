@@ -186,6 +186,12 @@ class QuickCheck(Check, kw_only=True):
     def _search_strictly(self) -> Check:
         return self._whole.as_strict()
 
+    def __eq__(self, other: object) -> bool:
+        return self._whole == other
+
+    def __hash__(self) -> int:
+        return hash(self._whole)
+
     def __repr__(self) -> str:
         return repr(self.probed)
 

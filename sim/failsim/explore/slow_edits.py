@@ -133,13 +133,14 @@ def _locate_edits(run: Verdict) -> list[int]:
 
 
 def _find_loss(run: Verdict) -> WriteVerdict | None:
-    """Return a write that fails an expectation by not surviving. One that is pending only needs a longer run."""
+    """Return a write that fails an expectation, preferably a lost one. One that is pending only needs a longer run."""
     failed = {failure.name for failure in run.failed if failure.subject is Subject.WRITES}
     has_wrong_value = any(failure.subject is Subject.REGISTRY for failure in run.failed)
-    lost = (write for write in run.writes if not write.survives and write.fate is not Fate.PENDING)
-    return min(
-        (each for each in lost if has_wrong_value or run.name_source(each.id) in failed), key=is_detail, default=None
-    )
+    writes = [
+        each for each in run.writes if run.name_source(each.id) in failed or (has_wrong_value and not each.survives)
+    ]
+    worst = min(writes, key=lambda write: (write.survives, is_detail(write)), default=None)
+    return None if worst and worst.fate is Fate.PENDING else worst
 
 
 def _warn(job: Job, source: ChoiceSource, durations: Durations) -> ScenarioNote:
@@ -159,10 +160,10 @@ def _warn(job: Job, source: ChoiceSource, durations: Durations) -> ScenarioNote:
         f"{each.resource} takes {format_duration(durations[each], exact=True)} {_ACTIONS[each.timer]}" for each in slow
     ]
     timers = join_with_and(sorted({f"'{each.timer}'" for each in slow}, reverse=True))
+    condition = summarize_names(conditions) or "live migrations queue"
+    advice = "Measure" if write.survives else "Make the change on the owner while its role is online, or measure"
     text = (
-        f"{write.name} at {format_elapsed(write.at)} is {write.fate} if "
-        f"{summarize_names(conditions) or 'live migrations queue'}, which you have not measured. "
-        f"Make the change on the owner while its role is online, or measure that, "
-        f"and set {timers or 'it'} under 'timing:'."
+        f"{write.name} at {format_elapsed(write.at)} is {write.fate} if {condition}, which you have not measured. "
+        f"{advice} that, and set {timers or 'it'} under 'timing:'."
     )
     return make_warning(UNMEASURED_DURATION, SLOW_EDIT, text)

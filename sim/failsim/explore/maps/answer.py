@@ -1,18 +1,16 @@
 """Adds the picture by phases to a check. If one of its probes fails, that is the answer, and no search is needed."""
 
 from collections.abc import Iterable
-from itertools import chain
+from itertools import chain, islice
 
 from msgspec.structs import replace
 
 from failsim.explore.check import Check, Shown, show_run, summarize_runs, validate_pins
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.maps.picture import Drawn, draw_phases
-from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.alternatives import judge_run, list_variants
 from failsim.explore.runs.outcome import list_fates, summarize_outcome
 from failsim.explore.runs.rerun import RunResult
-from failsim.judge.loss_windows.loss_window import may_be_unavoidable
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import join_with_and
 
@@ -36,46 +34,28 @@ def draw_loss(work: CheckJob) -> Drawn | None:
 
 
 def answer_from_probes(work: CheckJob, drawn: Drawn, at_most: int) -> Check | None:
-    """Return a check that consists of the probes, if they show a failure that nothing could excuse."""
+    """Return a check that consists of the probes, if they show a failure that nothing could excuse.
+
+    `tolerate` cannot, because it needs a fault under `may:`, and such a scenario has no picture.
+    """
     scenario, example = work.scenario, drawn.example
     if example is None or scenario.expected_failure or scenario.known_failures or scenario.is_in_suite:
         return None
     if scenario.assumed_checkpoints or scenario.inferred:
-        return _answer_for_all_clusters(work, drawn, example, at_most)
-    runs = [example, *(run for run in drawn.search.runs.values() if _adds_no_doubt(run.verdict()))]
+        candidates = chain([example], drawn.search.list_failing_runs())
+        runs = list(islice((run for run in candidates if _fails_on_all_clusters(run, work)), 1))
+    else:
+        runs = [example, *(run for run in drawn.search.runs.values() if _adds_no_doubt(run.verdict()))]
 
-    # Only its window says whether `tolerate` accepts an unavoidable loss.
-    failures = [summarize_outcome(run.verdict()).failures for run in runs]
-    if all(may_be_unavoidable(line) for lines in failures for line in lines):
-        return None
-    if scenario.tolerate is not None:
-        runs = [run for run, lines in zip(runs, failures, strict=True) if not any(map(may_be_unavoidable, lines))]
     checked = summarize_runs(work, runs, at_most) if runs else None
     if checked is None or not checked.failing:
         return None
     return with_picture(replace(checked, schedules=drawn.search.count), drawn._replace(example=runs[0]))
 
 
-def _answer_for_all_clusters(work: CheckJob, drawn: Drawn, example: RunResult, at_most: int) -> Check | None:
-    """Prefer a run that fails on every cluster that the scenario allows. If none does, the result is inconclusive."""
-    judged = ((run, judge_run(run, work)) for run in chain([example], drawn.search.list_failing_runs()))
-    certain = ((run, each) for run, each in judged if any(map(each.is_certain, run.verdict().failure_lines)))
-    run, uncertainty = next(certain, None) or (example, judge_run(example, work))
-    checked = summarize_runs(work, [run], at_most)
-    if all(map(may_be_unavoidable, checked.failing)):
-        return None
-
-    unresolved = (*checked.unresolved, *uncertainty.unresolved)
-    checked = replace(
-        checked,
-        schedules=drawn.search.count,
-        failing={line: shown for line, shown in checked.failing.items() if uncertainty.is_certain(line)},
-        unresolved=unresolved,
-        left=tuple(map(describe_unresolved, unresolved)),
-        uncertainty=uncertainty,
-        assumptions=(*checked.assumptions, *uncertainty.assumptions),
-    )
-    return None if checked.passed else with_picture(checked, drawn._replace(example=run))
+def _fails_on_all_clusters(run: RunResult, work: CheckJob) -> bool:
+    lines = run.verdict().failure_lines
+    return bool(lines) and all(map(judge_run(run, work).is_certain, lines))
 
 
 def _adds_no_doubt(run: Verdict) -> bool:

@@ -97,11 +97,12 @@ Findings = frozenset[Finding]
 
 
 class Segment(NamedTuple):
-    """A phase of one reference run, cut to the range, with what its probes have found."""
+    """A phase of one reference run, cut to the range, with what its probes have found. `began`: its uncut start."""
 
     phase: Phase
     end: int
     findings: Findings
+    began: int
 
 
 class _Part(NamedTuple):
@@ -145,6 +146,10 @@ def list_axes(scenario: Scenario) -> list[Axis]:
     return edits or (ranged if len(ranged) == 1 else [])
 
 
+class SpreadWritesError(Exception):
+    """A step writes at several times, so it is not in one phase."""
+
+
 class _NewPlaceError(Exception):
     """A probe has edited a node or a checkpoint that the view lacks."""
 
@@ -177,7 +182,7 @@ class PhaseSearch:
         self._on_several_nodes: frozenset[int] = frozenset()
 
     def explore(self) -> None:
-        """Raises RunError, and OutOfTimeError after the command's time limit."""
+        """Raises RunError, SpreadWritesError, and OutOfTimeError after the command's time limit."""
         references = [(each, self.run(each, self.high).verdict()) for each in _list_references(self.job)]
         while not self.timelines:
             self._probed = {}
@@ -200,7 +205,7 @@ class PhaseSearch:
     def list_failing_runs(self) -> Iterator[RunResult]:
         """Yield a run with the default timers from the start and the end of each phase in which an edit fails."""
         reference, segments, _ = self.timelines[0]
-        for phase, end, findings in segments:
+        for phase, end, findings, _ in segments:
             if any(each.fails for each in findings):
                 yield from (self.run(reference, value) for value in (end - INSET, phase.start + INSET))
 
@@ -208,6 +213,8 @@ class PhaseSearch:
         """Return how long after its value the first step first acts, and how long it then continues to write."""
         axis = max(self.axes, key=lambda axis: axis.high)
         times = [write.at for write in verdict.writes if write.step == axis.step]
+        if times and times[-1] - times[0] > SLIVER:
+            raise SpreadWritesError
         if times:
             return times[0] - value, times[-1] - times[0]
         if axis.is_instant:
@@ -241,10 +248,10 @@ class PhaseSearch:
             key = order, index, end < whole_end
             if key not in self._probed and (self.count < MAX_RUNS or order == self._first_order):
                 self._probed[key] = _bisect(partial(self._probe, reference, lead), start, end, length)
-            segments = list(_cut(phase._replace(start=start), end, self._probed.get(key, []), following))
+            segments = list(_cut(phase, (start, end), self._probed.get(key, []), following, whole_end))
             match segments:
                 case [sliver, rest, *others] if sliver.end - start <= SLIVER and sliver.findings == previous:
-                    segments = [rest._replace(phase=phase._replace(start=start)), *others]
+                    segments = [rest._replace(phase=sliver.phase, began=sliver.began), *others]
             previous = segments[-1].findings if segments else None
             yield from segments
 
@@ -354,16 +361,25 @@ def _bisect(probe: Callable[[int], Findings], start: int, end: int, length: int)
     return [_Part(0, at_start), *split(first, at_start, last, probe(last))]
 
 
-def _cut(phase: Phase, end: int, parts: Sequence[_Part], following: str) -> Iterator[Segment]:
-    """Yield a segment for each part that the phase is long enough to have. `following`: the name of the next one."""
-    starts = (min(end, (phase.start if offset >= 0 else end) + offset) for offset, _ in parts)
-    bounds = pairwise([*accumulate(starts, max), end])
-    for number, (part, (start, stop)) in enumerate(zip(parts, bounds, strict=True)):
-        relation = f"after {phase.name}" if part.offset > 0 else f"before {following or 'the range ends'}"
-        name = f"{format_duration(abs(part.offset), exact=True)} {relation}"
-        if start < stop:
-            own = Phase(start, name, phase.states, (phase.key, number)) if number else phase
-            yield Segment(own, stop, part.findings)
+def _cut(
+    phase: Phase, bounds: tuple[int, int], parts: Sequence[_Part], following: str, whole_end: int
+) -> Iterator[Segment]:
+    """Yield a segment for each part that the phase has within these bounds. `following` begins at `whole_end`."""
+    start, end = bounds
+    starts = (min(end, (start if offset >= 0 else end) + offset) for offset, _ in parts)
+    periods = pairwise([*accumulate(starts, max), end])
+    for number, (part, (first, stop)) in enumerate(zip(parts, periods, strict=True)):
+        if first >= stop:
+            continue
+        if not number:
+            yield Segment(phase._replace(start=first), stop, part.findings, phase.start)
+            continue
+
+        if part.offset > 0:
+            name = f"{format_duration(first - phase.start, exact=True)} after {phase.name}"
+        else:
+            name = f"{format_duration(whole_end - first, exact=True)} before {following or 'the range ends'}"
+        yield Segment(Phase(first, name, phase.states, (phase.key, number)), stop, part.findings, first)
 
 
 def _fails(verdict: Verdict, write: WriteVerdict, failed: set[str]) -> bool:

@@ -19,7 +19,7 @@ from failsim.cluster.generation import SECOND
 from failsim.driver.core.budget import use_budget
 from failsim.driver.run import RunError
 from failsim.explore.checker.region import find_roundest
-from failsim.explore.maps.phases import Finding, PhaseSearch, Row, Segment, list_axes
+from failsim.explore.maps.phases import Finding, PhaseSearch, Row, Segment, SpreadWritesError, list_axes
 from failsim.explore.maps.safe_time import suggest_safe_time
 from failsim.explore.maps.timeline import Phase
 from failsim.explore.runs.deadline import OutOfTimeError
@@ -64,7 +64,10 @@ class _Column:
 def draw_phases(job: Job, change: str = "") -> Drawn | None:
     """Return None if no time range decides about a write, or there is no time left. `change` names the edit."""
     if axes := list_axes(job.scenario):
-        with suppress(RunError, OutOfTimeError), use_budget(None):  # the number of its runs has its own limit
+        with (
+            suppress(RunError, SpreadWritesError, OutOfTimeError),
+            use_budget(None),
+        ):  # the number of its runs has its own limit
             search = PhaseSearch(job, axes)
             search.explore()
             return _Painter(search, change).draw() if search.examples else None
@@ -87,7 +90,7 @@ def _align(timelines: Sequence[Sequence[Segment]], shifts: Sequence[int]) -> lis
             own = segments[own_start:own_end]
             matched = columns[start:end] if kind == "equal" else [_Column(segment.phase) for segment in own]
             for column, segment in zip(matched, own, strict=True):
-                column.starts[number] = segment.phase.start + shifts[number]
+                column.starts[number] = segment.began + shifts[number]
                 column.findings |= segment.findings
             merged += matched if kind == "equal" else [*columns[start:end], *matched]
         columns = merged
@@ -117,7 +120,8 @@ class _Painter:
         later = (min(column.starts.values()) for column in self.columns[1:])
         self.earliest = [search.low + delay, *later, search.high + delay]
         # If the runs take different courses, their phases follow each other, but `times` must ascend.
-        self.times = list(accumulate(reversed(self.earliest), min))[::-1]
+        within = [max(at, self.earliest[0]) for at in self.earliest]
+        self.times = list(accumulate(reversed(within), min))[::-1]
         self.latest = [self._find_latest(index) for index in range(len(self.columns))]
         self.names = [RANGE_BEGINS, *(column.phase.name for column in self.columns[1:])]
 
@@ -158,8 +162,11 @@ class _Painter:
         row, first, end = max(periods, key=self._rank)
         example = self._find_example(row, first, end)
         window = self._describe(rows[row].name, row, first, end)
-        if others := sum(other == row for other, _, _ in periods) - 1:
-            window += f" The picture has {'another such period' if others == 1 else f'{others} other such periods'}."
+        if others := [period for period in periods if period[0] == row and period[1] != first]:
+            columns = (column for _, start, stop in others for column in self.columns[start:stop])
+            fates = {fate for column in columns for fate in self._list_bad_fates(column, row)}
+            where = "another period" if len(others) == 1 else f"{len(others)} other periods"
+            window += f" It can also be {' or '.join(fate for fate in Fate if fate in fates)} in {where}."
         fix = suggest_safe_time(self.search, example) if example and not self.subject else ""
         return Drawn(picture.with_words(rows[row].label, window, fix), self.search, example)
 
@@ -207,13 +214,15 @@ class _Painter:
         search = self.search
         if any(Fate.KEPT in column.get_cell(row) for column in self.columns for row in search.examples):
             yield "Kept phases were sampled."
-        by_kind: dict[bool, set[tuple[int, ...]]] = {True: set(), False: set()}
+        by_timers: dict[object, set[tuple[int, ...]]] = {}
         for reference, segments, _ in search.timelines:
-            by_kind[bool(reference.durations)].add(tuple(each.phase.start for each in segments))
-        if by_kind[True] - by_kind[False]:
+            by_timers.setdefault(reference.source, set()).add(tuple(each.phase.start for each in segments))
+        if any(len(starts) > 1 for starts in by_timers.values()):
             yield "Latest times include unmeasured starts and stops."
         if any(self._is_skipped(index) for index in range(len(self.columns))):
             yield "Some phases occur only in some timings, so other times are possible."
+        if len(search.axes) > 1:
+            yield "Where their ranges overlap, the edits were made together."
         steps = search.job.scenario.steps
         if any(isinstance(steps[axis.step - 1].act, Script) for axis in search.axes):
             yield "A script can write up to 1 min late during a start, a stop or a move."

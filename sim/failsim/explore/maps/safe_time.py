@@ -23,7 +23,7 @@ from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
 from failsim.judge.verdict import Verdict
-from failsim.scenario.model import At, Do, Step
+from failsim.scenario.model import After, At, Do, Fault, Step
 
 
 def suggest_safe_time(search: PhaseSearch, example: RunResult) -> str:
@@ -34,6 +34,9 @@ def suggest_safe_time(search: PhaseSearch, example: RunResult) -> str:
         return ""
     if manual := verdict.rules.find_manual_fix(lost.id):
         return f"Fix: {manual}."
+    following = search.job.scenario.steps[lost.step : lost.step + 1]
+    if any(isinstance(step.act, Fault) and isinstance(step.when, After) for step in following):
+        return ""  # the fault follows the edit whenever that is made
     resources = [span.resource for span in verdict.reading.covering(lost.event.key)]
     if not resources or (edit := _build_edit(search, verdict, lost.step)) is None:
         return ""
