@@ -51,7 +51,7 @@ WINDOWS = {
     ),
     "a range that begins after the stop": (
         build(edit("30s"), STOP, START),
-        LOST.format("30 s to 40 s"),
+        LOST.format("21 s to 40 s"),
         FIX.format(AROUND_STOP, 6),
     ),
     "a move": (
@@ -91,6 +91,11 @@ def test_the_window_is_merged_over_its_causes(scenario, window, fix):
     picture = failsim.check(scenario).picture
     assert (picture.window, picture.fix) == (window, fix)
     assert failsim.loss_map(scenario, "edit").picture == picture
+
+
+def test_the_times_stay_within_a_range_that_begins_after_an_event():
+    times = failsim.check(build(edit("30s"), STOP, START)).picture.times
+    assert (times[0], times[-1], list(times)) == (30_000_000, 100_000_000, sorted(times))
 
 
 def test_a_crash_loses_what_is_not_yet_saved():

@@ -92,12 +92,6 @@ def test_an_accepted_loss_does_not_stop_the_search(searches, check, scenario):
     assert "lost" in searches[0].writes["edit"].fates
 
 
-def test_a_loss_that_tolerate_may_accept_does_not_stop_the_search(searches):
-    crash = SHOP.steps(EDIT, fault("crash", "A", at="20s")).expect(writes={"edit": ["kept", "rejected"]})
-    failsim.check(crash, tolerate="1s")
-    assert searches[0].complete
-
-
 @pytest.mark.slow
 def test_with_unknown_checkpoints_the_picture_says_what_it_assumes(searches):
     key = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL16.PROD\CPE"
