@@ -17,7 +17,7 @@ FILES = {
     "window.yaml": SHOP.steps(*RESTART, do(EDIT, at={"between": ["30s", "90s"]}, as_="edit")).expect(changes="survive"),
 }
 TITLE = "- failsim: result -"
-WINDOW = "FAIL: * from when Till goes offline (30 s to 40 s) until the checkpoint is restored (50.1 s), *"
+WINDOW = "FAIL: * from when Till goes offline (21 s to 40 s) until the checkpoint is restored (50.1 s), *"
 
 
 def run_tests(project, text):
@@ -35,7 +35,7 @@ def run_tests(project, text):
         ("failsim.run('window.yaml').passed", "* LOST (offline-edit)"),
         ("failsim.run('unchecked.yaml').as_strict().passed", "FAIL: *"),
         ("failsim.run('kept.yaml').writes[1].fate == 'lost'", "PASS: *"),
-        ("failsim.check('window.yaml').passed", "Till goes offline *30 s *40 s *offline *LOST"),
+        ("failsim.check('window.yaml').passed", "Till goes offline *21 s *40 s *offline *LOST"),
         ("failsim.check('window.yaml').writes['edit'].always == 'kept'", WINDOW),
         ("failsim.loss_map('window.yaml', 'edit').passed", WINDOW),
         ("failsim.sweep('window.yaml', seeds=9, jobs=1).passed", "window.yaml: 9 runs *"),
