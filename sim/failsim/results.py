@@ -177,7 +177,7 @@ class QuickCheck(Check, kw_only=True):
     def __getattribute__(self, name: str) -> Any:
         if name.startswith("_") or name in ("probed", "search", "as_strict"):
             return super().__getattribute__(name)
-        is_known = name in ("passed", "picture", "plot", "scenario", "policy", "until")
+        is_known = name in ("passed", "picture", "scenario", "policy", "until")
         return getattr(self.probed if is_known else self._whole, name)
 
     def as_strict(self) -> Self:

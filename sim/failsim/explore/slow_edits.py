@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
+from failsim.driver.core.budget import use_budget
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
@@ -65,19 +66,19 @@ def with_durations(job: Job, durations: Durations) -> Job:
 
 def warn_of_slow_loss(
     job: Job, examples: Iterable[tuple[ChoiceSource, Verdict]], known: Iterable[SlowRun] = ()
-) -> Iterator[ScenarioNote]:
-    """Yield a warning if slow durations lose an edit. `examples`: timings with their usual runs. `known`: suspects."""
+) -> list[ScenarioNote]:
+    """Return a warning if slow durations fail an edit. `examples`: timings with their usual runs. `known`: suspects."""
     examples = list(examples)
     if not expects_edits(job.scenario) or any(_find_loss(usual) for _, usual in examples):
-        return
+        return []
     try:
-        for source, durations in _list_suspects(job, examples, known):
-            if _find_loss(_run(job, source, durations)):
-                yield _warn(job, source, durations)
-                return
+        with use_budget(None):  # few runs are needed, and a safe edit must not depend on what a search has left
+            suspects = _list_suspects(job, examples, known)
+            losing = next((each for each in suspects if _find_loss(_run(job, *each))), None)
+            return [_warn(job, *losing)] if losing else []
     except (RunError, OutOfTimeError) as error:
         text = f"the edits were not tested with slow starts and stops, which you have not measured: {error}."
-        yield make_warning(UNMEASURED_DURATION, SLOW_EDIT, text)
+        return [make_warning(UNMEASURED_DURATION, SLOW_EDIT, text)]
 
 
 def _list_suspects(

@@ -28,7 +28,7 @@ Cell = tuple[str, ...]
 PASSIVE, DOWN = "passive", "down"
 """The states of a node. All others are states of the resource."""
 
-MAX_LINES = 16
+MAX_LINES = 15
 """A brief table that is longer has a line only where a fate changes."""
 
 _TIMES = "times", "earliest", "latest"
@@ -114,11 +114,16 @@ class LossPicture(Frozen):
         active = (
             {state for cell in cells for state in cell} for cells in zip(*(row.cells for row in states), strict=True)
         )
-        owner = PictureRow("State", tuple(tuple(sorted(each - {PASSIVE, DOWN} or each)) for each in active))
-        for picture in (self, replace(self, rows=(owner, *fates)) if len(states) > 1 else self):
-            lines = picture.format_table(width)
-            if len(lines) <= MAX_LINES and max(map(len, lines)) <= width:
-                return picture
+        owner = PictureRow(
+            "State on the owner", tuple(tuple(sorted(each - {PASSIVE, DOWN} or each)) for each in active)
+        )
+        tables = [(each, each.format_table(width)) for each in (self, replace(self, rows=(owner, *fates)))]
+        fitting = [
+            (each, len(lines)) for each, lines in tables[: 1 + (len(states) > 1)] if max(map(len, lines)) <= width
+        ]
+        shortest, length = min(fitting, key=lambda each: each[1], default=(self, MAX_LINES + 1))
+        if length <= MAX_LINES:
+            return shortest
 
         changes = sorted({first for row in fates for first, _, _ in row.list_spans()})
 
@@ -147,7 +152,8 @@ def _align(columns: Sequence[Sequence[str]], width: int) -> Iterator[str]:
     room = width - 2 * (len(columns) - 1)
     if sum(widths) > room:
         widths = [max(_measure_in_two_lines(heading), *map(len, cells)) for heading, *cells in columns]
-        widths[0] = min(widths[0], max(16, room - sum(widths[1:])))
+        longest_word = max(len(word) for cell in columns[0] for word in cell.split())
+        widths[0] = min(widths[0], max(16, longest_word, room - sum(widths[1:])))
     for cells in zip(*columns, strict=True):
         wrapped = [
             wrap(cell, size, break_long_words=False, break_on_hyphens=False)

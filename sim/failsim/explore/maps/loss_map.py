@@ -238,7 +238,7 @@ def loss_map(
     suspects = drawn.search.slow_runs if drawn else ()
     slow_losses = () if lines else warn_of_slow_loss(work, [(work.pin({}), default)], suspects)
     picture = None
-    if len(names) == 1 and drawn and [axis.name for axis in drawn.search.axes] == names:
+    if is_whole and len(names) == 1 and drawn and [axis.name for axis in drawn.search.axes] == names:
         picture = drawn.picture
     elif len(names) == 1 and is_whole:
         picture = draw_regions(drawing, scenario)

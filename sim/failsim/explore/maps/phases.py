@@ -113,11 +113,16 @@ class _Part(NamedTuple):
 
 
 class Timeline(NamedTuple):
-    """`lead`: how long after its time the step writes."""
+    """`lead`: how long after its time the step writes. `owners`: of the edited roles, in order.
+
+    `refused`: the commands of other steps that fail.
+    """
 
     reference: Reference
     segments: list[Segment]
     lead: int
+    owners: tuple[str | None, ...]
+    refused: tuple[str, ...]
 
 
 class Reference(NamedTuple):
@@ -146,8 +151,8 @@ def list_axes(scenario: Scenario) -> list[Axis]:
     return edits or (ranged if len(ranged) == 1 else [])
 
 
-class SpreadWritesError(Exception):
-    """A step writes at several times, so it is not in one phase."""
+class NoPhasesError(Exception):
+    """No one phase decides a fate: a step writes at several times, or two steps change the same value."""
 
 
 class _NewPlaceError(Exception):
@@ -162,8 +167,11 @@ class PhaseSearch:
     `is_punctual`: every probe wrote at its own time, so the states are what it found.
     """
 
-    def __init__(self, job: Job, axes: list[Axis]) -> None:
-        self.job, self.axes = job, axes
+    def __init__(self, job: Job, axes: list[Axis], only: str = "") -> None:
+        """`only`: a resource, if the writes to other checkpoints are to be ignored."""
+        self.job = job
+        self.axes = axes
+        self.only = only
         self.low = min(axis.low for axis in axes)
         self.high = max(axis.high for axis in axes)
         steps = job.scenario.steps
@@ -181,8 +189,13 @@ class PhaseSearch:
         self._first_order: tuple[object, ...] = ()
         self._on_several_nodes: frozenset[int] = frozenset()
 
+    @property
+    def has_write_times(self) -> bool:
+        """Whether the phases are those in which the edits are made, and not those of another step or of a delay."""
+        return self.axes[0].is_instant and self.is_punctual and not self.view.follows_writes
+
     def explore(self) -> None:
-        """Raises RunError, SpreadWritesError, and OutOfTimeError after the command's time limit."""
+        """Raises RunError, NoPhasesError, and OutOfTimeError after the command's time limit."""
         references = [(each, self.run(each, self.high).verdict()) for each in _list_references(self.job)]
         while not self.timelines:
             self._probed = {}
@@ -204,7 +217,7 @@ class PhaseSearch:
 
     def list_failing_runs(self) -> Iterator[RunResult]:
         """Yield a run with the default timers from the start and the end of each phase in which an edit fails."""
-        reference, segments, _ = self.timelines[0]
+        reference, segments, *_ = self.timelines[0]
         for phase, end, findings, _ in segments:
             if any(each.fails for each in findings):
                 yield from (self.run(reference, value) for value in (end - INSET, phase.start + INSET))
@@ -214,7 +227,7 @@ class PhaseSearch:
         axis = max(self.axes, key=lambda axis: axis.high)
         times = [write.at for write in verdict.writes if write.step == axis.step]
         if times and times[-1] - times[0] > SLIVER:
-            raise SpreadWritesError
+            raise NoPhasesError
         if times:
             return times[0] - value, times[-1] - times[0]
         if axis.is_instant:
@@ -228,7 +241,12 @@ class PhaseSearch:
 
     def _draw_timeline(self, reference: Reference, verdict: Verdict) -> Timeline:
         lead, length = self.find_lead(verdict, self.high)
-        return Timeline(reference, list(self._probe_phases(reference, verdict, lead, length)), lead)
+        segments = list(self._probe_phases(reference, verdict, lead, length))
+        roles = {resource.group for name, resource in verdict.begin.resources.items() if name in self.view.resources}
+        moves = (each for each in verdict.history if isinstance(each, events.GroupOwner) and each.group in roles)
+        refused = (verdict.monitor.commands[number] for number in verdict.monitor.refused)
+        others = (command.text for command in refused if command.step not in self.view.steps)
+        return Timeline(reference, segments, lead, tuple(move.owner for move in moves), tuple(others))
 
     def _probe_phases(self, reference: Reference, verdict: Verdict, lead: int, length: int) -> Iterator[Segment]:
         phases = [each._replace(start=each.start - lead) for each in list_phases(verdict.reading, self.view)]
@@ -281,18 +299,19 @@ class PhaseSearch:
         """Return the fate of each row in a run. Raises _NewPlaceError after widening the view."""
         steps = {axis.step for axis in self.axes if axis.low <= value <= axis.high}
         writes = [write for write in verdict.writes if self.view.follows_writes or write.step in steps]
+        own = [write for write in verdict.writes if write.step in self.view.steps and write.value]
+        editors = {(write.event.key, write.value): write.step for write in own}
+        if any(editors[write.event.key, write.value] != write.step for write in own):
+            raise NoPhasesError
+        self.labels |= dict.fromkeys(verdict.name_source(write.id) for write in writes)
+        writes = [write for write in writes if self.only in ("", find_resource(verdict, write))]
         self._widen_view(verdict, writes)
 
         failed = {failure.name for failure in verdict.failed if failure.subject in (Subject.WRITES, Subject.COMMANDS)}
         findings = set()
         for write in writes:
-            self.labels[verdict.name_source(write.id)] = None
-            covering = verdict.reading.covering(write.event.key)
-            row = Row(
-                write.step,
-                covering[0].resource if covering else "",
-                write.node if write.step in self._on_several_nodes else "",
-            )
+            node = write.node if write.step in self._on_several_nodes else ""
+            row = Row(write.step, find_resource(verdict, write), node)
             if row not in self.examples or is_detail(self.examples[row]):
                 self.examples[row] = write
             findings.add(Finding(row, write.fate, _fails(verdict, write, failed)))
@@ -322,6 +341,11 @@ class PhaseSearch:
         self.view, self._on_several_nodes = view, several
         if is_new:
             raise _NewPlaceError
+
+
+def find_resource(verdict: Verdict, write: WriteVerdict) -> str:
+    """Return the first resource whose checkpoint covers a write; empty if none does."""
+    return next((span.resource for span in verdict.reading.covering(write.event.key)), "")
 
 
 def _is_on_owner(run: HistoryIndex, write: WriteVerdict, resource: str) -> bool:
@@ -375,11 +399,11 @@ def _cut(
             yield Segment(phase._replace(start=first), stop, part.findings, phase.start)
             continue
 
+        distance, relation = whole_end - first, f"before {following or 'the range ends'}"
         if part.offset > 0:
-            name = f"{format_duration(first - phase.start, exact=True)} after {phase.name}"
-        else:
-            name = f"{format_duration(whole_end - first, exact=True)} before {following or 'the range ends'}"
-        yield Segment(Phase(first, name, phase.states, (phase.key, number)), stop, part.findings, first)
+            distance, relation = first - phase.start, f"after {phase.name}"
+        name = f"{format_duration(distance, exact=True)} {relation}"
+        yield Segment(Phase(first, name, phase.states, (phase.key, number), relation), stop, part.findings, first)
 
 
 def _fails(verdict: Verdict, write: WriteVerdict, failed: set[str]) -> bool:

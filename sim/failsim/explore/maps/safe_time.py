@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from failsim.cluster.generation import SECOND
 from failsim.commands.arguments import CommandError
 from failsim.driver.core.choices import PinnedSource
-from failsim.explore.maps.phases import INSET, PhaseSearch, Reference
+from failsim.explore.maps.phases import INSET, PhaseSearch, Reference, Row, find_resource
 from failsim.explore.maps.timeline import shorten_command
 from failsim.explore.repair.counterfactual import parse_line
 from failsim.explore.repair.reordering import remove_steps, run_on_owner
@@ -22,14 +22,17 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
-from failsim.judge.verdict import Verdict
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Step
 
+MAX_COMMAND = 60
 
-def suggest_safe_time(search: PhaseSearch, example: RunResult) -> str:
-    """Return the fix for the edit that the example loses; empty if it has none."""
+
+def suggest_safe_time(search: PhaseSearch, example: RunResult, row: Row) -> str:
+    """Return the fix for the edit of this row, which the example loses; empty if it has none."""
     verdict = example.verdict()
-    lost = next((each for each in verdict.writes if each.step in search.view.steps and not each.survives), None)
+    own = (each for each in verdict.writes if (each.step, find_resource(verdict, each)) == (row.step, row.resource))
+    lost = next((each for each in own if not each.survives), None)
     if lost is None:
         return ""
     if manual := verdict.rules.find_manual_fix(lost.id):
@@ -37,22 +40,26 @@ def suggest_safe_time(search: PhaseSearch, example: RunResult) -> str:
     following = search.job.scenario.steps[lost.step : lost.step + 1]
     if any(isinstance(step.act, Fault) and isinstance(step.when, After) for step in following):
         return ""  # the fault follows the edit whenever that is made
-    resources = [span.resource for span in verdict.reading.covering(lost.event.key)]
-    if not resources or (edit := _build_edit(search, verdict, lost.step)) is None:
+    if not row.resource or (edit := _build_edit(search, verdict, lost.step)) is None:
         return ""
 
-    role = verdict.reading.resources[resources[0]].group
+    role = verdict.reading.resources[row.resource].group
     trial = _Trial(search, verdict, lost.step, run_on_owner(edit, role))
-    places = []
-    if stops := list(_list_stops(role, trial.references[0][1])):
+    places: list[str] = []
+    before: set[str] = set()
+    for stop in _list_stops(role, trial.references[0][1]):
         for lead, words in ((INSET, "before"), (SECOND, "at least 1 s before")):
-            if trial.is_kept(partial(_list_times_before, role, lead)):
-                places.append(f"{words} {shorten_command(stops[0].text)}")
+            if before := trial.find_nodes(partial(_list_times_before, role, lead)):
+                places.append(f"{_name_node(before)}{words} {shorten_command(stop.text, MAX_COMMAND)}")
                 break
-    if trial.is_kept(partial(_list_times_after, role)):
-        places.append("after the role is back")
+    if nodes := trial.find_nodes(partial(_list_times_after, role)):
+        places.append(f"{'' if nodes == before else _name_node(nodes)}once it is online again")
     advice = f"make the change on the owner while {role} is online: {', or '.join(places)}"
     return f"Fix: {advice}. That kept it in {trial.kept} sampled timings." if places else ""
+
+
+def _name_node(nodes: set[str]) -> str:
+    return f"on {min(nodes)} " if len(nodes) == 1 else ""
 
 
 def _build_edit(search: PhaseSearch, verdict: Verdict, number: int) -> Step | None:
@@ -93,29 +100,28 @@ class _Trial:
     def _run(self, reference: Reference) -> Verdict:
         return reference.job.rerun(PinnedSource(reference.job.scenario.choices, reference.source)).verdict()
 
-    def is_kept(self, find_times: Callable[[Verdict], Sequence[int]]) -> bool:
-        """Whether the edit is kept at these times of each run without it, and there is such a time in each."""
-        count = 0
+    def find_nodes(self, find_times: Callable[[Verdict], Sequence[int]]) -> set[str]:
+        """Return the nodes on which the edit is made at these times of each run without it, if it is always kept."""
+        nodes, count = set(), 0
         for reference, calm in self.references:
-            times = find_times(calm)
-            if not times:
-                return False
-            for at in times:
+            for at in find_times(calm):
                 job = reference.job.changed(steps=(*self.steps, replace(self.edit, when=At(at))))
                 for variant in list_variants(job.scenario, [self.example]):
                     run = self._run(reference._replace(job=replace(job, scenario=variant.apply(job.scenario))))
-                    if not self._is_safe(run, calm):
-                        return False
+                    own = [write for write in run.writes if write.step == len(self.steps) + 1]
+                    if not _is_safe(own, run, calm):
+                        return set()
+                    nodes |= {write.node for write in own}
                 count += 1
         self.kept += count
-        return True
+        return nodes
 
-    def _is_safe(self, run: Verdict, calm: Verdict) -> bool:
-        own = [write for write in run.writes if write.step == len(self.steps) + 1]
-        if any(write.fate is Fate.UNPROTECTED for write in own):  # whenever it is made, if it has no checkpoint
-            return all(write.survives or write.fate is Fate.UNPROTECTED for write in own)
-        has_new_failure = {each.key for each in run.failed} - {each.key for each in calm.failed}
-        return bool(own) and all(write.survives for write in own) and not has_new_failure
+
+def _is_safe(writes: Sequence[WriteVerdict], run: Verdict, calm: Verdict) -> bool:
+    if any(write.fate is Fate.UNPROTECTED for write in writes):  # whenever it is made, if it has no checkpoint
+        return all(write.survives or write.fate is Fate.UNPROTECTED for write in writes)
+    has_new_failure = {each.key for each in run.failed} - {each.key for each in calm.failed}
+    return bool(writes) and all(write.survives for write in writes) and not has_new_failure
 
 
 def _list_stops(role: str, run: Verdict) -> Iterator[events.Command]:

@@ -21,7 +21,7 @@ STOPPED = "not running"
 OWNER = "its owner"
 """Stands for whichever node runs the resource."""
 
-MAX_COMMAND = 32
+MAX_COMMAND = 36
 
 _STATES = {"OnlinePending": "starting", "OfflinePending": "stopping"}
 
@@ -65,12 +65,16 @@ class View(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """`name`: the event or command that begins it. `key`: identifies it in runs with other timings."""
+    """`name`: the event or command that begins it. `key`: identifies it in runs with other timings.
+
+    `relation`: if no event begins it, its name without the distance, such as `before A crashes`.
+    """
 
     start: int
     name: str
     states: tuple[str, ...]
     key: object
+    relation: str = ""
 
 
 def list_phases(run: HistoryIndex, view: View) -> Iterator[Phase]:
@@ -159,7 +163,8 @@ def _name_change_of_state(run: HistoryIndex, view: View, happened: Sequence[even
     return marker or f"the process of {' or '.join(view.resources)} ends"
 
 
-def shorten_command(text: str) -> str:
-    """Leave out the options, and the object too if that is long."""
-    words = text.partition(" -")[0]
-    return words if len(words) <= MAX_COMMAND else text.split(maxsplit=1)[0]
+def shorten_command(text: str, limit: int = MAX_COMMAND) -> str:
+    """Leave out as many options from the end as necessary, and then the object."""
+    while len(text) > limit and " -" in text:
+        text = text.rpartition(" -")[0]
+    return text if len(text) <= limit else text.split()[0]

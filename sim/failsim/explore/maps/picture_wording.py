@@ -1,0 +1,123 @@
+"""The sentences of the picture by phases: when the edit is lost, and what its table depends on."""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+
+from failsim.explore.maps.columns import NO_CHANGE, Columns, Period
+from failsim.explore.maps.phases import PhaseSearch, Row
+from failsim.explore.maps.timeline import STOPPED, shorten_command
+from failsim.explore.runs.deviations import describe_axis
+from failsim.history.fates import Cause, Fate
+from failsim.judge.loss_picture import DOWN, PASSIVE, PictureRow
+from failsim.judge.wording import format_elapsed, join_with_and, summarize_names
+from failsim.scenario.model import Script
+
+_LEGEND = {
+    Fate.STRANDED: "STRANDED: only on that node, until the next restore there reverts it.",
+    Fate.REJECTED: "Rejected: the command fails.",
+    NO_CHANGE: "No change: a node that the step needs is unavailable, or the step skips the edit.",
+}
+
+
+def describe_subject(search: PhaseSearch) -> str:
+    """Say what the times are of. Empty if they are those of the writes."""
+    axis = describe_axis(search.job.scenario, search.axes[0].name)
+    return "" if search.has_write_times else f"{axis['name']} {'comes' if axis['instant'] else 'ends'}"
+
+
+def describe_loss(columns: Columns, worst: Period, periods: Sequence[Period], rows: Mapping[Row, PictureRow]) -> str:
+    """Such as `Port = 8080 is lost if it is set from when OrderSvc goes offline (21 s) until ...`."""
+    change = rows[worst.row].name
+    cells = rows[worst.row].cells[worst.first : worst.end]
+    is_certain = all(set(cell) <= {*worst.fates, NO_CHANGE} for cell in cells)
+    made = describe_subject(columns.search) or ("it is set" if " = " in change else "it is made")
+
+    since, until = _describe_boundary(columns, worst.first), _describe_boundary(columns, worst.end)
+    when = f"from {since} until {until.removeprefix('when ')}"
+    if len(cells) == len(columns.items):
+        when = f"at any time between {format_elapsed(columns.times[0])} and {format_elapsed(columns.times[-1])}"
+    reason = _describe_sharing(columns.search, worst.row) or _describe_state(columns, worst)
+    text = f"{change} {'is' if is_certain else 'can be'} {_join_fates([worst])} if {made} {when}{reason}."
+
+    if others := [period for period in periods if period.row == worst.row and period != worst]:
+        where = "another period" if len(others) == 1 else f"{len(others)} other periods"
+        text += f" It can also be {_join_fates(others)} in {where}."
+    return text + describe_other_rows([period for period in periods if period.row != worst.row], rows)
+
+
+def describe_other_rows(periods: Sequence[Period], rows: Mapping[Row, PictureRow]) -> str:
+    names = list(dict.fromkeys(rows[period.row].name for period in periods))
+    return f" {summarize_names(names)} can be {_join_fates(periods)} too." if names else ""
+
+
+def _join_fates(periods: Iterable[Period]) -> str:
+    found = {fate for period in periods for fate in period.fates}
+    return " or ".join(fate for fate in Fate if fate in found)
+
+
+def _describe_boundary(columns: Columns, index: int) -> str:
+    time = format_elapsed(columns.earliest[index])
+    if index in (0, len(columns.items)):
+        return f"the {'end' if index else 'start'} of its range ({time})"
+    latest, phase = columns.latest[index], columns.items[index].phase
+    if latest != columns.earliest[index]:
+        time += " or later" if latest is None else f" to {format_elapsed(latest)}"
+    return f"{'' if phase.relation else 'when '}{phase.name} ({time})"
+
+
+def _describe_state(columns: Columns, period: Period) -> str:
+    """If no event begins the period, name the state that does, such as `, because APP1 is passive at first`."""
+    row = period.row
+    own = [
+        index for index, (name, node) in enumerate(columns.places) if name == row.resource and row.node in ("", node)
+    ]
+    if period.first or len(own) != 1:
+        return ""
+    state, *later = dict.fromkeys(column.phase.states[own[0]] for column in columns.items[: period.end])
+    subject = columns.places[own[0]][1] if state in (PASSIVE, DOWN) else row.resource
+    is_reason = state not in ("online", "stopping")
+    return f", because {subject} is {state}{' at first' if later else ''}" if is_reason else ""
+
+
+def _describe_sharing(search: PhaseSearch, row: Row) -> str:
+    """Name the other resource whose checkpoint reverts the change."""
+    others: dict[str, None] = {}
+    for run in (result.verdict() for result in search.runs.values()):
+        for write in (each for each in run.writes if each.step == row.step and each.cause is Cause.SHARED_KEY):
+            holder = run.judged(write.id).held_by or run.judged(write.id).resource
+            others |= {span.resource: None for span in run.reading.covering(write.event.key) if span.resource != holder}
+    return f", because the checkpoint of {join_with_and(list(others))} covers the same key" if others else ""
+
+
+def list_notes(columns: Columns, rows: Collection[PictureRow]) -> Iterator[str]:
+    """Yield the sentences below the table."""
+    search, cells = columns.search, {cell for row in rows for cell in row.cells}
+    fates = {fate for cell in cells for fate in cell}
+    yield from (text for fate, text in _LEGEND.items() if fate in fates)
+    if Fate.KEPT in fates:
+        yield "Kept phases are only sampled."
+
+    by_timers: dict[object, set[tuple[int, ...]]] = {}
+    for timeline in search.timelines:
+        by_timers.setdefault(timeline.reference.source, set()).add(tuple(each.began for each in timeline.segments))
+    if any(len(starts) > 1 for starts in by_timers.values()):
+        yield "Latest: if unmeasured starts and stops are slow."
+    if None in columns.latest or columns.has_optional_phases or any(len(cell) > 1 for cell in cells):
+        yield _explain_differences(columns)
+
+    if len(search.axes) > 1:
+        yield "Where their ranges overlap, the edits were made together."
+    if any(isinstance(search.job.scenario.steps[axis.step - 1].act, Script) for axis in search.axes):
+        yield "A script that begins during a start, a stop or a move can write up to 1 min later."
+
+
+def _explain_differences(columns: Columns) -> str:
+    """Say why a phase has several fates, or does not always come."""
+    timelines = columns.search.timelines
+    if refused := [text for timeline in timelines for text in timeline.refused if text not in timelines[0].refused]:
+        return f"In some timings, {shorten_command(refused[0])} fails or times out, so the later phases differ."
+    if len({timeline.owners for timeline in timelines}) > 1:
+        return "The phases and fates depend on which node takes the role, and when."
+    for column in columns.items:
+        if STOPPED in column.phase.states and len({each.fate for each in column.findings}) > 1:
+            return "While the process is not running, an edit is lost if the health check notices that first."
+    return "The phases and fates depend on the order of events, so other times are possible."
