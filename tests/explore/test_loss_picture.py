@@ -14,12 +14,9 @@ SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop"
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81"
 STOP, START = do("Stop-ClusterGroup Shop", at="20s"), do("Start-ClusterGroup Shop", at="50s")
 BACK = do("Move-ClusterGroup Shop A", at="60s")
-FIX = "Fix: make the change on the owner while Shop is online: {}. That kept it in {} sampled timings."
-AROUND_STOP = "before Stop-ClusterGroup Shop, or after the role is back"
-LOST = (
-    "Port = 81 is lost if it is set from when Till goes offline ({}) until the checkpoint is restored (50.1 s), "
-    "while Till is offline or starting."
-)
+FIX = "Fix: make the change on the owner while Shop is online: {} (sampled in {} timings)."
+AROUND_STOP = "on A before Stop-ClusterGroup Shop, or on A once the role has come online there"
+LOST = "Port = 81 is lost if it is set from when Till goes offline ({}) until the checkpoint is restored (50.1 s)."
 
 
 def edit(low="1s", high="100s", on="A"):
@@ -57,14 +54,14 @@ WINDOWS = {
     "a move": (
         build(edit(), do("Move-ClusterGroup Shop", at="20s")),
         "Port = 81 is stranded if it is set from when Shop moves to another node (21 s to 40 s) "
-        "until the end of its range (100 s), while A is passive.",
-        FIX.format("before Move-ClusterGroup Shop, or after the role is back", 6),
+        "until the end of its range (100 s).",
+        FIX.format("on A before Move-ClusterGroup Shop, or on B once the role has come online there", 6),
     ),
     "a start that a slow stop can overlap, so that the role may not come back": (
         build(edit(), STOP, do("Start-ClusterGroup Shop", at="25s")),
         "Port = 81 is lost or stranded if it is set from when Till goes offline (21 s to 40 s) "
-        "until the checkpoint is restored (25.1 s or later), while Till is offline or starting.",
-        FIX.format("before Stop-ClusterGroup Shop", 3),
+        "until the checkpoint is restored (25.1 s or later).",
+        FIX.format(AROUND_STOP, 5),
     ),
     "an edit that follows the role": (
         build(edit(high="55s", on={"owner_of": "Shop"}), STOP, do("Move-ClusterGroup Shop", at="30s"), START, BACK),
@@ -74,8 +71,8 @@ WINDOWS = {
     "a failed process": (
         build(edit(), fault("fail", resource="Till", at="20s")),
         "Port = 81 can be lost if it is set from when the process of Till ends (20 s) "
-        "until the checkpoint is restored (25.6 s), while Till is not running or failed or starting.",
-        FIX.format("after the role is back", 3),
+        "until the checkpoint is restored (25.6 s).",
+        FIX.format("on A once the role has come online there", 3),
     ),
 }
 
@@ -123,7 +120,7 @@ def test_another_step_can_have_the_range():
 
 def test_a_fate_of_the_whole_range_has_no_boundaries():
     picture = failsim.loss_map(build(edit(high="9s", on="B")), "edit").picture
-    assert picture.window == "Port = 81 is stranded if it is set at any time between 1 s and 9 s, while B is passive."
+    assert picture.window == "Port = 81 is stranded if it is set at any time between 1 s and 9 s, because B is passive."
 
 
 def test_a_silent_loss_comes_before_a_longer_rejection():
@@ -151,14 +148,24 @@ def test_two_edits_have_a_row_each():
 AGAIN = build(edit(), STOP, START, {**edit("110s", "120s", on="B"), "as": "again"})
 
 
-def test_rows_with_the_same_change_have_different_names():
-    assert len({row.name for row in failsim.check(AGAIN).picture.rows if row.label}) == 2
-
-
-def test_an_edit_that_only_another_edit_saves_is_not_drawn_as_kept():
+def test_two_edits_of_one_value_get_no_picture_because_one_can_save_the_other():
     checked = failsim.check(AGAIN)
     assert set(checked.writes["again"].fates) == {"kept", "stranded"}
-    assert "kept or stranded" in read_fates(checked.picture, "again").values()
+    assert checked.picture is None
+
+
+def test_a_step_that_writes_at_several_times_gets_no_picture():
+    script = {"script": f"{SET}\nStart-Sleep 10\n{SET.replace('Port', 'Other')}", "on": "A", "at": edit()["at"]}
+    checked = failsim.check(SHOP.steps(script, STOP, START).expect(changes="survive"), details=False)
+    assert (checked.passed, checked.picture) == (False, None)
+
+
+def test_of_roles_that_stop_independently_only_the_worst_is_drawn():
+    both = {**edit(), "do": [SET, r"Set-ItemProperty HKLM:\SOFTWARE\Web Mode 2"]}
+    cluster = SHOP.checkpoint("Web", "Site", r"SOFTWARE\Web", Mode=1)
+    picture = failsim.check(build(both, do("Suspend-ClusterNode A -Drain", at="20s"), cluster=cluster)).picture
+    assert [row.name for row in picture.rows] == ["Till on A", "Port = 81"]
+    assert picture.window.endswith("Mode = 2 can be stranded too.")
 
 
 def test_a_shared_key_has_the_phases_of_the_other_role():
@@ -199,7 +206,7 @@ def test_in_a_narrow_terminal_the_columns_stay_aligned():
 def test_to_fit_a_screen_the_picture_drops_the_nodes_and_then_the_states():
     picture = failsim.check(build(edit(), STOP, START, OTHER)).picture
     assert picture.fit(120) == picture
-    assert picture.fit(70).rows == (PictureRow("State", picture.rows[0].cells), *picture.rows[2:])
+    assert picture.fit(70).rows == (PictureRow("State on the owner", picture.rows[0].cells), *picture.rows[2:])
 
     brief = picture.fit(30)
     assert [row.name for row in brief.rows] == ["Port = 81", "Other = 81"]
@@ -328,3 +335,16 @@ def test_the_reviews_page_draws_a_restart(tmp_path):
     assert call("survive", str(file), "--jobs", "1", "--page", str(page := tmp_path / "review.html")).exit_code == 0
     window = "from when Till goes offline (21 s or later) until the checkpoint is restored (30.1 s or later)"
     assert f"An edit is lost or stranded if it is made {window}" in page.read_text("utf-8")
+
+
+def test_the_latest_times_include_the_latest_health_check():
+    picture = failsim.check(build(edit(), fault("fail", resource="Till", at="22s"))).picture
+    restore = picture.phases.index("the checkpoint is restored")
+    assert (picture.earliest[restore], picture.latest[restore]) == (25_600_000, 27_600_000)
+
+
+def test_an_unprotected_key_beside_those_of_two_roles_gets_an_answer():
+    lines = [r"reg add HKLM\SOFTWARE\Tools /v A /d 1 /f", SET, r"Set-ItemProperty HKLM:\SOFTWARE\Web Mode 2"]
+    cluster = SHOP.checkpoint("Web", "Site", r"SOFTWARE\Web", Mode=1)
+    steps = {**edit(), "do": lines}, do("Suspend-ClusterNode A -Drain", at="20s")
+    assert failsim.check(build(*steps, cluster=cluster)).passed is False

@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.driver.core.choices import PinnedSource, SeededSource
+from failsim.driver.core.choices import LATE_POLL, PinnedSource, SeededSource
 from failsim.explore.maps.phases import list_axes
 from failsim.explore.maps.picture import draw_phases
 from failsim.explore.runs.job import Job
@@ -36,7 +36,7 @@ SITUATIONS = {
     "a move": lambda _: [do(MOVE, at="40s")],
     "a move and back": lambda _: [do(MOVE, at="40s"), do("Move-ClusterGroup Depot -Node A", at="+1min")],
     "a crash": lambda _: [fault("crash", "A", at="40s", for_="2min")],
-    "a failed process": lambda _: [fault("fail", resource="Stock", at="40s")],
+    "a failed process": lambda draw: [fault("fail", resource="Stock", at=f"{draw.randint(40, 45)}s")],
     "a patch night": lambda _: [*patch("A", "40s"), *patch("B", "+1min")],
     "a power loss": lambda _: [fault("crash", node, at="40s", for_="1min") for node in "AB"],
     "a crash during a move": lambda draw: [
@@ -118,12 +118,13 @@ def list_losses(scenario, runs, seed):
         slowed = with_durations(job, durations) if number % 4 else job
         at = draw.randint(axis.low, axis.high)
         source = draw.getrandbits(32)
+        polls = {f"{LATE_POLL}{name}/1": draw.randint(0, 1) for name in scenario.cluster.resources}
         if number % 2:
-            history = slowed.rerun(PinnedSource({axis.name: axis.high}, SeededSource(source))).history
+            history = slowed.rerun(PinnedSource(polls | {axis.name: axis.high}, SeededSource(source))).history
             times = sorted({each.at for each in history if axis.low + SECOND < each.at < axis.high - SECOND})
             at = draw.choice(times or [at]) + draw.randint(-SECOND // 2, SECOND // 2)
         at = min(max(at, axis.low), axis.high)
-        verdict = slowed.rerun(PinnedSource({axis.name: at}, SeededSource(source))).verdict()
+        verdict = slowed.rerun(PinnedSource(polls | {axis.name: at}, SeededSource(source))).verdict()
         yield from ((verdict, write) for write in verdict.writes if write.fate in ("lost", "stranded"))
 
 

@@ -17,7 +17,7 @@ FILES = {
     "window.yaml": SHOP.steps(*RESTART, do(EDIT, at={"between": ["30s", "90s"]}, as_="edit")).expect(changes="survive"),
 }
 TITLE = "- failsim: result -"
-WINDOW = "FAIL: * from when Till goes offline (21 s to 40 s) until the checkpoint is restored (50.1 s), *"
+WINDOW = "FAIL: * from when Till goes offline (21 s to 40 s) until the checkpoint is restored (50.1 s)."
 
 
 def run_tests(project, text):

@@ -297,9 +297,7 @@ class Check(SearchResult, kw_only=True):
         examples += read_examples(scenario, filter(None, [self.counterexample]))
         longest = self.availability.outage_bounds if self.availability else {}
         search = None if self.failing or self.unfinished or self.sampled else self._find_worst_timings
-        if (
-            search and has_limits
-        ) or has_edits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`
+        if search and has_limits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`
             restore_reserve()
         suspects = self.slow_runs if has_edits else None
         estimate = partial(estimate_slow_end, self.job, _list_distinct(*examples), suspects=suspects)
@@ -393,7 +391,7 @@ class Check(SearchResult, kw_only=True):
 
     @property
     def counterexample(self) -> str | None:
-        """The replay token of the shortest failing schedule, or None."""
+        """The replay token of the shortest failing schedule, or with a `picture`, of a typical one; else None."""
         return next((shown.replay for shown in self.failing.values()), None)
 
     @property

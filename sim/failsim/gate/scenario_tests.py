@@ -299,7 +299,7 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         return replace(outcome, problem="".join(map(use_step_keys, summary.unresolved[:1])))
     return replace(
         outcome,
-        problem=build_headline(result, result.failure_lines).what,
+        problem=build_headline(result, result.failure_lines).what.removesuffix("."),
         cause="".join(summary.causes[:1]),
         costs=tuple(_list_costs(scenario, result)),
         is_record=bool(scenario.problems),

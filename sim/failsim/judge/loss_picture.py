@@ -28,8 +28,8 @@ Cell = tuple[str, ...]
 PASSIVE, DOWN = "passive", "down"
 """The states of a node. All others are states of the resource."""
 
-MAX_LINES = 15
-"""A brief table that is longer has a line only where a fate changes."""
+MAX_LINES = 18
+"""If a brief table and its note are longer, it has a line only where a fate changes."""
 
 _TIMES = "times", "earliest", "latest"
 
@@ -122,7 +122,7 @@ class LossPicture(Frozen):
             (each, len(lines)) for each, lines in tables[: 1 + (len(states) > 1)] if max(map(len, lines)) <= width
         ]
         shortest, length = min(fitting, key=lambda each: each[1], default=(self, MAX_LINES + 1))
-        if length <= MAX_LINES:
+        if length + len(wrap(self.note, width)) <= MAX_LINES:
             return shortest
 
         changes = sorted({first for row in fates for first, _, _ in row.list_spans()})

@@ -74,7 +74,7 @@ def has_slow_loss(document: Document) -> bool:
 def _describe_scope(document: Document, expect: Expect | None) -> str:
     """Say what a search covers. It tries one value of each unmeasured duration, which matters only for delays."""
     if has_slow_loss(document):
-        return "with the default durations of starts and stops"
+        return f"{'in a sample of timings ' if document.get('sampled') else ''}with the default durations"
     coverage = describe_coverage(read_ranges(document)) if expect and expect.depends_on_delays else ""
     if not coverage and any(note["code"] == UNMEASURED_DURATION for note in document.get("all_warnings", ())):
         coverage = DEFAULT_COVERAGE

@@ -60,6 +60,8 @@ class Columns:
         for _, equal in groupby(_align([each.segments for each in search.timelines], shifts), self._read_column):
             first, *others = equal
             for other in others:
+                if other.starts.keys() - first.starts.keys():  # it is the same phase in other runs
+                    first.phase = first.phase._replace(name=first.phase.general or first.phase.name)
                 first.starts = other.starts | first.starts
                 first.findings |= other.findings
             self.items.append(first)
@@ -145,8 +147,8 @@ def _align(timelines: Sequence[Sequence[Segment]], shifts: Sequence[int]) -> lis
             for column, segment in zip(matched, own, strict=True):
                 column.starts[number] = segment.began + shifts[number]
                 column.findings |= segment.findings
-                if column.phase.relation and column.phase.name != segment.phase.name:
-                    column.phase = column.phase._replace(name=f"some time {column.phase.relation}")
+                if column.phase.name != segment.phase.name:
+                    column.phase = column.phase._replace(name=column.phase.general or column.phase.name)
             merged += matched if kind == "equal" else [*columns[start:end], *matched]
         columns = merged
     return columns

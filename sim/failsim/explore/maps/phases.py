@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
-from failsim.driver.core.choices import EARLY_POLL, ChoiceSource, PinnedSource, SeededSource, default_choice
+from failsim.driver.core.choices import EARLY_POLL, LATE_POLL, ChoiceSource, PinnedSource, SeededSource, default_choice
 from failsim.explore.checker.region import find_roundest
 from failsim.explore.maps.timeline import Phase, View, list_phases
 from failsim.explore.runs.deadline import require_time
@@ -131,6 +131,7 @@ class Reference(NamedTuple):
     job: Job
     source: ChoiceSource
     durations: dict[Unmeasured, int]
+    has_late_polls: bool = False
 
 
 def list_axes(scenario: Scenario) -> list[Axis]:
@@ -251,8 +252,9 @@ class PhaseSearch:
     def _probe_phases(self, reference: Reference, verdict: Verdict, lead: int, length: int) -> Iterator[Segment]:
         phases = [each._replace(start=each.start - lead) for each in list_phases(verdict.reading, self.view)]
         for axis in self.axes if len(self.axes) > 1 else ():
-            phases = _split_at(phases, axis.low, f"the range of step {axis.step} begins")
-            phases = _split_at(phases, axis.high, f"the range of step {axis.step} ends")
+            name = self.job.scenario.steps[axis.step - 1].label or f"step {axis.step}"
+            phases = _split_at(phases, axis.low, f"the range of '{name}' begins")
+            phases = _split_at(phases, axis.high, f"the range of '{name}' ends")
         order = tuple(phase.key for phase in phases)
         self._first_order = self._first_order or order
 
@@ -263,7 +265,9 @@ class PhaseSearch:
             start, end = max(phase.start, self.low), min(whole_end, self.high)
             if start >= end:
                 continue
-            key = order, index, end < whole_end
+            # If the range is another step's, a fate also depends on how long that step's effects take.
+            pace = (bool(reference.durations), reference.has_late_polls) if self.view.follows_writes else ()
+            key = order, index, end < whole_end, pace
             if key not in self._probed and (self.count < MAX_RUNS or order == self._first_order):
                 self._probed[key] = _bisect(partial(self._probe, reference, lead), start, end, length)
             segments = list(_cut(phase, (start, end), self._probed.get(key, []), following, whole_end))
@@ -403,7 +407,8 @@ def _cut(
         if part.offset > 0:
             distance, relation = first - phase.start, f"after {phase.name}"
         name = f"{format_duration(distance, exact=True)} {relation}"
-        yield Segment(Phase(first, name, phase.states, (phase.key, number), relation), stop, part.findings, first)
+        own = Phase(first, name, phase.states, (phase.key, number), f"some time {relation}", is_event=False)
+        yield Segment(own, stop, part.findings, first)
 
 
 def _fails(verdict: Verdict, write: WriteVerdict, failed: set[str]) -> bool:
@@ -429,6 +434,8 @@ def _list_references(job: Job) -> Iterator[Reference]:
     extremes = [partial(choose, time, option) for option in ends for time in ends]
     seeded = [partial(choose, SeededSource(seed), SeededSource(seed)) for seed in range(2 * SEEDS)]
     yield from (Reference(job, source, {}) for source in (*extremes, *seeded[:SEEDS]))
+    late_polls = {f"{LATE_POLL}{name}/1": 1 for name in job.scenario.cluster.resources}  # no seed draws these
+    yield Reference(job, PinnedSource(late_polls, extremes[1]), {}, has_late_polls=True)
 
     unmeasured = list_unmeasured(job.scenario.cluster)
     slowest, *others = list_extremes(unmeasured)

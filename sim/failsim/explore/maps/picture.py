@@ -63,7 +63,7 @@ def _draw(search: PhaseSearch, change: str) -> Drawn | None:
     worst = max(periods, key=columns.rank, default=None)
 
     # Resources that stop and start independently have no common order of phases, so draw only the worst.
-    if worst and columns.has_optional_phases and len({row.resource for row in rows} - {""}) > 1:
+    if worst and worst.row.resource and columns.has_optional_phases and len({row.resource for row in rows} - {""}) > 1:
         own = _draw(PhaseSearch(search.job, search.axes, only=worst.row.resource), change)
         others = describe_other_rows([each for each in periods if each.row.resource != worst.row.resource], rows)
         return own and own._replace(picture=replace(own.picture, window=own.picture.window + others), search=search)

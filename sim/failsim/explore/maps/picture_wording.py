@@ -31,16 +31,14 @@ def describe_loss(columns: Columns, worst: Period, periods: Sequence[Period], ro
     is_certain = all(set(cell) <= {*worst.fates, NO_CHANGE} for cell in cells)
     made = describe_subject(columns.search) or ("it is set" if " = " in change else "it is made")
 
-    since, until = _describe_boundary(columns, worst.first), _describe_boundary(columns, worst.end)
-    when = f"from {since} until {until.removeprefix('when ')}"
-    if len(cells) == len(columns.items):
-        when = f"at any time between {format_elapsed(columns.times[0])} and {format_elapsed(columns.times[-1])}"
+    when = _describe_period(columns, worst)
     reason = _describe_sharing(columns.search, worst.row) or _describe_state(columns, worst)
     text = f"{change} {'is' if is_certain else 'can be'} {_join_fates([worst])} if {made} {when}{reason}."
 
-    if others := [period for period in periods if period.row == worst.row and period != worst]:
-        where = "another period" if len(others) == 1 else f"{len(others)} other periods"
-        text += f" It can also be {_join_fates(others)} in {where}."
+    others = [period for period in periods if period.row == worst.row and period != worst]
+    for period in sorted(others, key=columns.rank)[-1:]:
+        rest = ", and in other periods" if len(others) > 1 else ""
+        text += f" It can also be {_join_fates([period])} {_describe_period(columns, period)}{rest}."
     return text + describe_other_rows([period for period in periods if period.row != worst.row], rows)
 
 
@@ -54,6 +52,13 @@ def _join_fates(periods: Iterable[Period]) -> str:
     return " or ".join(fate for fate in Fate if fate in found)
 
 
+def _describe_period(columns: Columns, period: Period) -> str:
+    if period.end - period.first == len(columns.items):
+        return f"at any time between {format_elapsed(columns.times[0])} and {format_elapsed(columns.times[-1])}"
+    until = _describe_boundary(columns, period.end).removeprefix("when ")
+    return f"from {_describe_boundary(columns, period.first)} until {until}"
+
+
 def _describe_boundary(columns: Columns, index: int) -> str:
     time = format_elapsed(columns.earliest[index])
     if index in (0, len(columns.items)):
@@ -61,7 +66,7 @@ def _describe_boundary(columns: Columns, index: int) -> str:
     latest, phase = columns.latest[index], columns.items[index].phase
     if latest != columns.earliest[index]:
         time += " or later" if latest is None else f" to {format_elapsed(latest)}"
-    return f"{'' if phase.relation else 'when '}{phase.name} ({time})"
+    return f"{'when ' if phase.is_event else ''}{phase.name} ({time})"
 
 
 def _describe_state(columns: Columns, period: Period) -> str:
@@ -70,7 +75,7 @@ def _describe_state(columns: Columns, period: Period) -> str:
     own = [
         index for index, (name, node) in enumerate(columns.places) if name == row.resource and row.node in ("", node)
     ]
-    if period.first or len(own) != 1:
+    if period.first or len(own) != 1 or not columns.search.has_write_times:
         return ""
     state, *later = dict.fromkeys(column.phase.states[own[0]] for column in columns.items[: period.end])
     subject = columns.places[own[0]][1] if state in (PASSIVE, DOWN) else row.resource
@@ -94,30 +99,32 @@ def list_notes(columns: Columns, rows: Collection[PictureRow]) -> Iterator[str]:
     fates = {fate for cell in cells for fate in cell}
     yield from (text for fate, text in _LEGEND.items() if fate in fates)
     if Fate.KEPT in fates:
-        yield "Kept phases are only sampled."
+        yield "Kept phases were sampled."
 
     by_timers: dict[object, set[tuple[int, ...]]] = {}
     for timeline in search.timelines:
         by_timers.setdefault(timeline.reference.source, set()).add(tuple(each.began for each in timeline.segments))
     if any(len(starts) > 1 for starts in by_timers.values()):
-        yield "Latest: if unmeasured starts and stops are slow."
+        yield "The latest times allow for slow starts and stops."
     if None in columns.latest or columns.has_optional_phases or any(len(cell) > 1 for cell in cells):
         yield _explain_differences(columns)
 
     if len(search.axes) > 1:
         yield "Where their ranges overlap, the edits were made together."
     if any(isinstance(search.job.scenario.steps[axis.step - 1].act, Script) for axis in search.axes):
-        yield "A script that begins during a start, a stop or a move can write up to 1 min later."
+        yield "The times are when the script writes; allow it up to 1 min to get there."
 
 
 def _explain_differences(columns: Columns) -> str:
     """Say why a phase has several fates, or does not always come."""
     timelines = columns.search.timelines
     if refused := [text for timeline in timelines for text in timeline.refused if text not in timelines[0].refused]:
-        return f"In some timings, {shorten_command(refused[0])} fails or times out, so the later phases differ."
+        is_slow = all(timeline.reference.durations for timeline in timelines if refused[0] in timeline.refused)
+        cause = "an earlier start or stop is slow" if is_slow else "the timing differs"
+        return f"If {cause}, {shorten_command(refused[0])} fails or times out, and the later phases may never come."
     if len({timeline.owners for timeline in timelines}) > 1:
         return "The phases and fates depend on which node takes the role, and when."
     for column in columns.items:
         if STOPPED in column.phase.states and len({each.fate for each in column.findings}) > 1:
-            return "While the process is not running, an edit is lost if the health check notices that first."
+            return "A health check can find the stopped service at any moment. Only an earlier edit is kept."
     return "The phases and fates depend on the order of events, so other times are possible."

@@ -45,21 +45,20 @@ def suggest_safe_time(search: PhaseSearch, example: RunResult, row: Row) -> str:
 
     role = verdict.reading.resources[row.resource].group
     trial = _Trial(search, verdict, lost.step, run_on_owner(edit, role))
-    places: list[str] = []
-    before: set[str] = set()
+    places = []
     for stop in _list_stops(role, trial.references[0][1]):
         for lead, words in ((INSET, "before"), (SECOND, "at least 1 s before")):
-            if before := trial.find_nodes(partial(_list_times_before, role, lead)):
-                places.append(f"{_name_node(before)}{words} {shorten_command(stop.text, MAX_COMMAND)}")
+            if nodes := trial.find_nodes(partial(_list_times_before, role, lead)):
+                places.append(f"on {_name_owner(nodes)} {words} {shorten_command(stop.text, MAX_COMMAND)}")
                 break
     if nodes := trial.find_nodes(partial(_list_times_after, role)):
-        places.append(f"{'' if nodes == before else _name_node(nodes)}once it is online again")
+        places.append(f"on {_name_owner(nodes)} once the role has come online there")
     advice = f"make the change on the owner while {role} is online: {', or '.join(places)}"
-    return f"Fix: {advice}. That kept it in {trial.kept} sampled timings." if places else ""
+    return f"Fix: {advice} (sampled in {trial.kept} timings)." if places else ""
 
 
-def _name_node(nodes: set[str]) -> str:
-    return f"on {min(nodes)} " if len(nodes) == 1 else ""
+def _name_owner(nodes: set[str]) -> str:
+    return min(nodes) if len(nodes) == 1 else "whichever node owns it"
 
 
 def _build_edit(search: PhaseSearch, verdict: Verdict, number: int) -> Step | None:
@@ -142,4 +141,4 @@ def _list_times_before(role: str, lead: int, run: Verdict) -> list[int]:
 
 
 def _list_times_after(role: str, run: Verdict) -> list[int]:
-    return [outage.end + INSET for outage in run.outages.get(role, ()) if outage.end is not None]
+    return [outage.end + INSET for outage in run.outages.get(role, ())[:1] if outage.end is not None]

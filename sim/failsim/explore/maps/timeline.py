@@ -67,14 +67,15 @@ class View(NamedTuple):
 class Phase(NamedTuple):
     """`name`: the event or command that begins it. `key`: identifies it in runs with other timings.
 
-    `relation`: if no event begins it, its name without the distance, such as `before A crashes`.
+    `general`: its name if that differs between runs. `is_event`: an event begins it, and not a distance from one.
     """
 
     start: int
     name: str
     states: tuple[str, ...]
     key: object
-    relation: str = ""
+    general: str = ""
+    is_event: bool = True
 
 
 def list_phases(run: HistoryIndex, view: View) -> Iterator[Phase]:
@@ -93,8 +94,14 @@ def list_phases(run: HistoryIndex, view: View) -> Iterator[Phase]:
         before, states = states, _read_states(run, view, happened[-1].id - 1, stopped)
         own_first = sorted(happened, key=lambda event: getattr(event, "node", None) not in view.nodes)
         marker = next(filter(None, (_name_marker(run, view, event) for event in own_first)), "")
-        if states != before:
-            yield Phase(at, _name_change_of_state(run, view, happened, marker), states, states)
+        move = _find_move(run, view, happened)
+        is_forced = marker and any(isinstance(event, events.Fault | events.Power) for event in happened)
+        if states != before and move and not is_forced:
+            yield Phase(
+                at, f"{move.group} moves to {move.owner}", states, states, f"{move.group} moves to another node"
+            )
+        elif states != before:
+            yield Phase(at, marker if is_forced else _name_change_of_state(view, happened, marker), states, states)
         elif marker:
             yield Phase(at, marker, states, (states, marker))
 
@@ -141,16 +148,15 @@ def _name_checkpoint(view: View, resource: str) -> str:
     return "the checkpoint" if len(view.resources) == 1 else f"the checkpoint of {resource}"
 
 
-def _name_change_of_state(run: HistoryIndex, view: View, happened: Sequence[events.AnyEvent], marker: str) -> str:
-    """Prefer the cause of a change to its effect: a fault, then a move, then a command."""
+def _find_move(run: HistoryIndex, view: View, happened: Sequence[events.AnyEvent]) -> events.GroupOwner | None:
     roles = {run.resources[name].group for name in view.resources if name in run.resources}
+    moves = (event for event in happened if isinstance(event, events.GroupOwner))
+    return next((move for move in moves if move.group in roles and move.owner), None)
+
+
+def _name_change_of_state(view: View, happened: Sequence[events.AnyEvent], marker: str) -> str:
+    """Prefer a command to its effect."""
     changes = [each for each in happened if isinstance(each, events.ResourceState) and each.resource in view.resources]
-    if marker and any(isinstance(event, events.Fault | events.Power) for event in happened):
-        return marker
-    for event in happened:
-        if isinstance(event, events.GroupOwner) and event.group in roles:
-            is_named = event.owner in view.nodes and not view.follows_owner
-            return f"{event.group} moves to {event.owner if is_named else 'another node'}"
     for event in happened:
         is_own = isinstance(event, events.Command) and event.step not in view.steps and not event.names_registry_tool
         if isinstance(event, events.Command) and is_own and (not changes or changes[-1].state in _STATES):

@@ -192,7 +192,8 @@ def _show_label(label: str, document: Document, expect: Expect, examples: _Examp
         if is_expected_loss(expect, label, fate, writes["causes"]):
             scope += ", as expected"
 
-        shown = failing or [min(own, key=is_detail)]
+        nodes = dict.fromkeys(write.node for write in own)
+        shown = failing or [min((write for write in own if write.node == node), key=is_detail) for node in nodes]
         for write in shown:
             show_heading(write, out, scope)
             if example["departures"]:
