@@ -53,20 +53,24 @@ WINDOWS = {
     ),
     "a move": (
         build(edit(), do("Move-ClusterGroup Shop", at="20s")),
-        "Port = 81 is stranded if it is set from when Shop moves to another node (21 s to 40 s) "
+        "Port = 81 is stranded if it is set from when Shop moves to B (21 s to 40 s) "
         "until the end of its range (100 s).",
         FIX.format("on A before Move-ClusterGroup Shop, or on B once the role has come online there", 6),
     ),
     "a start that a slow stop can overlap, so that the role may not come back": (
         build(edit(), STOP, do("Start-ClusterGroup Shop", at="25s")),
         "Port = 81 is lost or stranded if it is set from when Till goes offline (21 s to 40 s) "
-        "until the checkpoint is restored (25.1 s or later).",
+        "until the checkpoint is restored (25.1 s, later or never).",
         FIX.format(AROUND_STOP, 5),
     ),
     "an edit that follows the role": (
         build(edit(high="55s", on={"owner_of": "Shop"}), STOP, do("Move-ClusterGroup Shop", at="30s"), START, BACK),
         LOST.format("21 s to 40 s"),
-        FIX.format(AROUND_STOP, 8),
+        FIX.format(
+            "on A before Stop-ClusterGroup Shop, or on whichever node owns it once the role has come online there "
+            "and before it stops again",
+            6,
+        ),
     ),
     "a failed process": (
         build(edit(), fault("fail", resource="Till", at="20s")),
@@ -165,7 +169,7 @@ def test_of_roles_that_stop_independently_only_the_worst_is_drawn():
     cluster = SHOP.checkpoint("Web", "Site", r"SOFTWARE\Web", Mode=1)
     picture = failsim.check(build(both, do("Suspend-ClusterNode A -Drain", at="20s"), cluster=cluster)).picture
     assert [row.name for row in picture.rows] == ["Till on A", "Port = 81"]
-    assert picture.window.endswith("Mode = 2 can be stranded too.")
+    assert "Mode = 2 is stranded if it is set from when Web moves to B" in picture.window
 
 
 def test_a_shared_key_has_the_phases_of_the_other_role():
@@ -333,8 +337,8 @@ def test_a_figure_needs_a_time_range(tmp_path):
 def test_the_reviews_page_draws_a_restart(tmp_path):
     (file := tmp_path / "cluster.yaml").write_text(SHOP.to_yaml(), encoding="utf-8")
     assert call("survive", str(file), "--jobs", "1", "--page", str(page := tmp_path / "review.html")).exit_code == 0
-    window = "from when Till goes offline (21 s or later) until the checkpoint is restored (30.1 s or later)"
-    assert f"An edit is lost or stranded if it is made {window}" in page.read_text("utf-8")
+    window = "from when Till goes offline (21 s to 40 s) until the checkpoint is restored (50.1 s)"
+    assert f"An edit is lost if it is made {window}" in page.read_text("utf-8")
 
 
 def test_the_latest_times_include_the_latest_health_check():

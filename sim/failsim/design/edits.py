@@ -21,6 +21,7 @@ from failsim.explore.maps.picture import draw_phases
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import run_scenario
+from failsim.explore.unmeasured import with_slow_durations
 from failsim.history.events import ResourceState
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
@@ -133,7 +134,8 @@ def build_restart(design: Design, edits: KeyEdits) -> Scenario:
 
     def find_end() -> str:
         """Return a round time 5 s to 15 s after the steps so far have finished, with the slowest timers."""
-        history = run_scenario(replace(_with_steps(part, role, steps), has_longest_times=True)).history
+        slow = replace(part, cluster=with_slow_durations(part.cluster), has_longest_times=True)
+        history = run_scenario(_with_steps(slow, role, steps)).history
         last = max(event.at for event in history if isinstance(event, ResourceState))
         return f"{round(last // SECOND + 10, -1)}s"
 

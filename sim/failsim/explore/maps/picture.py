@@ -13,7 +13,7 @@ from failsim.driver.run import RunError
 from failsim.explore.checker.region import find_roundest
 from failsim.explore.maps.columns import Columns, Period
 from failsim.explore.maps.phases import Findings, NoPhasesError, PhaseSearch, Row, list_axes
-from failsim.explore.maps.picture_wording import describe_loss, describe_other_rows, describe_subject, list_notes
+from failsim.explore.maps.picture_wording import describe_loss, describe_subject, list_notes
 from failsim.explore.maps.safe_time import suggest_safe_time
 from failsim.explore.runs.deadline import OutOfTimeError
 from failsim.explore.runs.job import Job
@@ -21,10 +21,13 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.explore.slow_edits import SlowRun, expects_edits
 from failsim.history.fates import LOSSES, Fate
 from failsim.judge.loss_picture import DOWN, PASSIVE, LossPicture, PictureRow
-from failsim.judge.wording import name_change
+from failsim.judge.wording import name_change, summarize_names
 
 MAX_COLUMNS = 40
 """A picture with more phases is not drawn."""
+
+MAX_RESOURCES = 2
+"""At most this many resources get their own search."""
 
 MAX_NAME = 16
 """A longer name of a resource is only in the caption and the sentence."""
@@ -59,24 +62,33 @@ def _draw(search: PhaseSearch, change: str) -> Drawn | None:
     if all(write.fate is Fate.UNPROTECTED for write in search.examples.values()) and not search.view.resources:
         return None  # the time makes no difference
     rows = _list_rows(columns, change)
-    periods = [period for row in rows for period in columns.list_periods(row)]
-    worst = max(periods, key=columns.rank, default=None)
-
-    # Resources that stop and start independently have no common order of phases, so draw only the worst.
-    if worst and worst.row.resource and columns.has_optional_phases and len({row.resource for row in rows} - {""}) > 1:
-        own = _draw(PhaseSearch(search.job, search.axes, only=worst.row.resource), change)
-        others = describe_other_rows([each for each in periods if each.row.resource != worst.row.resource], rows)
-        return own and own._replace(picture=replace(own.picture, window=own.picture.window + others), search=search)
+    ranked = sorted((period for row in rows for period in columns.list_periods(row)), key=columns.rank, reverse=True)
+    resources = list(dict.fromkeys(period.row.resource for period in ranked))
+    if resources and all(resources) and columns.has_optional_phases and len({row.resource for row in rows} - {""}) > 1:
+        return _draw_apart(search, resources, change)
     if not 0 < len(columns.items) <= MAX_COLUMNS:
         return None
 
     picture = _draw_table(columns, rows)
-    if worst is None:
+    if not ranked:
         return Drawn(picture, search)
+    worst = ranked[0]
     example = _find_example(columns, worst)
     fix = suggest_safe_time(search, example, worst.row) if example and search.has_write_times else ""
-    window = describe_loss(columns, worst, periods, rows)
+    window = describe_loss(columns, worst, ranked, rows)
     return Drawn(picture.with_words(rows[worst.row].label, window, fix), search, example)
+
+
+def _draw_apart(search: PhaseSearch, resources: list[str], change: str) -> Drawn | None:
+    """Resources that stop independently have no common order of phases. Draw the first, and describe the others."""
+    searches = (PhaseSearch(search.job, search.axes, only=resource) for resource in resources[:MAX_RESOURCES])
+    first, *others = (_draw(each, change) for each in searches)
+    if first is None:
+        return None
+    sentences = [each.picture.window for each in (first, *others) if each]
+    if len(resources) > MAX_RESOURCES:
+        sentences.append(f"The keys of {summarize_names(resources[MAX_RESOURCES:])} are at risk too.")
+    return first._replace(picture=replace(first.picture, window=" ".join(sentences)), search=search)
 
 
 def _draw_table(columns: Columns, rows: dict[Row, PictureRow]) -> LossPicture:

@@ -1,6 +1,6 @@
 """The sentences of the picture by phases: when the edit is lost, and what its table depends on."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from failsim.explore.maps.columns import NO_CHANGE, Columns, Period
 from failsim.explore.maps.phases import PhaseSearch, Row
@@ -8,7 +8,7 @@ from failsim.explore.maps.timeline import STOPPED, shorten_command
 from failsim.explore.runs.deviations import describe_axis
 from failsim.history.fates import Cause, Fate
 from failsim.judge.loss_picture import DOWN, PASSIVE, PictureRow
-from failsim.judge.wording import format_elapsed, join_with_and, summarize_names
+from failsim.judge.wording import format_elapsed, join_with_and
 from failsim.scenario.model import Script
 
 _LEGEND = {
@@ -33,23 +33,18 @@ def describe_loss(columns: Columns, worst: Period, periods: Sequence[Period], ro
 
     when = _describe_period(columns, worst)
     reason = _describe_sharing(columns.search, worst.row) or _describe_state(columns, worst)
-    text = f"{change} {'is' if is_certain else 'can be'} {_join_fates([worst])} if {made} {when}{reason}."
+    text = f"{change} {'is' if is_certain else 'can be'} {_join_fates(worst)} if {made} {when}{reason}."
 
-    others = [period for period in periods if period.row == worst.row and period != worst]
-    for period in sorted(others, key=columns.rank)[-1:]:
-        rest = ", and in other periods" if len(others) > 1 else ""
-        text += f" It can also be {_join_fates([period])} {_describe_period(columns, period)}{rest}."
-    return text + describe_other_rows([period for period in periods if period.row != worst.row], rows)
-
-
-def describe_other_rows(periods: Sequence[Period], rows: Mapping[Row, PictureRow]) -> str:
-    names = list(dict.fromkeys(rows[period.row].name for period in periods))
-    return f" {summarize_names(names)} can be {_join_fates(periods)} too." if names else ""
+    others = sorted((period for period in periods if period != worst), key=lambda period: period.row == worst.row)
+    for period in others[:1]:
+        subject = "It can also" if period.row == worst.row else f"{rows[period.row].name} can"
+        rest = " The table has more such periods." if len(others) > 1 else ""
+        text += f" {subject} be {_join_fates(period)} {_describe_period(columns, period)}.{rest}"
+    return text
 
 
-def _join_fates(periods: Iterable[Period]) -> str:
-    found = {fate for period in periods for fate in period.fates}
-    return " or ".join(fate for fate in Fate if fate in found)
+def _join_fates(period: Period) -> str:
+    return " or ".join(fate for fate in Fate if fate in period.fates)
 
 
 def _describe_period(columns: Columns, period: Period) -> str:
@@ -65,7 +60,7 @@ def _describe_boundary(columns: Columns, index: int) -> str:
         return f"the {'end' if index else 'start'} of its range ({time})"
     latest, phase = columns.latest[index], columns.items[index].phase
     if latest != columns.earliest[index]:
-        time += " or later" if latest is None else f" to {format_elapsed(latest)}"
+        time += ", later or never" if latest is None else f" to {format_elapsed(latest)}"
     return f"{'when ' if phase.is_event else ''}{phase.name} ({time})"
 
 
@@ -110,9 +105,9 @@ def list_notes(columns: Columns, rows: Collection[PictureRow]) -> Iterator[str]:
         yield _explain_differences(columns)
 
     if len(search.axes) > 1:
-        yield "Where their ranges overlap, the edits were made together."
+        yield "Each edit is shown within its own time range."
     if any(isinstance(search.job.scenario.steps[axis.step - 1].act, Script) for axis in search.axes):
-        yield "The times are when the script writes; allow it up to 1 min to get there."
+        yield "The times are when the script writes, not when it begins."
 
 
 def _explain_differences(columns: Columns) -> str:
@@ -126,5 +121,5 @@ def _explain_differences(columns: Columns) -> str:
         return "The phases and fates depend on which node takes the role, and when."
     for column in columns.items:
         if STOPPED in column.phase.states and len({each.fate for each in column.findings}) > 1:
-            return "A health check can find the stopped service at any moment. Only an earlier edit is kept."
+            return "The resource fails as soon as a health check finds it not running, which can be earlier than shown."
     return "The phases and fates depend on the order of events, so other times are possible."

@@ -52,7 +52,8 @@ def suggest_safe_time(search: PhaseSearch, example: RunResult, row: Row) -> str:
                 places.append(f"on {_name_owner(nodes)} {words} {shorten_command(stop.text, MAX_COMMAND)}")
                 break
     if nodes := trial.find_nodes(partial(_list_times_after, role)):
-        places.append(f"on {_name_owner(nodes)} once the role has come online there")
+        limit = " and before it stops again" if len(trial.references[0][1].outages.get(role, ())) > 1 else ""
+        places.append(f"on {_name_owner(nodes)} once the role has come online there{limit}")
     advice = f"make the change on the owner while {role} is online: {', or '.join(places)}"
     return f"Fix: {advice} (sampled in {trial.kept} timings)." if places else ""
 
