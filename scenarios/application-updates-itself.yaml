@@ -31,3 +31,4 @@ expect:
   registry: {NODE1: {HKLM\SOFTWARE\Fabrikam\Jobs: {Last: 3}}, NODE2: {HKLM\SOFTWARE\Fabrikam\Jobs: {Last: 3}}}
   events: []
   anomalies: []
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -35,3 +35,4 @@ expect:
   registry: {NODE1: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 9101, Queue: raw}}}
   events: [1135]
   anomalies: []
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -38,3 +38,4 @@ expect:
   registry: {NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 9101}}}
   events: [1069, 1254]
   anomalies: []
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

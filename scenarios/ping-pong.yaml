@@ -37,3 +37,4 @@ expect:
     NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 91000}}
   events: [1069, 1254]
   anomalies: [stale-read]
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

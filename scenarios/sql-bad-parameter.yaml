@@ -37,3 +37,4 @@ expect:
   writes: {mistake: superseded, first repair: {fate: lost, cause: offline-edit}, second repair: kept}
   resources: {SQL Server (PROD): {state: Online, node: SQL01}}
   anomalies: [stale-read]
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

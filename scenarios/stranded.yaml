@@ -31,3 +31,4 @@ expect:
   resources: {Spooler: {state: Online, node: NODE2}}
   registry: {NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}}, NODE1: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 8080}}}
   anomalies: [stale-read]
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -25,3 +25,4 @@ expect:
   resources: {Information Store: {state: Online, node: NODE1}}
   registry: {NODE1: {HKLM\SYSTEM\CurrentControlSet\Services\MSExchangeIS\Restore in Progress: null}}
   anomalies: [stale-read]
+accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -88,7 +88,10 @@ def _draw_apart(search: PhaseSearch, resources: list[str], change: str) -> Drawn
     sentences = [each.picture.window for each in (first, *others) if each]
     if len(resources) > MAX_RESOURCES:
         sentences.append(f"The keys of {summarize_names(resources[MAX_RESOURCES:])} are at risk too.")
-    return first._replace(picture=replace(first.picture, window=" ".join(sentences)), search=search)
+    fix = first.picture.fix
+    if fix and len(sentences) > 1:
+        fix += " Make each other change while its own role is online."
+    return first._replace(picture=replace(first.picture, window=" ".join(sentences), fix=fix), search=search)
 
 
 def _draw_table(columns: Columns, rows: dict[Row, PictureRow]) -> LossPicture:

@@ -104,7 +104,7 @@ def list_notes(columns: Columns, rows: Collection[PictureRow]) -> Iterator[str]:
     if None in columns.latest or columns.has_optional_phases or any(len(cell) > 1 for cell in cells):
         yield _explain_differences(columns)
 
-    if len(search.axes) > 1:
+    if len({row.label for row in rows}) > 1 and len(search.axes) > 1:
         yield "Each edit is shown within its own time range."
     if any(isinstance(search.job.scenario.steps[axis.step - 1].act, Script) for axis in search.axes):
         yield "The times are when the script writes, not when it begins."
