@@ -35,7 +35,7 @@ from failsim.explore.maps.areas import Bounds, ConvexArea, add_piece, have_overl
 from failsim.explore.maps.drawing import Drawing
 from failsim.explore.maps.drawing import MapError as MapError  # noqa: PLC0414 - a released name
 from failsim.explore.maps.map_search import draw_map
-from failsim.explore.maps.picture import draw_phases
+from failsim.explore.maps.picture import Drawn, draw_phases
 from failsim.explore.maps.region_picture import draw_regions
 from failsim.explore.runs import open_choices
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
@@ -193,10 +193,7 @@ def loss_map(
     if not 1 <= len(set(names)) == len(names) <= 2:
         raise MapError(f"a map needs one time range or two different ones, found {' and '.join(windows) or 'none'}")
     for name, window in zip(names, windows, strict=True):
-        if name in scenario.choices:
-            raise MapError(f"'{window}' has a fixed time; remove '{name}' from 'choices:' to map it")
-        if not open_choices.is_open_choice(scenario, name):
-            raise MapError(_explain_not_open(scenario, name, window, PathSearch(scenario, policy=policy, until=until)))
+        _require_open(scenario, name, window, policy, until)
 
     drawing = Drawing(names)
     work = CheckJob(scenario, policy, until)
@@ -226,22 +223,11 @@ def loss_map(
     sampled = work.changed(failure_rates=())
     examples = (make_choice_source(scenario, seed) for seed in (None, 0, 1, 2))
     lines = tuple(filter(uncertainty.is_certain, failing))
-    # Slow starts and stops can merely move a loss away from the examples, so only another map shows that it is gone.
-    slow = Drawing(names)
-    if lines and not interrupted:
-        slowed = work.changed(cluster=with_slow_durations(scenario.cluster))
-        with suppress(MapError):  # slow durations can tie two windows together
-            run_until_stopped(lambda: draw_map(slow, slowed, 2 * drawing.schedules, None), lambda: slow.left)
-    skipped = DURATION_KEYS if any(ending.outcome.failures for ending in slow.pieces) else ()
+    skipped = DURATION_KEYS if lines and not interrupted and _fails_if_slow(drawing, work) else ()
 
     drawn = draw_phases(work)
     suspects = drawn.search.slow_runs if drawn else ()
     slow_losses = () if lines else warn_of_slow_loss(work, [(work.pin({}), default)], suspects)
-    picture = None
-    if is_whole and len(names) == 1 and drawn and [axis.name for axis in drawn.search.axes] == names:
-        picture = drawn.picture
-    elif len(names) == 1 and is_whole:
-        picture = draw_regions(drawing, scenario)
     return LossMap(
         scenario=scenario,
         policy=policy,
@@ -249,7 +235,7 @@ def loss_map(
         windows=tuple(zip(names, drawing.list_bounds(), strict=False)),
         parts=_list_parts(drawing),
         summed=drawing.summed,
-        picture=picture,
+        picture=_choose_picture(drawing, drawn, scenario) if is_whole else None,
         schedules=drawing.schedules,
         left=(*unfinished, *map(describe_unresolved, unresolved)),
         failures=tuple(map(str, lines)),
@@ -272,6 +258,21 @@ def loss_map(
     )
 
 
+def _fails_if_slow(usual: Drawing, work: CheckJob) -> bool:
+    """Slow starts and stops can merely move a loss away from the examples, so only another map shows it to be gone."""
+    slow, slowed = Drawing(usual.names), work.changed(cluster=with_slow_durations(work.scenario.cluster))
+    with suppress(MapError):  # slow durations can tie two windows together
+        run_until_stopped(lambda: draw_map(slow, slowed, 2 * usual.schedules, None), lambda: slow.left)
+    return any(ending.outcome.failures for ending in slow.pieces)
+
+
+def _choose_picture(drawing: Drawing, drawn: Drawn | None, scenario: Scenario) -> LossPicture | None:
+    if len(drawing.names) > 1:
+        return None
+    has_phases = drawn and [axis.name for axis in drawn.search.axes] == list(drawing.names)
+    return drawn.picture if drawn and has_phases else draw_regions(drawing, scenario)
+
+
 def _list_parts(drawing: Drawing) -> tuple[FateRegion, ...]:
     """Merge the pieces that have the same fates, whatever their failures."""
     by_fates: dict[Fates, list[ConvexArea]] = {}
@@ -279,6 +280,13 @@ def _list_parts(drawing: Drawing) -> tuple[FateRegion, ...]:
         fates = tuple((label, "+".join(fates)) for label, fates, _ in ending.outcome.writes)
         add_piece(by_fates.setdefault(fates, []), piece)
     return tuple(FateRegion(fates, piece) for fates, pieces in by_fates.items() for piece in pieces)
+
+
+def _require_open(scenario: Scenario, name: str, window: str, policy: Policy | None, until: int | None) -> None:
+    if name in scenario.choices:
+        raise MapError(f"'{window}' has a fixed time; remove '{name}' from 'choices:' to map it")
+    if not open_choices.is_open_choice(scenario, name):
+        raise MapError(_explain_not_open(scenario, name, window, PathSearch(scenario, policy=policy, until=until)))
 
 
 def _explain_not_open(scenario: Scenario, name: str, window: str, search: PathSearch) -> str:

@@ -121,7 +121,9 @@ class Advice(Frozen, kw_only=True):
 
     def heading(self, fate: Fate | None) -> str:
         """Return the line above the commands, for a write with this fate (None: writes with several fates)."""
-        line = "Fix: to protect the change, follow it with this" if fate is Fate.UNPROTECTED else "Fix: run this instead"
+        line = (
+            "Fix: to protect the change, follow it with this" if fate is Fate.UNPROTECTED else "Fix: run this instead"
+        )
         if self.fix:
             how = "Run this" if fate is Fate.UNPROTECTED else "Or run this instead"
             line = f"Fix: {self.fix}. {how}"
