@@ -5,7 +5,7 @@ about: >
   stranded-then-lost for what happens next.
 cluster:
   release: 2022
-  timing: {heartbeats_missed: 10}
+  timing: {heartbeats_missed: 10, resource_offline: 1s}
   nodes: [NODE1, NODE2]
   roles:
     Print Group:
@@ -31,4 +31,3 @@ expect:
   resources: {Spooler: {state: Online, node: NODE2}}
   registry: {NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}}, NODE1: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 8080}}}
   anomalies: [stale-read]
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -96,9 +96,9 @@ def test_no_report_counts_the_failing_timings(tmp_path):
     reports = [each.read_text("utf-8") for each in (page, *(tmp_path / "report").glob("*.xml"))]
     assert len(reports) == 2
     for text in (terminal, failsim.check(file)._repr_html_(), *reports):
-        assert "between 10 s and 10.2 s" in " ".join(text.split())
+        assert "(10 s) until the checkpoint is saved (10.2 s)" in " ".join(text.split())
         assert not re.search(r"\d of \d+\s+timing", text)
-    assert "loss-fates" in reports[0]
+    assert 'class="loss-fate"' in reports[0]
 
 
 def test_a_role_with_two_resources_is_one_expectation():
