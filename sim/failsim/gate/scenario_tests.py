@@ -190,6 +190,8 @@ class ReportedRun(Run):
             faults = ", with the faults under 'may:'" if self._scenario.may else ""
             return f"Only one timing was tried. 'failsim report --check' tests every timing{faults}."
         shown = "This report shows a timing that fails" if self.run.failures else "This report shows one timing"
+        if self.check.is_probed and self.check.picture:
+            return f"{shown}; a sample of others was tried. {self.check.picture.window}"
         extent = f"the check is incomplete: {self.check.left[0]}" if self.check.left else "all were checked"
         if self.check.sampled:
             extent = "a sample of others was tried, because a proof needs a larger --budget"
