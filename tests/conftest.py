@@ -188,8 +188,8 @@ def keep_modules() -> Iterator[None]:
 
     def keep_failsim(snapshot: SysModulesSnapshot) -> None:
         packages = "failsim.", "concurrent.", "multiprocessing"  # a process pool pickles its own functions by name
-        drawing = "matplotlib", "mpl_toolkits", "numpy", "PIL"  # failsim.report.figures refers to them
-        kept = {name: module for name, module in sys.modules.items() if name.startswith(packages + drawing)}
+        libraries = "matplotlib", "mpl_toolkits", "numpy", "PIL", "sqlite3", "_sqlite3"  # failsim refers to them
+        kept = {name: module for name, module in sys.modules.items() if name.startswith(packages + libraries)}
         restore(snapshot)
         sys.modules.update(kept)
 
