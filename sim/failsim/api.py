@@ -356,8 +356,8 @@ def stream(
     """Run a scenario and yield its events as they happen, without keeping them.
 
     Memory grows only with the commands, their data and a seeded run's choices. To judge the writes, pass all the events
-    to `Verdict`. Options and errors are as for `run`. A scenario with `changes:`, `cases:`, limits on time or unknown
-    checkpoints that matter is first run and judged whole, because its verdict depends on other runs.
+    to `Verdict`. Options and errors are as for `run`. A scenario with `cases:`, limits on time, expectations about
+    edits or unknown checkpoints that matter is first run and judged whole, because its verdict depends on other runs.
     """
     scenario = _with_profile(scenario, profile)
     if may_be_uncertain(scenario) or needs_slow_end(scenario):

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Self
 
 from msgspec.structs import replace
 
-from failsim.driver.core.choices import PinnedSource
+from failsim.driver.core.choices import PinnedSource, last_choice
 from failsim.explore import check, sweep
 from failsim.explore.causes import diagnose
 from failsim.explore.chance import Chance
@@ -25,7 +25,7 @@ from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import needs_slow_end
 from failsim.history.context_json import Deferred
-from failsim.history.fates import Fate
+from failsim.history.fates import Fate, join_fates
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
@@ -300,7 +300,7 @@ def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
         found: defaultdict[str, set[Fate]] = defaultdict(set)
         for write in result.writes:
             found[write.source or write.name].add(write.fate)
-        return {name: ["+".join(fate for fate in Fate if fate in own)] for name, own in found.items()}
+        return {name: [join_fates(own)] for name, own in found.items()}
 
     # A search knows an edit without a label only by its step. An example run has the value.
     labels = {f"step {number}" for number, _ in enumerate(result.scenario.steps, 1)}
@@ -357,7 +357,7 @@ def _replay(token: str, scenario: Scenario) -> Run:
     replayed = replay_recipe(recipe, scenario)
     run = Run(replayed.history, monitor=replayed.monitor, file=scenario.file)
     # A fix that helps only this timing would fail the next search, so it must also pass with the slowest timers.
-    timings = PinnedSource(replayed.taken), PinnedSource(scenario.choices, lambda _name, _low, high: high)
+    timings = PinnedSource(replayed.taken), PinnedSource(scenario.choices, last_choice)
     run.diagnose = partial(diagnose, Job(scenario, recipe.policy, recipe.until), timings)
     return run
 

@@ -9,7 +9,7 @@ from functools import cached_property, partial
 from itertools import count
 
 from failsim.driver.core.budget import explain_spent, has_budget
-from failsim.driver.core.choices import ChoiceSource, PinnedSource, SeededSource
+from failsim.driver.core.choices import ChoiceSource, PinnedSource, SeededSource, last_choice
 from failsim.explore.checker.search import LONG_RUN, Progress
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.deadline import is_out_of_time
@@ -70,17 +70,13 @@ def _list_sources(default: RunResult, has_may: bool) -> Iterator[ChoiceSource]:
         is_duration = high - low > _LONGEST_LIST and not name.startswith("may/")
         return (draw_time if is_duration else draw)(name, low, high)
 
-    yield partial(choose, _pick_last, _pick_last)
+    yield partial(choose, last_choice, last_choice)
     for seed in range(0, 3 * SEEDS, 3):
-        yield partial(choose, SeededSource(seed), _pick_last)
+        yield partial(choose, SeededSource(seed), last_choice)
         yield partial(choose, SeededSource(seed + 1), partial(_pick_end, SeededSource(seed + 1)))
         yield SeededSource(seed + 2)
     if has_may:
         yield lambda name, low, high: low if "/at/" in name or not name.startswith("may/") else high
-
-
-def _pick_last(_name: str, _low: int, high: int) -> int:
-    return high
 
 
 def _pick_end(draw: ChoiceSource, name: str, low: int, high: int) -> int:

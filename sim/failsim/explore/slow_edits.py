@@ -45,7 +45,7 @@ class SlowRun(NamedTuple):
 
 
 def expects_edits(scenario: Scenario) -> bool:
-    """Whether an edit must survive. A recording has waited for the cluster, and a procedure has its own slow runs."""
+    """Whether an edit is tested. A recording has waited for the cluster, and a procedure has its own slow runs."""
     expect = scenario.expect
     is_expected = expect.changes is not None or expect.writes or expect.registry
     is_plain = scenario.case is None and not (scenario.recorded or scenario.applications)

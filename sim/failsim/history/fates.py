@@ -3,6 +3,7 @@
 They are here because scenarios (`expect:`), the judge and the reports all need them and do not import each other.
 """
 
+from collections.abc import Container
 from enum import StrEnum
 
 
@@ -52,3 +53,8 @@ class AnomalyKind(StrEnum):
     RESURRECTED = "resurrected"
     DIVERGED = "diverged"
     SPLIT_BRAIN = "split-brain"
+
+
+def join_fates(fates: Container[str]) -> str:
+    """Name the fates that one step's writes have in a run, such as `kept+lost`."""
+    return "+".join(fate for fate in Fate if fate in fates)

@@ -171,13 +171,13 @@ def is_detail(write: events.Write | WriteVerdict) -> bool:
     return (write.value is None) != (write.change == events.Change.DELETE)
 
 
-def state_write(verdict: Verdict, write: WriteVerdict, remark: str = "") -> str:
-    """Such as `Port = 8080 is lost, because it was set while OrderSvc was offline`. `remark` follows the fate."""
+def state_write(verdict: Verdict, write: WriteVerdict, suffix: str = "") -> str:
+    """Such as `Port = 8080 is lost, because it was set while OrderSvc was offline`. `suffix` follows the fate."""
     fate = _FATES.get(write.fate, f"is {write.fate}")
     if write.survives:
-        return f"{write.name} {fate}{remark}"
+        return f"{write.name} {fate}{suffix}"
     because = convert_long_times(explain_briefly(verdict.reading, write.id, verdict.judged(write.id)))
-    return f"{write.name} {fate}{remark}, because {because}"
+    return f"{write.name} {fate}{suffix}, because {because}"
 
 
 def merge_failures(failures: Iterable[str]) -> dict[int, str]:

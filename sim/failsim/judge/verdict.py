@@ -21,7 +21,7 @@ from failsim.history.account import SECOND_CLUSTER_REMAINS, Entry, Location, Sta
 from failsim.history.context_json import Deferred
 from failsim.history.events import AnyEvent
 from failsim.history.expect import Invariant
-from failsim.history.fates import LOSSES, Cause, Fate
+from failsim.history.fates import LOSSES, Cause, Fate, join_fates
 from failsim.history.jsonl import digest
 from failsim.history.notes import (
     ScenarioNote,
@@ -525,9 +525,7 @@ class Verdict:
     @property
     def loss_warnings(self) -> tuple[ScenarioNote, ...]:
         """A warning for each step whose changes do not survive, unless `expect:` covers it."""
-        fates = {
-            label: ["+".join(fate for fate in Fate if fate in dict(judged))] for label, judged in self.fates.items()
-        }
+        fates = {label: [join_fates(dict(judged))] for label, judged in self.fates.items()}
         return tuple(list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses))
 
     @cached_property
@@ -554,7 +552,7 @@ class Verdict:
         for write in self.writes:
             if write.label is None:
                 found.setdefault(self.name_source(write.id), set()).add(write.fate)
-        return {step: "+".join(fate for fate in Fate if fate in own) for step, own in found.items()}
+        return {step: join_fates(own) for step, own in found.items()}
 
     @property
     def unlabeled_losses(self) -> tuple[str, ...]:

@@ -1,4 +1,4 @@
-"""What follows PASS, WARNING or INCONCLUSIVE in the last line of a check, a sweep or a map, from its JSON document."""
+"""The text after PASS, WARNING or INCONCLUSIVE in the last line of a check, a sweep or a map."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any

@@ -98,7 +98,7 @@ class Outcome(Frozen):
 
     @property
     def event(self) -> str:
-        """What happens in a generated test. Empty for any other."""
+        """The event of a generated test. Empty for any other."""
         stem = PureWindowsPath(split_variant(self.file)[0]).stem
         return self.suite_cluster and _EVENTS.get(stem, "")
 

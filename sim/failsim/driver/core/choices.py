@@ -48,6 +48,11 @@ def default_choice(name: str, low: int, high: int) -> int:
     return low
 
 
+def last_choice(_name: str, _low: int, high: int) -> int:
+    """Choose the longest time, or the last option."""
+    return high
+
+
 class SeededSource:
     """A source that picks uniformly, by hashing the seed and the name."""
 

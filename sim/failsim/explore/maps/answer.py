@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from failsim.explore.check import Check, Shown, show_run, summarize_runs, validate_pins
 from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.maps.phases import list_axes
 from failsim.explore.maps.picture import Drawn, draw_phases
 from failsim.explore.runs.alternatives import judge_run, list_variants
 from failsim.explore.runs.outcome import list_fates, summarize_outcome
@@ -17,7 +18,9 @@ from failsim.judge.wording import join_with_and
 
 def draw_loss(work: CheckJob) -> Drawn | None:
     """Return the picture. If the checkpoints are not known, it is that of the first cluster that has a loss."""
-    validate_pins(work)
+    if not list_axes(work.scenario):
+        return None
+    validate_pins(work)  # the search would, but a failing probe replaces it
     drawn = draw_phases(work)
     if drawn is None or not work.scenario.assumed_checkpoints:
         return drawn
@@ -69,7 +72,7 @@ def with_picture(checked: Check, drawn: Drawn | None) -> Check:
         return checked
     checked = replace(checked, slow_runs=tuple(drawn.search.slow_runs))
     label = drawn.picture.label
-    is_accepted = checked.passed and not checked.unjudged  # as expected, or tolerated
+    is_accepted = checked.passed and not checked.unjudged  # the loss is expected
     has_loss = drawn.example is not None or (checked.passed is None and checked.uncertainty.alternatives)
     if not (has_loss and label) or (is_accepted and len(drawn.picture.phases) == 1):
         return checked

@@ -21,7 +21,15 @@ from typing import NamedTuple
 
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
-from failsim.driver.core.choices import EARLY_POLL, LATE_POLL, ChoiceSource, PinnedSource, SeededSource, default_choice
+from failsim.driver.core.choices import (
+    EARLY_POLL,
+    LATE_POLL,
+    ChoiceSource,
+    PinnedSource,
+    SeededSource,
+    default_choice,
+    last_choice,
+)
 from failsim.explore.checker.region import find_roundest
 from failsim.explore.maps.timeline import Phase, View, list_phases
 from failsim.explore.runs.deadline import require_time
@@ -427,10 +435,7 @@ def _list_references(job: Job) -> Iterator[Reference]:
         is_time = high - low > _MANY_OPTIONS and not name.startswith(ALTERNATIVES)
         return (draw_time if is_time else draw)(name, low, high)
 
-    def pick_last(_name: str, _low: int, high: int) -> int:
-        return high
-
-    ends = default_choice, pick_last
+    ends = default_choice, last_choice
     extremes = [partial(choose, time, option) for option in ends for time in ends]
     seeded = [partial(choose, SeededSource(seed), SeededSource(seed)) for seed in range(2 * SEEDS)]
     yield from (Reference(job, source, {}) for source in (*extremes, *seeded[:SEEDS]))

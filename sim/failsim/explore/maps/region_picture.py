@@ -6,6 +6,7 @@ Units: microseconds.
 from itertools import groupby, pairwise
 
 from failsim.explore.maps.areas import Bounds, merge_ranges, round_ties
+from failsim.explore.maps.columns import NO_CHANGE
 from failsim.explore.maps.drawing import Drawing
 from failsim.explore.maps.picture import MAX_COLUMNS
 from failsim.explore.runs.deviations import describe_axis
@@ -23,7 +24,7 @@ def draw_regions(drawing: Drawing, scenario: Scenario) -> LossPicture | None:
 
     def list_cells(column: Bounds) -> list[Cell]:
         outcomes = [outcome for outcome, (low, high) in pieces if low <= column[0] and column[1] <= high]
-        fates = ({fate for each in outcomes for fate in list_fates(label, each) or ["no change"]} for label in labels)
+        fates = ({fate for each in outcomes for fate in list_fates(label, each) or [NO_CHANGE]} for label in labels)
         return [tuple(sorted(each)) for each in fates]
 
     times = sorted({at for _, bounds in pieces for at in bounds})

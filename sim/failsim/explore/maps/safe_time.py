@@ -127,12 +127,11 @@ def _is_safe(writes: Sequence[WriteVerdict], run: Verdict, calm: Verdict) -> boo
 def _list_stops(role: str, run: Verdict) -> Iterator[events.Command]:
     """Yield the command that first interrupts the role. If a fault does, nobody can foresee that."""
     for outage in run.outages.get(role, ())[:1]:
-        by_id = {event.id: event for event in run.history}
         own = (each for each in run.history if isinstance(each, events.ResourceState | events.ProcessEnded))
         first = next((each for each in own if run.reading.resources[each.resource].group == role), None)
         event: events.AnyEvent | None = first
         while event and event.because and not isinstance(event, events.Command):
-            event = by_id[event.because[0]]
+            event = run.history[event.because[0] - 1]
         if isinstance(event, events.Command) and event.at <= outage.start:
             yield event
 

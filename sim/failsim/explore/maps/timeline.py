@@ -41,7 +41,7 @@ _FAULTS: dict[str, str] = {
 
 
 class View(NamedTuple):
-    """What a timeline follows: the resources that checkpoint the edited keys, on the edited nodes.
+    """The resources that checkpoint the edited keys, and the edited nodes. A timeline follows these.
 
     `steps`: the numbers of the steps whose time varies. Their own events begin no phase.
     `follows_writes`: the edits are made by other steps, so they and their saves begin phases too.

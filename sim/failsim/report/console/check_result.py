@@ -90,7 +90,7 @@ def show_check(
 
 
 class _Examples(NamedTuple):
-    """What is needed to print the runs of a check."""
+    """Replays and prints the example runs of a check."""
 
     replay: ReplayFunction
     tokens: ReplayPrinter
