@@ -352,3 +352,11 @@ def test_an_unprotected_key_beside_those_of_two_roles_gets_an_answer():
     cluster = SHOP.checkpoint("Web", "Site", r"SOFTWARE\Web", Mode=1)
     steps = {**edit(), "do": lines}, do("Suspend-ClusterNode A -Drain", at="20s")
     assert failsim.check(build(*steps, cluster=cluster)).passed is False
+
+
+@pytest.mark.slow
+def test_a_figure_without_phases_is_that_of_the_map(tmp_path):
+    unprotected = {**edit(), "do": r"reg add HKLM\SOFTWARE\Tools /v A /d 1 /f"}
+    (file := tmp_path / "tools.yaml").write_text(build(unprotected, STOP).to_yaml(), encoding="utf-8")
+    assert call("check", str(file), "--figure", str(figure := tmp_path / "tools.svg")).exit_code == 1
+    assert "unprotected" in figure.read_text("utf-8")

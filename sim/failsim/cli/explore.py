@@ -288,7 +288,7 @@ def check(
     if figure is not None and drawing is not None:
         _write_map_figure(figure, drawing)
     elif figure is not None and result is not None and not stopped:
-        _write_picture(figure, result)
+        _write_picture(figure, result, limits, at_most)
     if doubt and not stopped:
         print_stderr(f"{found.file}: INCONCLUSIVE: {doubt}")
         return exit_code(None)
@@ -399,14 +399,17 @@ def _choose_windows(
     return () if has_phases and not (named or needs_map) else names
 
 
-def _write_picture(name: str, checked: Check) -> None:
+def _write_picture(name: str, checked: Check, limits: Limits, at_most: int) -> None:
+    """Write the picture by phases, or the exact map if the scenario turns out to have no phases."""
     from failsim.report.figures import loss_picture, loss_picture_size  # noqa: PLC0415 - matplotlib is optional
 
     drawn = None if checked.picture else draw_phases(checked.job)  # a check keeps only the picture of a loss
     picture = drawn.picture if drawn else checked.picture
     if picture is None:
-        fail(f"{name}: not written, because no step changes the registry in a number of phases that can be drawn")
-    write_figure(name, partial(loss_picture, picture, title=checked.scenario.title), loss_picture_size(picture))
+        windows = _choose_windows(checked.scenario, (), name, needs_map=True)
+        _write_map_figure(name, _compute_map(checked.scenario, windows, checked.policy, checked.until, at_most, limits))
+    else:
+        write_figure(name, partial(loss_picture, picture, title=checked.scenario.title), loss_picture_size(picture))
 
 
 def _write_map_figure(name: str, drawing: LossMap) -> None:

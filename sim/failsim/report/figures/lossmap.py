@@ -75,7 +75,7 @@ def loss_picture(picture: LossPicture, ax: Axes | None = None, *, title: str = "
                 look = {"facecolor": _choose_color(cell), "edgecolor": "black", "linewidth": 0.7}
                 ax.add_patch(Rectangle((times[first], number - 0.42), times[end] - times[first], 0.84, **look))
                 middle = np.interp((first + end) / 2, places, times)
-                text = fill(format_cell(cell), 10 * (end - first))
+                text = fill(format_cell(cell), 10 * (end - first), break_long_words=False)
                 weight = "bold" if row.label else "normal"
                 ax.text(middle, number, text, ha="center", va="center", weight=weight, clip_on=True)
         ax.set_xscale(
