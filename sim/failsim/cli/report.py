@@ -18,6 +18,7 @@ from failsim.cli.exit_codes import exit_on, exit_on_interrupt, fail, print_stder
 from failsim.cli.options import POLICIES, PROFILES, Batch, exit_on_run_error, load
 from failsim.cli.output import FORMS, choose_formats, echo_json, refuse_inputs, report_written, write, write_reports
 from failsim.cli.output_paths import is_input_file, output_file, output_folder
+from failsim.cluster.profile import Profile
 from failsim.explore.runs.executors import DaskError
 from failsim.files.csv_text import to_csv
 from failsim.gate.scenario_tests import RunSettings
@@ -36,6 +37,8 @@ from failsim.report.suite_result import build_block
 from failsim.scenario.discovery import has_events
 from failsim.scenario.loader import load_variants
 from failsim.scenario.loading.sharing import without_text
+from failsim.scenario.matrix import split_variant
+from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_document import ScenarioError
 
 DEFAULT_FOLDER = "failsim-reports"
@@ -115,7 +118,8 @@ def report(
     reports = SpooledReports(context.with_resource(SpooledTemporaryFile(_MAX_IN_MEMORY)))  # noqa: SIM115
     with exit_on(DaskError, prefix="failsim: "), options.choose_workers(jobs, dask) as (executor, workers):
         chosen = RunSettings(is_alone=batch.is_single, **settings)
-        tests = run_suite(batch.scenarios, names, formats, chosen, limits, workers, executor)
+        unselected = _list_unselected(scenarios, batch, profile) if chosen.check else ()
+        tests = run_suite(batch.scenarios, names, formats, chosen, limits, workers, executor, unselected)
         finished, is_interrupted = _log_tests(
             tests, len(batch.scenarios), reports, verbose or len(batch.scenarios) == 1
         )
@@ -165,6 +169,17 @@ def _list_in_order(
         if not is_interrupted:  # otherwise, the summary says it once
             print_stderr(missing.line)
         yield missing
+
+
+def _list_unselected(names: Sequence[str], batch: Batch, profile: str | None) -> list[Scenario]:
+    """Return the other tests in the file of a `FILE::TEST`. A shared search must not depend on the selection."""
+    selected = {scenario.file for scenario in batch.scenarios}
+    named = (test.file for test in batch.scenarios if test.suite_role and test.file in names)
+    tests: list[Scenario] = []
+    for file in sorted({split_variant(name)[0] for name in named}):
+        with suppress(ScenarioError), without_text():  # the selected test is valid
+            tests += (test for test in load_variants(file) if test.file not in selected)
+    return [test.under(Profile(profile)) for test in tests] if profile else tests
 
 
 def _log_tests(

@@ -111,14 +111,14 @@ class ReportedRun(Run):
             return self.run.deciding
         orders = (entry for entry in self.check.assumptions if entry.code == LIST_ORDER)
         # Other settings in other timings often cost several times as much as the proof.
-        is_routine = self.is_part or (self.check.passed and needs_only_verdict(self._scenario))
+        is_routine = self.is_part or self._proven_by or (self.check.passed and needs_only_verdict(self._scenario))
         settings = (self.run if is_routine else self.check).deciding
         return *settings, *(make_assumption(LIST_ORDER, f"{entry.text} ({entry.why})") for entry in orders)
 
     @property
     def _proven_by(self) -> str:
-        """The alike test whose check this one shares, if any."""
-        file = self.check.scenario.file if self.is_part and self.check is not None else ""
+        """The alike test whose check this one shares, or the file of its joint test; else empty."""
+        file = "" if self.check is None else self.check.scenario.file
         return "" if file == self._scenario.file else file
 
     @property
@@ -162,7 +162,7 @@ class ReportedRun(Run):
 
     def _describe_part(self) -> str:
         if not self.is_part:
-            return ""
+            return " Other roles' tests have the same steps, and share this check." if self._proven_by else ""
         shared = f" The check was made for {self._proven_by}, which differs only in names." if self._proven_by else ""
         roles = summarize_names(list(self.begin.groups)) if self.begin.groups else "the nodes"
         return f"{shared} This report shows only {roles}, because no other role can affect this test."
@@ -230,7 +230,7 @@ def judge_scenario(
 ) -> ReportedRun:
     """Complete the result of a first run. If only another timing fails unexpectedly, that one is shown instead.
 
-    `proof`: a check that this test, or an alike one, has already passed.
+    `proof`: a check that this test, an alike one or its joint test has already passed.
     """
     checked, shown = None, run
     is_excused = not run.failures or find_excuse(scenario, run.failure_lines)

@@ -25,7 +25,7 @@ from failsim.gate.scenario_tests import (
     build_outcome,
     explain_result,
 )
-from failsim.gate.suite_parts import SharedPart, choose_examples, judge_test, share_parts
+from failsim.gate.suite_parts import Shared, SharedPart, choose_examples, judge_test, share_results
 from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import log_long_check
@@ -61,7 +61,7 @@ class _Test(NamedTuple):
 
     number: int
     scenario: Scenario
-    part: SharedPart | None
+    part: Shared | None
     name: str
     example: str
     is_linked: bool
@@ -76,17 +76,23 @@ def run_suite(
     limits: Limits,
     jobs: int | None,
     executor: Executor | None = None,
+    unselected: Sequence[Scenario] = (),
 ) -> Generator[tuple[int, Finished], None, None]:
-    """Yield the number and result of each test as it ends, until the time limit. `names`: those of their reports."""
-    parts = share_parts(scenarios)
+    """Yield the number and result of each test as it ends, until the time limit.
+
+    `names`: those of their reports. `unselected`: the other tests of their files.
+    """
+    shared = share_results([*scenarios, *unselected], has_search=settings.check)
+    name_of = {scenario.file: name for scenario, name in zip(scenarios, names, strict=True)}
+    parts = {file: part for file, part in shared.items() if file in name_of and isinstance(part, SharedPart)}
     is_large = len(scenarios) > MAX_SELF_CONTAINED
     examples = choose_examples(parts) if is_large else {}
-    name_of = {scenario.file: name for scenario, name in zip(scenarios, names, strict=True)}
     groups: dict[object, list[_Test]] = {}
     for number, (scenario, name) in enumerate(zip(scenarios, names, strict=True)):
-        part, example = parts.get(scenario.file), name_of[examples.get(scenario.file, scenario.file)]
+        part = shared.get(scenario.file)
+        example = name_of[examples.get(scenario.file, scenario.file)]
         test = _Test(number, scenario, part, name, example * (example != name), is_large, len(scenarios) > 1)
-        groups.setdefault(part.alike if part else number, []).append(test)
+        groups.setdefault(part.alike if isinstance(part, SharedPart) else part or number, []).append(test)
     started = time.time() - (time.monotonic() - limits.since)  # a worker may be on another computer
 
     def run(settings: RunSettings, numbers: Collection[int]) -> Generator[tuple[int, Finished], None, None]:

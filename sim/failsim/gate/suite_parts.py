@@ -9,7 +9,8 @@ Never:     a part gives any other result than a pass or an expected failure. The
 Checked:   `tests/laws/test_suite_parts.py`.
 """
 
-from collections.abc import Hashable, Iterable, Mapping
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
@@ -25,6 +26,7 @@ from failsim.explore.parts.alike import identify_test
 from failsim.explore.parts.own import agrees, find_own_part, is_exact
 from failsim.explore.slow_end import list_own_limits
 from failsim.gate.scenario_tests import ReportedRun, RunSettings, check_test, is_large, judge_scenario, with_shared_runs
+from failsim.gate.suite_joint import JointTest, join_tests
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.verdict import Verdict
 from failsim.limits.time_limit import Limits
@@ -93,6 +95,21 @@ def share_parts(scenarios: Iterable[Scenario]) -> dict[str, SharedPart]:
     return parts
 
 
+Shared = SharedPart | JointTest
+
+
+def share_results(scenarios: Collection[Scenario], *, has_search: bool) -> dict[str, Shared]:
+    """Return what each test shares with others, by its `file`. Of two ways, it takes the one that has more tests."""
+    parts = share_parts(scenarios)
+    sizes = Counter(part.alike for part in parts.values())
+    shared: dict[str, Shared] = dict(parts)
+    for joint in join_tests(scenarios if has_search else ()):
+        for file in joint.files:
+            if file not in parts or sizes[parts[file].alike] < len(joint.files):
+                shared[file] = joint
+    return shared
+
+
 def choose_examples(parts: Mapping[str, SharedPart]) -> dict[str, str]:
     """Return, by `file`, the first test of that file that is similar. They may differ in nodes, so share no result."""
 
@@ -108,17 +125,32 @@ def choose_examples(parts: Mapping[str, SharedPart]) -> dict[str, str]:
 
 
 def judge_test(
-    scenario: Scenario, part: SharedPart | None, settings: RunSettings, limits: Limits, progress: Progress | None = None
+    scenario: Scenario, part: Shared | None, settings: RunSettings, limits: Limits, progress: Progress | None = None
 ) -> ReportedRun:
     """Judge a test on its part if possible, and otherwise on the whole cluster."""
     has_other_run = any(each is not None for each in (settings.seed, settings.policy, settings.until))
-    if part and not (has_other_run or settings.is_alone):
+    if isinstance(part, SharedPart) and not (has_other_run or settings.is_alone):
         with suppress(RunError):  # it can be the error of an alike test
             result = _judge_part(part, settings, limits, progress)
             if result is not None:
                 return result.as_part()
     scenario = with_shared_runs(scenario) if settings.check else scenario
-    return judge_scenario(scenario, settings.run(scenario), settings, limits, progress)
+    run = settings.run(scenario)
+    proof = None
+    if isinstance(part, JointTest) and run.passed and not settings.unchecked:
+        with suppress(RunError):
+            proof = _prove(part, part.scenario, settings, limits, progress)
+    return judge_scenario(scenario, run, settings, limits, progress, proof=proof)
+
+
+def _prove(
+    shared: AlikeTests | JointTest, test: Scenario, settings: RunSettings, limits: Limits, progress: Progress | None
+) -> Check | None:
+    """Return the check that several tests share, if it passes without warnings."""
+    with use_budget(settings.budget):
+        if shared.proof is None:
+            shared.proof = check_test(with_shared_runs(test), settings, limits, progress)
+        return shared.proof if shared.proof.passed and not shared.proof.all_warnings else None
 
 
 def _judge_part(
@@ -142,11 +174,8 @@ def _judge_part(
 
     proof = None
     if settings.check and not (settings.unchecked or run.failures or run.all_warnings):
-        if alike.proof is None:
-            with use_budget(settings.budget):
-                alike.proof = check_test(with_shared_runs(alike.part.scenario), settings, limits, progress)
-        proof = alike.proof
-        if not proof.passed or proof.all_warnings:
+        proof = _prove(alike, alike.part.scenario, settings, limits, progress)
+        if proof is None:
             return None
 
     result = judge_scenario(with_shared_runs(scenario), run, settings, limits, progress, proof=proof)

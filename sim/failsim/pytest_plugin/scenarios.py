@@ -21,7 +21,7 @@ from failsim.pytest_plugin.selection import SELECTION
 
 if TYPE_CHECKING:
     from failsim.gate.scenario_tests import ReportedRun
-    from failsim.gate.suite_parts import SharedPart
+    from failsim.gate.suite_parts import Shared
     from failsim.judge.verdict import Verdict
     from failsim.limits.time_limit import Limits
     from failsim.scenario.model import Scenario
@@ -67,11 +67,11 @@ class ScenarioFile(pytest.File):
             yield ScenarioItem.from_parent(self, name=readable(scenario.title), scenario=scenario)
 
     @cached_property
-    def parts(self) -> dict[str, SharedPart]:
-        """The parts on which the tests of a large suite are judged."""
-        from failsim.gate.suite_parts import share_parts  # noqa: PLC0415
+    def parts(self) -> dict[str, Shared]:
+        """What its tests share."""
+        from failsim.gate.suite_parts import share_results  # noqa: PLC0415
 
-        return share_parts(self._variants)
+        return share_results(self._variants, has_search=is_enabled(self.config, "check"))
 
 
 class ScenarioItem(FailsimItem):

@@ -1,0 +1,93 @@
+"""Lets the tests of one file share a search and a sample, if they have the same steps and the same part.
+
+Such tests have the same runs, and differ only in the role that they judge. Their *joint test* has the expectations of
+all of them, so it passes only if each of them does. Only its last step may wait for all roles instead of one. That
+delays the end of a run, by which the cluster has settled anyway.
+
+Invariant: a joint test has every such test of the file, whichever of them are selected, and has a budget of its own.
+Never:     it gives any other result than a pass without warnings. Otherwise, each test has its own search.
+Checked:   `tests/laws/test_joint_tests.py`.
+"""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from functools import reduce
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from failsim.explore.parts.influence import find_parts
+from failsim.history.expect import Expect
+from failsim.results import Check
+from failsim.scenario.matrix import split_variant
+from failsim.scenario.model import LimitKinds, Scenario
+
+_Record = TypeVar("_Record", Expect, LimitKinds)
+
+_BY_ROLE = "roles", "resources", "role_states", "whole_roles"
+"""The fields of `Expect` that are joined. The others must be equal."""
+
+
+@dataclass(eq=False)
+class JointTest:
+    """A joint test, the `file` of each of its tests, and its check, which applies only to one command's settings."""
+
+    scenario: Scenario
+    files: list[str]
+    proof: Check | None = None
+
+
+def join_tests(scenarios: Iterable[Scenario]) -> Iterator[JointTest]:
+    """Yield the joint tests. A test that is expected to fail is in none."""
+    candidates: dict[object, list[Scenario]] = {}
+    for test in sorted(scenarios, key=lambda test: test.file):
+        if test.suite_role and test.check_timings and not (test.known_failures or test.expected_failure):
+            common = _without_roles(test)
+            part = find_parts(test.cluster).get(test.suite_role)
+            candidates.setdefault((common.file, part, repr(common.steps)), []).append(test)
+
+    for tests in candidates.values():
+        common = _without_roles(tests[0])
+        joint = reduce(_join, tests, common)
+        # Two tests may expect different things of one role.
+        if len(tests) > 1 and all(_without_roles(test) == common and _join(joint, test) == joint for test in tests):
+            yield JointTest(joint, [test.file for test in tests])
+
+
+def _without_roles(test: Scenario) -> Scenario:
+    """Remove a test's name and what it expects of roles, except in a step that delays another one."""
+
+    def clear(expect: Expect) -> Expect:
+        return replace(expect, implied=(), **{field: {} for field in _BY_ROLE})
+
+    steps = list(test.steps)
+    for number, step in enumerate(test.steps):
+        if step.expect and not (step.within and test.steps[number + 1 :]):
+            steps[number] = replace(step, expect=clear(step.expect))
+    return replace(
+        test,
+        **dict.fromkeys(("title", "about", "sha256", "text", "variant", "suite_role"), ""),
+        file=split_variant(test.file)[0],
+        steps=tuple(steps),
+        expect=clear(test.expect),
+        limits=replace(test.limits, objectives={}, outage_objectives={}),
+        recorded_policies={},
+    )
+
+
+def _join(joint: Scenario, test: Scenario) -> Scenario:
+    """Add a test's expectations and objectives."""
+
+    def add(old: Expect, new: Expect) -> Expect:
+        return replace(_unite(old, new, _BY_ROLE), implied=tuple(sorted({*old.implied, *new.implied})))
+
+    steps = (
+        replace(old, expect=old.expect and new.expect and add(old.expect, new.expect))
+        for old, new in zip(joint.steps, test.steps, strict=True)
+    )
+    limits = _unite(joint.limits, test.limits, ("objectives", "outage_objectives"))
+    return replace(joint, steps=tuple(steps), expect=add(joint.expect, test.expect), limits=limits)
+
+
+def _unite(old: _Record, new: _Record, fields: Iterable[str]) -> _Record:
+    return replace(old, **{field: getattr(old, field) | getattr(new, field) for field in fields})
