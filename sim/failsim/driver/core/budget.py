@@ -1,7 +1,7 @@
 """Counts simulated work, so that a test can have a limit (`--budget`) that is the same on every computer.
 
 A unit is one step of an operation, such as a start of a resource or a health check.
-A search also pays for each copy of a run, because it compares their states.
+A search also pays for each copy of a run, because it compares their states, and pays more in a large cluster.
 Searches stop first, which leaves the rest for a sample of timings and for the reruns that explain the result.
 Those reruns stop when all is spent (see `failsim.explore.runs.deadline`). A run that has begun always ends.
 """
@@ -13,6 +13,9 @@ from dataclasses import dataclass
 
 COPY_COST = 8
 """A copy and its fingerprint take about as long as this many steps."""
+
+RESOURCES_PER_UNIT = 25
+"""A search's step takes about twice as long with 50 resources as with a few, and ten times as long with 250."""
 
 SEARCH_SHARE = 0.8
 
@@ -47,6 +50,17 @@ def has_budget() -> bool:
 def spend(units: int) -> None:
     if budget := _BUDGET.get():
         budget.spent += units
+
+
+@contextmanager
+def weigh_by_size(resources: int) -> Iterator[None]:
+    """Count the block's work as that of a search with this many resources."""
+    budget = _BUDGET.get() or Budget(0)
+    before = budget.spent
+    try:
+        yield
+    finally:
+        budget.spent += (budget.spent - before) * max(0, resources // RESOURCES_PER_UNIT - 1)
 
 
 def restore_reserve() -> None:

@@ -24,6 +24,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
+from failsim.driver.core.budget import weigh_by_size
 from failsim.driver.core.witness_holder import list_holders
 from failsim.driver.core.world import World
 from failsim.driver.execution.scripts import started_without_power
@@ -242,7 +243,8 @@ class PathSearch:
             if not self._is_worth(branch.mark.state, branch.mark.region):
                 continue
             try:
-                leaf = self._follow(branch)
+                with weigh_by_size(len(self.scenario.cluster.resources)):
+                    leaf = self._follow(branch)
             except PathPruned:
                 leaf = None
             except OutOfTimeError as reason:
