@@ -526,6 +526,7 @@ def check_cases(
     return Check(**asdict(checked))
 
 
+@sharing()
 def survive(
     *clusters: ScenarioOrPath | Design,
     classes: str | Sequence[str] = (),

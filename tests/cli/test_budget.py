@@ -10,6 +10,7 @@ import pytest
 import failsim
 from failsim.driver.core import budget
 from failsim.explore import samples
+from failsim.explore.check import check
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.deadline import use_deadline
 from failsim.gate import suite
@@ -203,3 +204,25 @@ def test_the_sample_has_an_optional_fault_at_the_start():
     }
     (scenario,) = failsim.variants(early)
     assert any(run.verdict().failures for run in samples.Samples(CheckJob(scenario)).runs)
+
+
+@pytest.mark.parametrize(("resources", "spent"), [(1, 13), (49, 13), (50, 23), (256, 103)])
+def test_a_search_pays_by_its_size(resources, spent):
+    with budget.use_budget(1000) as used:
+        budget.spend(2)
+        with budget.weigh_by_size(resources):
+            budget.spend(10)
+        budget.spend(1)
+    assert used.spent == spent
+
+
+def test_the_budget_stops_a_large_search_after_fewer_branches(monkeypatch):
+    save(a=ENDLESS)
+
+    def count_branches():
+        with budget.use_budget(3000):
+            return check(failsim.load("suite/a.yaml")).hints.branches
+
+    usual = count_branches()
+    monkeypatch.setattr(budget, "RESOURCES_PER_UNIT", 0.25)
+    assert 0 < count_branches() < usual / 2

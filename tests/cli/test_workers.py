@@ -12,6 +12,7 @@ import pytest
 from failsim.design import searches
 from failsim.explore.runs import executors
 from tests.design.small_designs import MEASURED, WITNESS_IN_EAST, document
+from tests.support.joint_suite import write_suite
 from tests.support.suite_project import ENDLESS, FAILS, MARK, PASSES, call, project, save  # noqa: F401 - a fixture
 
 distributed = pytest.importorskip("distributed", reason="a Dask cluster needs the extra dask")
@@ -50,6 +51,16 @@ def test_a_suite(dask):
         results.append((result.exit_code, result.stderr.splitlines()[-1], files))
     assert results[0] == results[1] == results[2]
     assert "2 proved for every timing, and 3 sampled" in results[0][1]
+
+
+def test_a_shared_search(dask):
+    write_suite()
+    results = []
+    for number, workers in enumerate((dask, "--jobs 1", "--jobs 2")):
+        result = call(f"report scenarios --check --strict --budget 300 --out {number} {workers}")
+        results.append((result.exit_code, {path.name: path.read_bytes() for path in Path(str(number)).iterdir()}))
+    assert results[0] == results[1] == results[2]
+    assert "0 proved for every timing, and 3 sampled" in result.stderr
 
 
 def test_a_review(dask, monkeypatch):

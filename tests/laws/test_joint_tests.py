@@ -1,12 +1,10 @@
 """Tests that share a search have the verdicts of their own searches, whichever of them are selected."""
 
-import json
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
-import failsim
 from failsim.cli.report import report
 from failsim.driver.core.budget import use_budget
 from failsim.gate import suite_parts
@@ -14,48 +12,14 @@ from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.suite_joint import join_tests
 from failsim.gate.suite_parts import judge_test, share_results
 from failsim.limits.time_limit import Limits
+from tests.support.joint_suite import CRASH, ROLES, WAIT, write_suite
 
-ROLES = ("A", "B", "C")
 CHECK = RunSettings(strict=True, check=True)
-WAIT = "{expect: {roles: {<role>: {online: true, node: <other-nodes>}}}, within: 30min}"
-CRASH = "{fault: crash, node: <first-owner>}"
-TEST = """
-scenario: <role> fails over
-cluster: ../cluster.yaml
-table: roles.csv
-for_each: role
-limits: regression
-steps: [{{wait: 1s}}, {steps}]
-expect:
-  quorum: kept
-  roles: {{<role>: {{online: true, max_outage: <outage-limit>}}{others}}}
-"""
 
 
 @pytest.fixture(autouse=True)
 def _folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-
-
-def write_suite(steps=(CRASH, WAIT), *, rows=(), others="", is_replicated=True, **changes):
-    """Each role is down for 40 s by default, and for up to 51 s in another timing."""
-    usual = {"type": "Generic Service", "timing": {"resource_online": {"between": ["5s", "15s"]}}}
-    cluster = {
-        "release": 2022,
-        "nodes": ["N1", "N2"],
-        "sites": {"East": ["N1"], "West": ["N2"], "Office": ["witness"]},
-        "quorum": {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Quorum"},
-        "roles": {name: usual | {"disks": [f"Disk {name}"]} | changes.get(name, {}) for name in ROLES},
-    }
-    if is_replicated:
-        holds = [f"Disk {name}" for name in ROLES]
-        cluster["storage"] = {"SAN": {"sites": ["East", "West"], "replication": "synchronous", "holds": holds}}
-    Path("cluster.yaml").write_text(json.dumps({"cluster": cluster}), "utf-8")
-    Path("scenarios").mkdir(exist_ok=True)
-    Path("scenarios/crash.yaml").write_text(TEST.format(steps=", ".join(steps), others=others), "utf-8")
-    table = ("role,kind,item,value,comment", ",default,max_downtime,10min,", *rows)
-    Path("scenarios/roles.csv").write_text("\n".join(table) + "\n", "utf-8")
-    return list(failsim.find_scenarios("scenarios"))
 
 
 def judge(tests, shared, settings=CHECK):
@@ -121,3 +85,13 @@ def test_a_single_selected_test_has_the_same_report():
     among_all, alone = (Path(folder, "crash-b.md").read_text("utf-8") for folder in ("all", "one"))
     assert alone == among_all
     assert "share this check" in alone
+
+
+def test_pytest_shares_the_search_of_tests_that_it_does_not_run(pytester, monkeypatch):
+    searched, check_test = [], suite_parts.check_test
+    monkeypatch.setattr(suite_parts, "check_test", lambda test, *rest: searched.append(test) or check_test(test, *rest))
+    monkeypatch.chdir(pytester.path)
+    write_suite()
+    result = pytester.runpytest_inprocess("scenarios/crash.yaml::B fails over", "--failsim-check", "-p", "no:xdist")
+    result.assert_outcomes(passed=1)
+    assert [tuple(test.expect.roles) for test in searched] == [ROLES]

@@ -63,6 +63,7 @@ from failsim.report.survival.comparison import Comparison, conclude_comparisons,
 from failsim.report.survival.console import show_changes, show_findings, show_survival
 from failsim.report.survival.page import render_survival_page
 from failsim.report.survival.table import SurvivalTable
+from failsim.scenario.loading.sharing import sharing
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 
 BUDGET, LEAST_FOR_PAIRS = 110_000, 15_000
@@ -139,6 +140,7 @@ class _SingleChoice(click.Choice[str]):
 @options.jobs
 @options.dask
 @options.as_json
+@sharing()
 def survive(
     clusters: tuple[str, ...],
     full: bool,

@@ -211,6 +211,7 @@ class _Reviewer:
 
         brief = copy(self)
         brief.searches = Searches(1, working)
+        brief.searches.earlier = {}  # a shared answer would take no branches
         brief.patience = int(budget * 0.75 / max(1, len(self.design.roles)))  # the rest is for quorum
         tried = [Combination((failure,)) for failure in list_cables(self.design.plan)]
         cells: list[Cell] = []

@@ -2,9 +2,11 @@
 
 Invariant: the answers do not depend on the number of processes, because no choice of a search does. A budget is
            charged in the order in which the answers are read, wherever and whenever they were found.
+Shared:    within a `sharing` block, a review takes the answers of an equal search from an earlier review. Most changes
+           to a design leave most of its searches as they are. `tests/design/test_shared_searches.py` checks this.
 """
 
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator, Set
 from concurrent.futures import BrokenExecutor, Executor, Future
 from contextlib import ExitStack, suppress
 from itertools import count
@@ -25,6 +27,7 @@ from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import run_scenario
 from failsim.json_types import Frozen
 from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
+from failsim.scenario.loading.sharing import share
 from failsim.scenario.model import Scenario
 
 POLICY = {Phrase.NOT_RESTARTED, Phrase.NOT_RESTARTED_AGAIN, Phrase.STAYED_FAILED, Phrase.OBSTACLES}
@@ -57,10 +60,11 @@ class Answers(dict[str, Answer]):
     """By role, or under `QUORUM` for quorum. `courses`: those of a proxy, if its search is complete.
 
     `transfers`: the most checkpoint images that a run transfers; see `sharing.queue`. `branches`: the effort.
-    `spent`: the same in the units of a budget.
+    `spent`: the same in the units of a budget. `failed`: the resources that may fail.
     """
 
     courses: Courses | None = None
+    failed: Set[str] = frozenset()
     transfers = branches = spent = 0
 
 
@@ -83,6 +87,18 @@ class PartSearch(Frozen):
             answers = self._answer(on_branch)
         answers.spent = used.spent if used else 0
         return answers
+
+    def describe(self, failed: Set[str]) -> object:
+        """Return all that decides the answers if only these resources fail. No other's RestartAction is ever read."""
+        scenario = self.work.scenario
+        resources = dict(scenario.cluster.resources)
+        for name, resource in scenario.cluster.resources.items():
+            if not (name in failed or resource.failed):
+                properties = {key: value for key, value in resource.properties.items() if key != "RestartAction"}
+                resources[name] = replace(resource, properties=properties)
+        scenario = replace(scenario, title="", cluster=replace(scenario.cluster, resources=resources))
+        sharing = self.sharing.shared, self.sharing.is_queued, self.sharing.tracking
+        return replace(self, work=replace(self.work, scenario=scenario), sharing=sharing)
 
     def _answer(self, on_branch: Callable[[], None]) -> Answers:
         """Return the answers. Lost roles make only a few failovers, unless their reason could depend on that."""
@@ -131,6 +147,8 @@ class PartSearch(Frozen):
         answers = Answers(_read_answers(search, doubts, subjects))
         answers.courses, answers.transfers = None if doubts else sharing.courses, sharing.transfers
         answers.branches = next(branches)
+        is_covered = sharing.failed and not doubts  # the monitor does not see a scenario that has only one run
+        answers.failed = sharing.failed if is_covered else set(scenario.cluster.resources)
         if self.may_sample and answers.branches > self.at_most:
             answers.update(_sample(scenario, [name for name in subjects if not answers[name].is_complete]))
         for subject in self.lost.intersection(subjects):
@@ -142,6 +160,7 @@ class Searches(ExitStack):
     """The searches by their keys. Leaving the block ends the pool, or cancels the tasks of the caller's `executor`.
 
     `waiting`: how to build each search that has not begun. `working` is called often, and can raise to stop.
+    `earlier`: the finished searches of all reviews that share them, by their steps and roles.
     """
 
     def __init__(
@@ -151,6 +170,7 @@ class Searches(ExitStack):
         self.jobs, self.working, self._pool, self._budget = jobs, working, executor, budget or Budget(UNLIMITED)
         self.waiting: dict[Hashable, Callable[[], PartSearch]] = {}
         self.answers: dict[Hashable, Answers] = {}
+        self.earlier: dict[str, list[tuple[PartSearch, Answers]]] = share("searches", dict)
         self._futures: dict[Hashable, Future[Answers]] = {}
         self._branches = count(1)
         if executor:
@@ -166,11 +186,23 @@ class Searches(ExitStack):
         self.working()
         self.waiting.pop(key, None)
         self._submit_waiting()
-        answers = self._receive(key) or build().run(self._budget.left, self._count_branch)
+        search = build()
+        answers = self._recall(search) or self._receive(key) or search.run(self._budget.left, self._count_branch)
         self._budget.spent += answers.spent
         if self._budget.left <= 0:  # a worker may have finished it, with the budget that was left earlier
             raise StopSearch(SPENT)
         self.answers[key] = answers
+        self._list_similar(search).append((search, answers))
+
+    def _list_similar(self, search: PartSearch) -> list[tuple[PartSearch, Answers]]:
+        scenario = search.work.scenario
+        return self.earlier.setdefault(repr((scenario.steps, *scenario.cluster.groups)), [])
+
+    def _recall(self, search: PartSearch) -> Answers | None:
+        for earlier, answers in self._list_similar(search):
+            if earlier.describe(answers.failed) == search.describe(answers.failed):
+                return answers
+        return None
 
     def keep_finished(self) -> None:
         """Take the answers that other processes had found when the review stopped."""
@@ -191,7 +223,9 @@ class Searches(ExitStack):
         if self._pool and (self._budget.total == UNLIMITED or not self._futures):
             for key, build in self.waiting.items():
                 with suppress(Exception):  # `finish` then searches here, and raises an error in the right cell
-                    self._futures[key] = self._pool.submit(build().run, self._budget.left)
+                    search = build()
+                    if not self._recall(search):
+                        self._futures[key] = self._pool.submit(search.run, self._budget.left)
             self.waiting.clear()
 
     def _cancel(self) -> None:

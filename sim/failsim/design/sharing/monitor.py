@@ -3,6 +3,7 @@
 from msgspec import Struct
 
 from failsim.cluster.plan import ClusterPlan
+from failsim.cluster.state import State
 from failsim.design.sharing.courses import Course, Courses, PartState, Tracking
 from failsim.design.sharing.queue import TRANSFERS
 from failsim.explore.checker.downtime import AvailabilityMonitor
@@ -16,6 +17,7 @@ class Sharing(Struct):
 
     `shared`: the resources that stop serving when their site is removed. `is_queued`: other roles have checkpoints.
     `transfers`: the most checkpoint images that a run transfers. `courses`: only with `tracking`.
+    `failed`: the resources that fail in any run.
     """
 
     shared: tuple[str, ...]
@@ -23,6 +25,7 @@ class Sharing(Struct):
     tracking: Tracking | None
     transfers: int = 0
     courses: Courses = {}
+    failed: set[str] = set()
 
     def make_monitor(self, plan: ClusterPlan) -> type[AvailabilityMonitor]:
         sharing, tracking = self, self.tracking
@@ -41,6 +44,8 @@ class Sharing(Struct):
                 if sharing.is_queued and isinstance(event, TRANSFERS):
                     state.transfers += 1
                     sharing.transfers = max(sharing.transfers, state.transfers)
+                if isinstance(event, events.ResourceState) and event.state == State.FAILED:
+                    sharing.failed.add(event.resource)
                 if isinstance(event, events.View):
                     sites, online = set(map(plan.sites.get, event.members)), state.online
                     state.ended |= {
