@@ -38,6 +38,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count, name_result
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
+from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -257,7 +258,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         return shown(add_summary(self._named(), self.scenario, self.deciding, warnings=self.all_warnings))
 
     def _shown(self, write: str | None) -> str:
-        labels = list(dict.fromkeys(label for part in self.parts for label, _ in part.fates))
+        labels = distinct(label for part in self.parts for label, _ in part.fates)
         if not labels:
             raise ValueError("the map has no labeled write; add a label to a step with 'as:'")
         if write is None and len(labels) == 1:
@@ -314,8 +315,8 @@ def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
 
 
 def _first_few(items: Iterable[str], limit: int = 3) -> str:
-    distinct = list(dict.fromkeys(items))
-    return ", ".join(distinct[:limit]) + (f" and {len(distinct) - limit:,} more" if len(distinct) > limit else "")
+    names = distinct(items)
+    return ", ".join(names[:limit]) + (f" and {len(names) - limit:,} more" if len(names) > limit else "")
 
 
 def to_document(result: check.Check | sweep.Sweep | lossmap.LossMap) -> JsonObject:

@@ -2,7 +2,7 @@
 
 import json
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 import click
@@ -11,6 +11,7 @@ from failsim.cli import options
 from failsim.cli.exit_codes import fail
 from failsim.judge.wording import format_count
 from failsim.report.console.terminal import console, make_printable, print_paragraph
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import compose, quoted, suggest_closest
 
 _PACKAGE = Path(__file__).resolve().parent.parent
@@ -46,7 +47,7 @@ def examples(names: Sequence[str], folder: str | None) -> None:
     files = bundled | {name: (_PACKAGE / "data" / name).read_bytes() for name in _MODULE}
     listed = (name for name in files if name.endswith((".yaml", ".txt", ".ps1", ".psd1", ".json")))
     known = {Path(_top(name)).stem.lower(): name for name in listed}
-    chosen = list(dict.fromkeys(_file_of(name, known) for name in names)) or list(known.values())
+    chosen = distinct(_file_of(name, known) for name in names) or known.values()
     if folder is None:
         _list({name: files[name] for name in chosen})
     else:
@@ -116,7 +117,7 @@ def _list(files: dict[str, bytes]) -> None:
                 click.echo(make_printable(f"{name:{width}}  {title}", out))
 
 
-def _with_needed(chosen: list[str], files: dict[str, bytes]) -> list[str]:
+def _with_needed(chosen: Iterable[str], files: dict[str, bytes]) -> list[str]:
     """Return the chosen files, then the files in their folders and those that they refer to, even indirectly."""
     found = list(chosen)
     for name in found:  # the list grows

@@ -63,6 +63,7 @@ from failsim.report.survival.comparison import Comparison, conclude_comparisons,
 from failsim.report.survival.console import show_changes, show_findings, show_survival
 from failsim.report.survival.page import render_survival_page
 from failsim.report.survival.table import SurvivalTable
+from failsim.syntax.sequences import distinct, group_pairs
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 
 BUDGET, LEAST_FOR_PAIRS = 110_000, 15_000
@@ -390,8 +391,8 @@ class _Reviews:
 
     def run_with_baselines(self, designs: list[Design], baselines: list[Design]) -> list[tuple[Survival, Survival]]:
         """Review each design and its baseline. A baseline that several designs share is reviewed once."""
-        distinct = list({design.name: design for design in designs + baselines}.values())
-        by_name = {result.design.name: result for result in self.run_all(distinct, select_classes(()))}
+        reviewed = list({design.name: design for design in designs + baselines}.values())
+        by_name = {result.design.name: result for result in self.run_all(reviewed, select_classes(()))}
         return [(by_name[new.name], by_name[old.name]) for new, old in zip(designs, baselines, strict=True)]
 
 
@@ -461,10 +462,12 @@ def _load_designs(clusters: Sequence[str], classes: Sequence[str]) -> list[Desig
 
 def _conclude(results: Sequence[Survival], classes: Sequence[str], limit: int | None) -> _Verdict | None:
     """Return the result and the last line; None if nothing is required and every search is complete."""
-    unmet: dict[bool | None, list[str]] = {}  # the reasons, by whether they fail or are inconclusive
-    for result in results:
-        for passed, why in list_unmet(result, classes, limit):
-            unmet.setdefault(passed, []).append(f"{result.design.name}: {why}")
+    # The reasons, by whether they fail or are inconclusive.
+    unmet = group_pairs(
+        (passed, f"{result.design.name}: {why}")
+        for result in results
+        for passed, why in list_unmet(result, classes, limit)
+    )
     if unmet:
         worst = combine_results(*unmet)
         first, *others = unmet[worst]
@@ -472,7 +475,7 @@ def _conclude(results: Sequence[Survival], classes: Sequence[str], limit: int | 
 
     if classes:
         within = "" if limit is None else f" within {format_clock(limit)}"
-        accepted = summarize_names(list(dict.fromkeys(name for result in results for name in result.accepted)))
+        accepted = summarize_names(distinct(name for result in results for name in result.accepted))
         risks = accepted and f" Accepted as redundant: {accepted}."
         if any(result.design.excluded_roles for result in results):
             risks += " Only the roles chosen with --role were reviewed."

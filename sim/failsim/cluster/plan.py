@@ -31,6 +31,7 @@ from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS, Check, Move
 from failsim.history.layout import Layout
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import KeyPath, Value, physical
+from failsim.syntax.sequences import distinct
 
 __all__ = ["ClusterPlan", "GroupPlan", "Obligations", "Policy", "ResourcePlan", "ResourceType", "guid"]
 
@@ -548,7 +549,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         if planned.auxiliary or resource in self.alternatives:
             return planned.expression
         needed = (group for group in planned.requirements if len(group) == 1 and group[0] in self.alternatives)
-        return tuple(dict.fromkeys((*planned.expression, *needed)))
+        return distinct((*planned.expression, *needed))
 
     def timer_of(self, resource: str, timer: str) -> Span:
         """Return the resource's own start or stop time, or else the one stated for the cluster, or else its type's."""
@@ -776,7 +777,7 @@ def per_plan(compute: Callable[[ClusterPlan], T]) -> Callable[[ClusterPlan], T]:
 
 def dependency_fields(groups: Sequence[tuple[str, ...]]) -> dict[str, Any]:
     """Return a resource's `depends_on` and `expression` for an AND of OR groups."""
-    names = tuple(dict.fromkeys(name for group in groups for name in group))
+    names = distinct(name for group in groups for name in group)
     has_alternatives = any(len(group) > 1 for group in groups)
     return {"depends_on": names, "expression": tuple(groups) if has_alternatives else ()}
 

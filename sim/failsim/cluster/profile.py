@@ -12,6 +12,7 @@ from failsim.cluster.generation import Generation, Number, Profile
 from failsim.cluster.profiles.nt4 import NT4
 from failsim.cluster.profiles.wsfc import WSFC
 from failsim.json_types import Frozen
+from failsim.syntax.sequences import distinct
 
 __all__ = [
     "COUNTS",
@@ -32,10 +33,10 @@ Micros = NewType("Micros", int)
 
 GENERATIONS: dict[Profile, Generation] = {Profile.NT4: NT4, Profile.WSFC: WSFC}
 
-TIMERS: tuple[str, ...] = tuple(dict.fromkeys([*NT4.timers, *WSFC.timers]))
+TIMERS: tuple[str, ...] = distinct([*NT4.timers, *WSFC.timers])
 """Every timer that `timing:` can set. A generation ignores those that it does not use."""
 
-COUNTS: tuple[str, ...] = tuple(dict.fromkeys([*NT4.counts, *WSFC.counts]))
+COUNTS: tuple[str, ...] = distinct([*NT4.counts, *WSFC.counts])
 """The settings under `timing:` that are counts rather than times."""
 
 PERIODS = (

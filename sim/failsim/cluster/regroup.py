@@ -17,6 +17,7 @@ from functools import lru_cache
 
 from failsim.cluster.state import ClusterState, Stage, find_reachable
 from failsim.json_types import Frozen
+from failsim.syntax.sequences import distinct
 
 Hearing = frozenset[tuple[str, str]]
 """Pairs (listener, speaker): the first one hears the second."""
@@ -72,7 +73,7 @@ def _list_prunings(
         # Without a witness, the owner of the core group is not known either.
         owners = (owner,) if has_witness else nodes
         results += [sides(nodes, heard, each, favored) for each in owners for favored in nodes]
-    return tuple(dict.fromkeys(results))
+    return distinct(results)
 
 
 def sides(nodes: tuple[str, ...], heard: Hearing, owner: str | None, favored: str = "") -> tuple[Side, ...]:

@@ -28,6 +28,7 @@ from failsim.declarations.obstacles import (
     list_owner_obstacles,
 )
 from failsim.json_types import Frozen
+from failsim.syntax.sequences import distinct
 
 
 class NodeStatus(StrEnum):
@@ -738,7 +739,7 @@ class ClusterState(Frozen):
         if preferred and not (moved and found not in preferred):
             return (found,)
         others = self.candidates(group, besides=besides)
-        return tuple(dict.fromkeys((found, *others))) if self.may_own(found, group) else (found,)
+        return distinct((found, *others)) if self.may_own(found, group) else (found,)
 
     def keeper(self, group: str = "") -> str | None:
         """Return a paused member, the last resort for a group, which it keeps offline (CMRP 3.1.4.1.70)."""
@@ -749,7 +750,7 @@ class ClusterState(Frozen):
         self, group: str, besides: str | None, after: str | None, ignoring: Container[ObstacleKind] = ()
     ) -> Iterator[str]:
         """Yield the members that can take the group, in the order of its node list, starting after the node `after`."""
-        listed = tuple(dict.fromkeys((*self.plan.groups[group].preferred_owners, *self.plan.nodes_by_id)))
+        listed = distinct((*self.plan.groups[group].preferred_owners, *self.plan.nodes_by_id))
         start = 0 if after is None else listed.index(after) + 1
         for node in (*listed[start:], *listed[:start]):
             if node != besides and not self.find_obstacle(node, group, ignoring=ignoring):

@@ -14,6 +14,7 @@ from failsim.commands.arguments import CommandError, CommandErrorCode, hint, sho
 from failsim.commands.cmdlet_specs import Cmdlet
 from failsim.json_types import Frozen
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import distinct
 
 COMMON = {
     "erroraction": "ErrorAction", "ea": "ErrorAction", "warningaction": "WarningAction", "wa": "WarningAction",
@@ -132,7 +133,7 @@ def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
         return common[typed]
 
     for spellings in (own, common):
-        candidates = list(dict.fromkeys(name for spelling, name in spellings.items() if spelling.startswith(typed)))
+        candidates = distinct(name for spelling, name in spellings.items() if spelling.startswith(typed))
         if len(candidates) > 1:
             problem = f"parameter -{argument.name} of {cmdlet.name} is ambiguous; use -{' or -'.join(candidates)}"
             raise BindingError(CommandErrorCode.AMBIGUOUS_PARAMETER, problem, argument, *candidates)

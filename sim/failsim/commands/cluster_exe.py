@@ -57,6 +57,7 @@ from failsim.registry import Value
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression
 from failsim.syntax.reason import refused
+from failsim.syntax.sequences import distinct
 
 
 class SwitchArity(Enum):
@@ -533,7 +534,7 @@ def parse_dependencies(resource: str, word: Word, names: ClusterNames) -> Reques
         raise word.error(f"expected a dependency expression such as {EXAMPLE}, found {show(word.text)}")
 
     providers = ((names.resolve_resource(Word(name, word.offset)) for name in group) for group in requirements)
-    fields = dependency_fields([tuple(dict.fromkeys(group)) for group in providers])
+    fields = dependency_fields([distinct(group) for group in providers])
     return Reconfigure(reconfiguration.SetDependencies(resource, fields["depends_on"], fields["expression"]))
 
 

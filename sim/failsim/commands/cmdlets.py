@@ -51,6 +51,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.reason import refused
+from failsim.syntax.sequences import distinct
 
 _CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"
 UNMODELLED: dict[str, dict[str, str]] = {
@@ -634,7 +635,7 @@ def _build_owners_request(verb: str, given: _Arguments, names: ClusterNames) -> 
 
 def _resolve_owners(given: _Arguments, names: ClusterNames) -> tuple[str, ...]:
     """Return the nodes of -Owners in order, without duplicates."""
-    return tuple(dict.fromkeys(map(names.resolve_node, arguments.split_list(given.require("Owners")))))
+    return distinct(map(names.resolve_node, arguments.split_list(given.require("Owners"))))
 
 
 def _build_dependency_request(verb: str, given: _Arguments, names: ClusterNames) -> Request:

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from failsim.history.notes import ClientWait, ScenarioNote, make_assumption, make_note, summarize_names
 from failsim.syntax.note_wording import Label, NoteParts
+from failsim.syntax.sequences import group_by
 
 CLIENT_WAIT = "client-wait"
 
@@ -35,10 +36,8 @@ def note_client_wait(wait: ClientWait) -> ScenarioNote:
 
 def group_client_waits(notes: Iterable[ScenarioNote]) -> Iterator[ScenarioNote]:
     """Yield one note for all roles whose clients have the same wait, the longest first."""
-    equal: dict[tuple[int, str], list[ClientWait]] = {}
-    for note in notes:
-        if wait := note.client_wait:
-            equal.setdefault((-wait["seconds"], wait["cause"]), []).append(wait)
+    all_waits = filter(None, (note.client_wait for note in notes))
+    equal = group_by(all_waits, lambda wait: (-wait["seconds"], wait["cause"]))
     for _, waits in sorted(equal.items()):
         roles = summarize_names(sorted({wait["role"] for wait in waits}))
         yield make_note(CLIENT_WAIT, CLIENT_WAIT, NoteParts(Label.NONE, describe_wait(waits[0], roles)))

@@ -15,6 +15,7 @@ from failsim.history.notes import (
 from failsim.judge.fates.application_writes import find_overwrites, list_unprotected_state
 from failsim.judge.verdict import Verdict
 from failsim.registry import as_typed
+from failsim.syntax.sequences import distinct
 
 JOURNAL_MODE = "journal_mode"
 """The key of the finding about a SQLite database without a journal on disk."""
@@ -36,7 +37,7 @@ class Findings:
     def list_warnings(self, verdict: Verdict) -> tuple[ScenarioNote, ...]:
         """Return the findings so far, except those in the cluster's `accept_warnings`."""
         notes, accepted = (*self._derive(verdict), *self.notes.values()), list_accepted(verdict.scenario_notes)
-        return tuple(dict.fromkeys(note for note in notes if note.code not in accepted))
+        return distinct(note for note in notes if note.code not in accepted)
 
     def _derive(self, verdict: Verdict) -> Iterator[ScenarioNote]:
         commands = verdict.monitor.commands

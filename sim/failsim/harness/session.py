@@ -39,6 +39,7 @@ from failsim.scenario.times import MAX_TIME, format_time
 from failsim.scenario.validation import validate_document
 from failsim.simulated.clock import SimulatedClock
 from failsim.simulated.run import start_run
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, did_you_mean, quoted, to_yaml_node
 
 
@@ -105,7 +106,7 @@ class Session:
         self._problems[message, unless] = None
 
     def list_problems(self) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(message for message, unless in list(self._problems) if not (unless and unless())))
+        return distinct(message for message, unless in list(self._problems) if not (unless and unless()))
 
     def build_history(self, monitor: Monitor) -> tuple[events.AnyEvent, ...]:
         """Return the history as if the run ended now. Only `monitor`, a copy, gets the final events."""

@@ -14,6 +14,7 @@ from failsim.json_types import Frozen, JsonObject
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import get_subcommand, has_verb, split_commands
 from failsim.syntax.reason import Reason, as_variant, get_argument, get_kind
+from failsim.syntax.sequences import distinct
 
 
 class Location(Frozen, order=True):
@@ -302,7 +303,7 @@ class Entry(Frozen, order=True):
 
 def merge_sites(entries: Iterable[Entry]) -> tuple[Entry, ...]:
     """Return the entries as a report lists them: equal commands on one line appear once."""
-    return tuple(dict.fromkeys(replace(entry, site=0) for entry in entries))
+    return distinct(replace(entry, site=0) for entry in entries)
 
 
 RATES_NOT_COVERED = Entry(

@@ -21,6 +21,7 @@ from failsim.inventory.replicas import list_groups
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, as_typed
 from failsim.registry.placeholders import MASKED
+from failsim.syntax.sequences import distinct
 
 VERSION = 1
 
@@ -118,7 +119,7 @@ def apply_baseline(audit: Audit, cluster: Cluster, baseline: Baseline) -> Audit:
             new.append(finding)
 
     fixed = (str(old) for old in baseline.findings if old.place not in places and not _is_hidden(old, audit))
-    return replace(audit, findings=tuple(new), baselined=tuple(baselined), fixed=tuple(dict.fromkeys(fixed)))
+    return replace(audit, findings=tuple(new), baselined=tuple(baselined), fixed=distinct(fixed))
 
 
 _NOT_COMPARABLE = "A baseline cannot accept this finding, because later changes to masked data would not be detected."

@@ -9,6 +9,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from failsim.json_types import JsonObject
+from failsim.syntax.sequences import distinct
 
 RESOURCE_STATES = {
     0: "Inherited",
@@ -61,7 +62,7 @@ def as_list(given: object) -> list[Any]:
 
 def as_texts(given: object) -> tuple[str, ...]:
     """Convert to a list of distinct texts, none of them empty."""
-    return tuple(dict.fromkeys(filter(None, map(as_text, as_list(given)))))
+    return distinct(filter(None, map(as_text, as_list(given))))
 
 
 def dependencies(given: object) -> tuple[str, ...]:
@@ -69,7 +70,7 @@ def dependencies(given: object) -> tuple[str, ...]:
     names = []
     for text in as_texts(given):
         names += _BRACKETS.findall(text) or [text]
-    return tuple(dict.fromkeys(names))
+    return distinct(names)
 
 
 def as_number(given: object) -> int | None:

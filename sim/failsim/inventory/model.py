@@ -19,6 +19,7 @@ from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, phy
 from failsim.registry.files import with_end
 from failsim.registry.placeholders import MASKED
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import group_pairs
 
 MANIFEST = "cluster.json"
 
@@ -199,10 +200,11 @@ class Cluster(Frozen):
 
     def conflicts(self) -> list[str]:
         """Return one line for each file that contradicts another export of the same node."""
-        values_by_file: dict[tuple[str, str], list[str]] = {}
-        for node, local in self.registry.items():
-            for (key, name), file in local.disputed.items():
-                values_by_file.setdefault((node, file), []).append(format_value_path(key, name))
+        values_by_file = group_pairs(
+            ((node, file), format_value_path(key, name))
+            for node, local in self.registry.items()
+            for (key, name), file in local.disputed.items()
+        )
         return [
             f"{file} and another export of {node} disagree on {first}" + (f" and {len(more):,} more" if more else "")
             for (node, file), (first, *more) in values_by_file.items()

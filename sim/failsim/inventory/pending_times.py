@@ -13,6 +13,7 @@ from failsim.inventory.model import Cluster, Resource, StateChange
 from failsim.inventory.settings import select_numbers
 from failsim.json_types import JsonObject
 from failsim.registry import upcase
+from failsim.syntax.sequences import group_pairs
 
 TIMERS = {"Online": "resource_online", "Offline": "resource_offline"}
 """The scenario's timer for the way to each state."""
@@ -35,10 +36,11 @@ class PendingTimes:
         self.timing: dict[str, JsonObject] = {}
         self.too_long: dict[str, None] = {}
         self._has_log = bool(cluster.transitions)
-        measured: dict[tuple[str, str], list[int]] = {}
-        for _, log in groupby(cluster.transitions, key=lambda change: change.node):
-            for resource_name, state, milliseconds in _measure(log):
-                measured.setdefault((resource_name, state), []).append(milliseconds)
+        measured = group_pairs(
+            ((resource_name, state), milliseconds)
+            for _, log in groupby(cluster.transitions, key=lambda change: change.node)
+            for resource_name, state, milliseconds in _measure(log)
+        )
         for resource in cluster.resources:
             for state, timer in TIMERS.items():
                 self._add(resource, timer, measured.get((upcase(resource.name), state), []))

@@ -37,6 +37,7 @@ from failsim.registry.files import without_classes
 from failsim.registry.hive import SIGNATURE
 from failsim.registry.reg_text import RegDeleteKey, apply_reg, import_reg, in_view
 from failsim.syntax.dependency_expression import parse_dependency_expression
+from failsim.syntax.sequences import distinct
 
 DATABASES = ("cluster.reg", "cluster.hiv")
 
@@ -268,7 +269,7 @@ def _resolve_32_bit_keys(resource: Resource, host: CollectedRegistry) -> Resourc
 
 def _parse_keys(given: object) -> tuple[KeyPath, ...]:
     keys = (parse_key(text) for text in as_texts(given))
-    return tuple(dict.fromkeys(key for key in keys if key is not None))
+    return distinct(key for key in keys if key is not None)
 
 
 def _add_registry_file(local: CollectedRegistry, name: str, data: bytes, key: str) -> None:

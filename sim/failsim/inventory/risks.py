@@ -9,6 +9,7 @@ from failsim.inventory.model import Cluster, format_value_path
 from failsim.inventory.replicas import list_groups
 from failsim.inventory.settings import find_witness
 from failsim.registry import KeyPath
+from failsim.syntax.sequences import distinct
 
 MAX_TRANSITIONS = 20_000
 """The collector keeps only this many of a node's latest state changes."""
@@ -87,7 +88,7 @@ def find_untried_standbys(cluster: Cluster, roles: tuple[str, ...]) -> Iterator[
                 break
     if untried:
         names = tuple(role for same in untried.values() for role in same)
-        nodes = tuple(dict.fromkeys(node for standbys in untried for node in standbys))
+        nodes = distinct(node for standbys in untried for node in standbys)
         where = " or ".join(nodes) if len(untried) == 1 else "a standby node"
         text = (
             f"The logs since {since:%Y-%m-%d} never show {summarize_names(names)} fully online on {where}, "

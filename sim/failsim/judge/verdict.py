@@ -70,6 +70,7 @@ from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.judge.wording import MAX_LISTED, name_change
 from failsim.registry import KeyPath, KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
+from failsim.syntax.sequences import distinct
 
 Adviser = Callable[["Verdict", int], Advice]
 """A callback that suggests a fix for a write and tests it by repeating the run."""
@@ -491,7 +492,7 @@ class Verdict:
         """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
         cases = self.uncertainty.cases
         more = cases.more_failures if cases else ()
-        return tuple(dict.fromkeys((*map(str, self.failed), *more, *self.strict_failures)))
+        return distinct((*map(str, self.failed), *more, *self.strict_failures))
 
     @cached_property
     def failed(self) -> tuple[Failure, ...]:
@@ -642,7 +643,7 @@ class Verdict:
         warnings += [(commands[command].label, text) for command, text in find_removal_warnings(self.history).items()]
         warnings += [(commands[command].label, text) for command, text in self.unverified_copies.items()]
         warnings += [(note.key, note.message) for note in self.application_warnings]
-        return tuple(dict.fromkeys(warnings))
+        return distinct(warnings)
 
     def judged(self, write: int) -> Judgment:
         """The fate and cause of a write, without the explanation."""
@@ -725,7 +726,7 @@ class Verdict:
         if any(note.key == OUTSIDE_SUBNET.key for note in self.monitor.facts.scenario_notes):
             roles = set()  # that note already says why a move is rejected
         notes = list_replica_notes(self.history, {role: role in roles for role in self.begin.groups})
-        return tuple(dict.fromkeys((*self.monitor.facts.scenario_notes, *notes)))
+        return distinct((*self.monitor.facts.scenario_notes, *notes))
 
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:

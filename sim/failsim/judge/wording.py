@@ -8,6 +8,7 @@ from failsim.history.notes import MAX_LISTED as MAX_LISTED  # noqa: PLC0414 - re
 from failsim.history.notes import summarize_names as summarize_names  # noqa: PLC0414 - released under this name
 from failsim.registry import as_typed
 from failsim.registry.unknown_text import show_unknown
+from failsim.syntax.sequences import distinct
 
 MOVES = "somebody moves "
 """The start of the JSON key of a disturbance that moves a role."""
@@ -84,9 +85,9 @@ def format_seconds(time: float) -> str:
 
 def summarize_departures(departures: Sequence[str], limit: int = 2) -> str:
     """Name a timing by the first ways in which it differs from the default timing."""
-    distinct = list(dict.fromkeys(departures))
-    rest = f", with {format_count(len(distinct) - limit, 'more difference')}" if len(distinct) > limit else ""
-    return " and ".join(distinct[:limit]) + rest or "the default timing"
+    ways = distinct(departures)
+    rest = f", with {format_count(len(ways) - limit, 'more difference')}" if len(ways) > limit else ""
+    return " and ".join(ways[:limit]) + rest or "the default timing"
 
 
 def describe_example(departures: Sequence[str]) -> str:

@@ -35,6 +35,7 @@ from failsim.judge.wording import (
 from failsim.report.entry_text import describe_hint
 from failsim.syntax.quoting import TargetShell
 from failsim.syntax.reason import as_variant, get_kind
+from failsim.syntax.sequences import distinct, group_pairs
 
 
 def format_source(label: str, location: Location | None) -> str:
@@ -108,7 +109,7 @@ def note_assumptions(entries: Iterable[Entry]) -> dict[Entry, ScenarioNote]:
 
 def _describe_alike(entries: list[Entry]) -> str:
     first, places = entries[0], {entry.location for entry in entries}
-    texts = list(dict.fromkeys(entry.text for entry in entries))
+    texts = distinct(entry.text for entry in entries)
     if get_kind(first.why) in (ARGUMENTS.kind, CALL.kind):
         return f"{as_variant(first.why, 'lead')}: {', '.join(texts)}"
     if get_kind(first.why) == INITIAL_STATE.kind:  # its line starts the resource, which would only confuse
@@ -147,9 +148,7 @@ def describe_condition(condition: OwnerCondition, *, passed: bool = True) -> str
     if not condition.others:
         return f"Not checked with {untried} as the owner of {role}. Add --any-owner to check every node."
 
-    alike: dict[tuple[bool | None, str], list[str]] = {}
-    for other in condition.others:
-        alike.setdefault((other.passed, other.why), []).append(other.node)
+    alike = group_pairs(((other.passed, other.why), other.node) for other in condition.others)
     others = []
     for (result, why), nodes in alike.items():
         outcome = f"the result is inconclusive: {why}" if result is None else why

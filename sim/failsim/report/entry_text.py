@@ -12,6 +12,7 @@ from failsim.history.account import UNKNOWN_VALUE, Entry
 from failsim.judge.wording import MAX_LISTED, join_with_and
 from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import HarmlessOffer, get_argument, get_kind
+from failsim.syntax.sequences import distinct
 
 _ADD_COMMENT = "add the comment 'failsim: harmless' above the line"
 _FILE_OR_KEY_CMDLET = r"(?i)\b(?:Set|New|Remove|Rename|Clear|Copy|Move)-(?:Item|Acl)\b"
@@ -34,7 +35,7 @@ def describe_hint(entries: Sequence[Entry], *, can_suppress: bool = False) -> st
         return _suggest_rewrite(entries)
 
     named = (get_argument(entry.why, "program") for entry in entries)
-    programs = list(dict.fromkeys(filter(None, named)))
+    programs = distinct(filter(None, named))
     if first.remedy == reasons.DECLARE_KEY and programs:
         option = quote_argument(f"{programs[0]}=HKLM\\SOFTWARE\\...")
         subject = join_with_and(programs) if len(programs) <= MAX_LISTED else "these commands"

@@ -19,6 +19,7 @@ from failsim.registry import KeyPath, KeyTree, as_typed, overlap, physical
 from failsim.registry.lookup import NameDict
 from failsim.report.notebook_html import escape_text, render_table
 from failsim.report.page.registries import relevant_roots
+from failsim.syntax.sequences import distinct
 
 ABSENT, UNCOVERED = "absent", ""
 """The cell text for a missing value, and for a value that the checkpoint does not cover."""
@@ -159,7 +160,7 @@ def _build_entry(reading: HistoryIndex, column: _Column, key: KeyPath, name: str
         _, event = reading.writes[write]
         command = reading.commands[event.command]
         labels.append(command.label or f"step {command.step}")
-    return Entry(ABSENT if value is None else value.show(), tuple(dict.fromkeys(labels)))
+    return Entry(ABSENT if value is None else value.show(), distinct(labels))
 
 
 def _format_node_heading(reading: HistoryIndex, node: str) -> str:

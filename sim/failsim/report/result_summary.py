@@ -80,6 +80,7 @@ from failsim.scenario.model import Scenario
 from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.reason import get_kind
 from failsim.syntax.reason_wording import WORDINGS
+from failsim.syntax.sequences import distinct
 
 Document = Mapping[str, Any]
 
@@ -125,7 +126,8 @@ class Summary(Frozen):
 
     def with_notes(self, notes: Iterable[ScenarioNote], deciding: Collection[ScenarioNote] = ()) -> Self:
         """Sort the notes into warnings, shown and counted. A deciding one replaces the others on its setting."""
-        notes, decided = list(dict.fromkeys(notes)), {note.key for note in deciding}
+        notes = distinct(notes)
+        decided = {note.key for note in deciding}
         others = [note for note in notes if not (note.is_warning or note.client_wait or note.key in decided)]
         assumed = select_assumptions(*others, *deciding)
         hints = [note for note in (*others, *deciding) if not note.is_assumption]

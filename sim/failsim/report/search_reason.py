@@ -27,6 +27,7 @@ from failsim.report.last_line import (
     find_worst_write,
     join_clauses,
 )
+from failsim.syntax.sequences import distinct
 
 Document = Mapping[str, Any]
 
@@ -88,7 +89,7 @@ def _describe_scope(document: Document, expect: Expect | None) -> str:
 def explain_pass(document: Document, expect: Expect | None) -> str:
     """A pass can include losses: those that `expect:` asks for, and those that it does not mention."""
     scope = _describe_scope(document, expect)
-    tolerated = list(dict.fromkeys(each["label"] for each in document.get("loss_windows", ()) if each["tolerated"]))
+    tolerated = distinct(each["label"] for each in document.get("loss_windows", ()) if each["tolerated"])
     if tolerated:
         scope += f", except for the tolerated loss of {summarize_names(tolerated)}"
     if expect is None:

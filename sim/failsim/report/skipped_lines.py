@@ -7,14 +7,12 @@ from collections.abc import Iterable, Iterator
 
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count, format_line_ranges
+from failsim.syntax.sequences import group_pairs
 
 
 def _list_stops(entries: Iterable[JsonObject]) -> Iterator[tuple[JsonObject, str]]:
     """Yield the first entry and the count of each reason that skips several lines."""
-    skipped: dict[str, list[JsonObject]] = {}
-    for entry in entries:
-        if "skipped_by" in entry:
-            skipped.setdefault(entry["why"], []).append(entry)
+    skipped = group_pairs((entry["why"], entry) for entry in entries if "skipped_by" in entry)
 
     for group in skipped.values():
         lines = {entry["line"] for entry in group}

@@ -15,6 +15,7 @@ from failsim.report.expected_failure import SAMPLED, MarkedResult, combine_marke
 from failsim.report.last_line import join_clauses
 from failsim.report.result_block import ResultBlock, Section
 from failsim.scenario.matrix import split_variant
+from failsim.syntax.sequences import distinct
 
 _MAX_ROLES, _MIN_ROWS, _MAX_LINES = 8, 3, 3
 
@@ -231,7 +232,7 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
 
 def _advise(outcomes: Collection[Outcome], failed: Collection[Outcome]) -> Iterator[tuple[str, str]]:
     if assumed := [each.assumed for each in outcomes if each.assumed]:
-        names = summarize_names(list(dict.fromkeys(name for each in assumed for name in each)))
+        names = summarize_names(distinct(name for each in assumed for name in each))
         yield f"The result of {format_count(len(assumed), 'test')} depends on an assumed setting: {names}.", ""
     if not failed and any(each.has_untried_timings for each in outcomes):
         yield "Only one timing was tried. Add --check to test every timing.", ""

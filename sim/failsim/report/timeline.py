@@ -27,6 +27,7 @@ from failsim.report.outage_bars import OutageBar, list_outage_bars
 from failsim.report.picture.follower import Follower
 from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 from failsim.report.write_values import describe_values
+from failsim.syntax.sequences import distinct, group_pairs
 
 Checkpoint = tuple[str, KeyPath]
 """A resource and the key that it checkpoints."""
@@ -131,14 +132,12 @@ def timeline(verdict: Verdict) -> Timeline:
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
     quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
-    split_rows: dict[tuple[str, str], list[RowChange]] = {}
-    for row, change in _list_splits(verdict):
-        split_rows.setdefault(row, []).append(change)
+    split_rows = group_pairs(_list_splits(verdict))
     splits = {(NETWORK, ""): split_rows.pop(("", NETWORK), [])}
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
-        nodes=tuple(dict.fromkeys((*verdict.begin.nodes, *(write.node for write in verdict.writes)))),
+        nodes=distinct((*verdict.begin.nodes, *(write.node for write in verdict.writes))),
         writes=tuple(verdict.writes),
         states=_build_spans(list_resource_states(reading), history, end),
         node_states=_build_spans(node_rows, history, end),

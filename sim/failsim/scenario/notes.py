@@ -42,6 +42,7 @@ from failsim.scenario.placement_warnings import list_address_warnings, list_owne
 from failsim.scenario.unused_settings import list_unused_settings
 from failsim.sql_server.placement import find_hosts
 from failsim.syntax.note_wording import Label, NoteParts
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import InputWarning, YamlNode
 
 _VOTES = ("quorum.dynamic", "quorum.dynamic_witness", "quorum.without_vote", "quorum.lower_priority")
@@ -180,7 +181,7 @@ def read_cluster_origin(document: YamlNode, expanded: YamlNode, plan: ClusterPla
     cluster = document.value["cluster"]
     release = plan.release if "release" in cluster.value else ""
     return Origin(
-        settings=tuple(dict.fromkeys(_cluster_settings(cluster, plan))),  # included roles all have one line
+        settings=distinct(_cluster_settings(cluster, plan)),  # included roles all have one line
         release=release,
         is_default=plan.profile is Profile.NT4 and not release and "profile" not in cluster.value,
         assumed=tuple((" ".join(entry.value.split()), entry.line) for entry in entries(cluster.get("assumed"))),
@@ -213,7 +214,7 @@ def read_origin(
         settings=(*cluster.settings, *_fault_settings(unscheduled)),
         step_settings=tuple(_fault_settings(steps)),
         scripts=None if is_generated else script_offsets,
-        warnings=tuple(dict.fromkeys((*document.warnings, *warnings, *cluster.warnings))),
+        warnings=distinct((*document.warnings, *warnings, *cluster.warnings)),
         accepted=tuple((code.value, code.line) for code in as_item_list(accepted)) if accepted else (),
     )
 

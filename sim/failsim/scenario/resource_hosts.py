@@ -9,6 +9,7 @@ Assumed:  from 2008 R2, this affects no other type.
 
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.votes import Model
+from failsim.syntax.sequences import distinct
 
 SEPARATE_MONITOR = "SeparateMonitor"
 
@@ -25,4 +26,4 @@ def list_roles_beside_witness(plan: ClusterPlan) -> tuple[str, ...]:
     exposed = [each for each in shared.values() if each.online and each.spec.has_settings]
     if plan.since("2008 R2"):
         exposed = [each for each in exposed if each.type is ResourceType.SQL_SERVER_AVAILABILITY_GROUP]
-    return tuple(dict.fromkeys(each.group for each in exposed))
+    return distinct(each.group for each in exposed)

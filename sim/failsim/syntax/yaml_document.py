@@ -23,6 +23,7 @@ from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_missing, is_pattern
 from failsim.files.text import WESTERN_CODE_PAGE, TextError, read_text
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_errors import NO_BREAK, explain_no_break, explain_yaml_error
 from failsim.syntax.yaml_pasted import repair_printed_lines, straighten_quotes
 
@@ -466,7 +467,7 @@ def suggest_closest(word: str, known: Iterable[str]) -> str:
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
     """Return the end of an error message: the closest known word, if any, and all of them, as a guess can be wrong."""
-    names = list(dict.fromkeys(known))
+    names = distinct(known)
     if not names:
         return "; none are defined"
     guess, listed = suggest_closest(word, names), ", ".join(f"'{name}'" for name in names)

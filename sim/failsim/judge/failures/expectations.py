@@ -24,6 +24,7 @@ from failsim.judge.rule_ids import LOST_SETTING
 from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.monitor import Monitor
 from failsim.registry.unlisted import entry_identity
+from failsim.syntax.sequences import distinct
 
 Judge = Callable[[int], Judgment]
 
@@ -47,7 +48,7 @@ def failures(monitor: Monitor, judged: Judge, found: tuple[Anomaly, ...]) -> tup
         *_check_events(monitor),
         *_check_anomalies(monitor, found),
     )
-    return tuple(dict.fromkeys(failed))
+    return distinct(failed)
 
 
 def availability_failures(expect: Expect, found: Availability) -> Iterator[Failure]:

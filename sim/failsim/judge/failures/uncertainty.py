@@ -18,6 +18,7 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.result import Result
 from failsim.judge.wording import join_with_and
+from failsim.syntax.sequences import distinct, group_pairs
 
 LIST_CHECKPOINTS = "Get-ClusterCheckpoint | Format-List"
 
@@ -239,7 +240,7 @@ def compare(results: Sequence[tuple[tuple[Fact, ...], Summary]]) -> Uncertainty:
         ways = find_deciding_facts(own, others)
         conditions.append(", or if ".join(join_with_and([fact.text for fact in way]) for way in ways))
         deciding += chain.from_iterable(ways)
-    settle = tuple(dict.fromkeys(fact.settle for fact in deciding if fact.settle))
+    settle = distinct(fact.settle for fact in deciding if fact.settle)
     remedy = f"run '{LIST_CHECKPOINTS}' on a node, then {', and '.join(settle) or 'list them in the cluster file'}"
 
     # A label is disputed if its change is lost in some alternatives, but not in all.
@@ -287,10 +288,7 @@ def find_deciding_facts(group: Iterable[tuple[Fact, ...]], others: Sequence[set[
 
 def _outcome(summary: Summary, disputed: frozenset[str], shared: frozenset[str]) -> str:
     """One alternative's result, as far as it differs from the others."""
-    by_outcome: dict[str, list[str]] = {}
-    for label, finding in summary.findings.items():
-        if label in disputed:
-            by_outcome.setdefault(finding.outcome, []).append(label)
+    by_outcome = group_pairs((each.outcome, label) for label, each in summary.findings.items() if label in disputed)
 
     parts = []
     for outcome, labels in by_outcome.items():

@@ -35,6 +35,7 @@ from failsim.judge.tracking.write_record import LocalState, WriteRecord
 from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.wording import format_clock, format_required_value, format_target
 from failsim.registry import as_typed, physical
+from failsim.syntax.sequences import group_pairs
 
 _STATES = {
     "Offline": "offline",
@@ -190,10 +191,8 @@ def _list_crashes(reading: HistoryIndex, event: Write) -> list[str]:
     """Describe the crashes that the value caused: how many, when, and on which nodes."""
     if event.value is None:
         return []
-    deaths: dict[str, list[ProcessEnded]] = {}
-    for crash in reading.deaths.get((physical(event.key), event.value, event.data), ()):
-        if crash.id > event.id:
-            deaths.setdefault(crash.resource, []).append(crash)
+    caused = reading.deaths.get((physical(event.key), event.value, event.data), ())
+    deaths = group_pairs((crash.resource, crash) for crash in caused if crash.id > event.id)
     return [_describe_crashes(resource, crashes) for resource, crashes in deaths.items()]
 
 

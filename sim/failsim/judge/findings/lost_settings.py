@@ -48,6 +48,7 @@ from failsim.judge.tracking.outdated_copies import (
 from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.wording import summarize_names
 from failsim.registry import Value, as_typed, physical
+from failsim.syntax.sequences import group_by
 
 _EXPLANATIONS = {
     Cause.CHECKPOINT_ROLLED_BACK: "The checkpoint of {resource} is saved from {node}, whose copy of the key is out of "
@@ -231,9 +232,7 @@ def describe_lost_settings(lost: Sequence[LostSetting]) -> str:
 
 def group_lost_settings(monitor: Monitor) -> list[list[LostSetting]]:
     """The lost settings, by resource and origin."""
-    groups: dict[object, list[LostSetting]] = {}
-    for lost in list_lost_settings(monitor):
-        groups.setdefault((lost.resource, lost.cause, lost.node, lost.location), []).append(lost)
+    groups = group_by(list_lost_settings(monitor), lambda lost: (lost.resource, lost.cause, lost.node, lost.location))
     return list(groups.values())
 
 

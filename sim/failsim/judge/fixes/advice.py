@@ -56,6 +56,7 @@ from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key
 from failsim.syntax.code_text import has_verb
 from failsim.syntax.quoting import TargetShell
+from failsim.syntax.sequences import distinct, group_pairs
 
 NO_COMMAND = "No command was found that would keep this change."
 NO_COMMAND_KNOWN = "No known fix applies to this change; no alternatives were tested."
@@ -232,7 +233,7 @@ class _FixCase(Frozen):
     def sharing(self) -> tuple[str, ...]:
         """The resources that checkpoint the key, this one first."""
         spans = [span for span in self.reading.covering(self.first.key) if span.reaches(self.index)]
-        return tuple(dict.fromkeys((self.resource, *(span.resource for span in spans))))
+        return distinct((self.resource, *(span.resource for span in spans)))
 
 
 SAMPLES = 5
@@ -271,10 +272,11 @@ class FixRules:
     @cached_property
     def _identity_fixes(self) -> dict[int, str]:
         """By command that writes a passive node's identity to a checkpointed key. Its other values must stay there."""
-        names: dict[int, list[str]] = {}
-        for _, event in self._reading.writes.values():
-            if is_misplaced_identity(self._reading, event.write):
-                names.setdefault(event.command, []).append(event.value or "the default value")
+        names = group_pairs(
+            (event.command, event.value or "the default value")
+            for _, event in self._reading.writes.values()
+            if is_misplaced_identity(self._reading, event.write)
+        )
         return {command: UNCOVER_IDENTITY.format(summarize_names(each)) for command, each in names.items()}
 
     def advice(self, write: int) -> Advice:
@@ -537,7 +539,7 @@ def _list_resources_to_start(reading: HistoryIndex, resource: str, index: int) -
     for dependency in reading.resources[resource].depends_on:
         if reading.state_at(dependency, index) not in ONLINE_OR_STARTING:
             dependencies += _list_resources_to_start(reading, dependency, index)
-    return tuple(dict.fromkeys((*dependencies, resource)))
+    return distinct((*dependencies, resource))
 
 
 def starts_failed_resource(reading: HistoryIndex, resource: str, index: int) -> bool:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.wording import format_duration, join_with_and, summarize_names
+from failsim.syntax.sequences import group_by
 
 MAX_RANGES = 3
 DEFAULT_COVERAGE = "if unmeasured durations have their defaults and nothing queues"
@@ -32,9 +33,8 @@ def describe_range(downtime: DowntimeRange) -> str:
 
 def describe_ranges(ranges: Mapping[str, DowntimeRange], subject: str = "total") -> list[str]:
     """A line for each of the longest ranges, which equal roles share, and one for all other roles."""
-    alike: dict[str, list[str]] = {}
-    for role in sorted(ranges, key=lambda role: -ranges[role].top):
-        alike.setdefault(describe_range(ranges[role]), []).append(role)
+    longest_first = sorted(ranges, key=lambda role: -ranges[role].top)
+    alike = group_by(longest_first, lambda role: describe_range(ranges[role]))
     groups = list(alike.items())
     if len(groups) > MAX_RANGES:
         others = [role for _, roles in groups[MAX_RANGES - 1 :] for role in roles]

@@ -42,6 +42,7 @@ from failsim.judge.outages.parts import Part, Phrase, describe_parts, list_kinds
 from failsim.judge.outages.stops import Stops, explain_faults, find_settled_end
 from failsim.judge.wording import describe_bad_value
 from failsim.syntax.code_text import has_verb
+from failsim.syntax.sequences import distinct
 
 FAILOVER_LIMIT = 1254
 RESTART_TIME = 10_000_000
@@ -344,7 +345,7 @@ class OutageExplainer:
     def _build(self, first: int, last: int | None, parts: Sequence[Finding], *obstacles: Obstacle) -> Outage:
         # The members of `OutageCause` are in order of precedence: the first that any part has is the main cause.
         cause = next(cause for cause in OutageCause if cause in dict(parts))
-        reason = tuple(dict.fromkeys(part for _, part in parts if part.details or part.kind is not Phrase.FAULTS))
+        reason = distinct(part for _, part in parts if part.details or part.kind is not Phrase.FAULTS)
         return Outage(*self._measure(first, last), cause, describe_parts(reason), obstacles, reason)
 
     def _is_about(self, role: str, event: AnyEvent, ignored: Container[str]) -> bool:

@@ -9,6 +9,7 @@ from failsim.declarations.faults import CUTTING, FAULT_SPECS
 from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLog, Fault, NodeState, View, Votes
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
+from failsim.syntax.sequences import group_by
 
 QUORUM_LOST = 1177
 WITNESS = "the witness"
@@ -215,11 +216,9 @@ def explain_faults(faults: Sequence[Fault], stopped: Sequence[Part] = ()) -> Par
     A repeated fault is named once, with its last time.
     """
     latest = {(fault.fault, _identify(fault)): fault for fault in faults}
-    alike: dict[tuple[str, int], list[Fault]] = {}
     # The loss of a site comes before that of the witness in it.
-    for fault in sorted(latest.values(), key=lambda each: (each.at, "site" in each.parameters and not each.node)):
-        kind = _describe_unavailable(fault) or fault.fault
-        alike.setdefault((kind, fault.at), []).append(fault)
+    ordered = sorted(latest.values(), key=lambda each: (each.at, "site" in each.parameters and not each.node))
+    alike = group_by(ordered, lambda fault: (_describe_unavailable(fault) or fault.fault, fault.at))
 
     details = list(stopped)
     for (kind, at), group in alike.items():

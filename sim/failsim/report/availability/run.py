@@ -12,6 +12,7 @@ from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.parts import Part, Phrase, list_kinds, split_faults
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock, format_count, format_duration, inflect, summarize_names
+from failsim.syntax.sequences import group_pairs
 
 MAX_OUTAGES = 5
 """Only this many outages of a role are listed: the longest."""
@@ -22,10 +23,8 @@ def describe_availability(found: Availability) -> list[str]:
 
     Then the roles that were partly online, unless that was only part of a move or a recovery, and the quarantines.
     """
-    alike: dict[RoleAvailability, list[str]] = {}  # roles with the same outages share their lines
-    for name, role in found.roles.items():
-        if role.outages:
-            alike.setdefault(role, []).append(name)
+    # Roles with the same outages share their lines.
+    alike = group_pairs((role, name) for name, role in found.roles.items() if role.outages)
     lines = [line for role, names in alike.items() for line in _describe_role(names, role)]
 
     if not any(outage.cause is OutageCause.QUORUM_LOST for role in alike for outage in role.outages):

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable
 from rich.console import Console
 
 from failsim.report.console.terminal import make_printable
+from failsim.syntax.sequences import group_by
 
 Facts = dict[str, str]
 """The values of one object by their names. An empty value is not printed, and an empty name prints only the value."""
@@ -38,7 +39,7 @@ def find_shared(objects: Collection[Facts]) -> Facts:
 
 def group_by_value(values: Facts) -> dict[str, list[str]]:
     """Return the names that have each value."""
-    return {value: [name for name in values if values[name] == value] for value in values.values()}
+    return group_by(values, lambda name: values[name])
 
 
 def print_rows(out: Console, rows: Iterable[tuple[str, str]]) -> None:

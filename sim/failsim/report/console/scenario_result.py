@@ -26,6 +26,7 @@ from failsim.report.last_line import mark_run, summarize_scenarios
 from failsim.report.result_summary import Summary, is_specific, summarize_run
 from failsim.scenario.notes import note_default_release
 from failsim.syntax.quoting import quote_path
+from failsim.syntax.sequences import group_pairs
 
 
 def show_scenario(
@@ -106,10 +107,11 @@ def show_total(
 
 def show_shared_notes(summaries: Mapping[str, Summary], out: Console, *, verbose: bool = False) -> None:
     """Print once what `show_brief_result` leaves out for these files."""
-    files_of: dict[ScenarioNote, list[str]] = {}
-    for file, summary in summaries.items():
-        for note in filter(_is_shared, (*summary.counted, *summary.shown, *summary.warnings)):
-            files_of.setdefault(note, []).append(file)
+    files_of = group_pairs(
+        (note, file)
+        for file, summary in summaries.items()
+        for note in filter(_is_shared, (*summary.counted, *summary.shown, *summary.warnings))
+    )
     show_notes(Summary().with_notes(starmap(_add_scope, files_of.items())), out, verbose=verbose)
 
 

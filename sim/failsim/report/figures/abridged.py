@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from failsim.judge.wording import format_count, join_with_and
 from failsim.registry import KeyPath, physical
 from failsim.report.timeline import Timeline
+from failsim.syntax.sequences import distinct
 
 MAX_ROWS = 14
 """A timeline with more rows of resources and checkpoints than this is shortened."""
@@ -29,7 +30,7 @@ def abridge(data: Timeline) -> tuple[Timeline, str]:
     last = {data.role_of.get(span.row[1]): span.row[1] for span in data.states}
     edited = [data.role_of.get(resource, "") for resource, _ in checkpoints]
     changed = [data.role_of.get(span.row[1], "") for span in data.states if span.start]
-    selected = list(dict.fromkeys((*edited, *roles, *changed)))[:MAX_ROLES]
+    selected = distinct((*edited, *roles, *changed))[:MAX_ROLES]
     resources |= {last[role] for role in selected if role in last and role not in edited}
     hidden = sum(len(bar.roles) for bar in data.bars[MAX_ROLES:])
 

@@ -21,6 +21,7 @@ from failsim.report.page.index_row import IndexRow, build_row
 from failsim.report.result_block import ResultBlock, Section
 from failsim.report.suite_result import Outcome, build_block
 from failsim.scenario.matrix import split_variant
+from failsim.syntax.sequences import group_by
 
 MAX_ROWS, MAX_LEADING = 100, 20
 """A suite with more than MAX_ROWS tests shows only its worst failures in full, and folds the rest by file."""
@@ -103,9 +104,7 @@ def _render_tests(ranked: Sequence[IndexRow]) -> Iterator[str]:
         count = min(MAX_LEADING, sum(not row.result.passed for row in ranked))
     yield _render_table("index", headings, map(_render_row, ranked[:count]))
 
-    folded: dict[tuple[str, str], list[IndexRow]] = {}
-    for row in ranked[count:]:
-        folded.setdefault((row.word, split_variant(row.file)[0]), []).append(row)
+    folded = group_by(ranked[count:], lambda row: (row.word, split_variant(row.file)[0]))
     for (word, file), rows in folded.items():
         table = _render_table("index", headings, (_render_row(row, in_full=False) for row in rows))
         summary = f"{word}: {format_count(len(rows), 'test')} in {_isolate(file)}"

@@ -15,6 +15,7 @@ from failsim.report.page.escaping import escape_html
 from failsim.report.page.loss_table import render_loss_table
 from failsim.report.risks import render_risks
 from failsim.report.survival.table import RECOVERY, SurvivalTable
+from failsim.syntax.sequences import distinct
 
 
 def render_survival_page(
@@ -53,7 +54,7 @@ def render_survival_page(
         ),
         read_asset("risks.css") + read_asset("survival.css") + read_asset("loss-table.css"),
         title="Failover cluster design review",
-        subject=escape_html(summarize_names(list(dict.fromkeys(filter(None, clusters))) or table.designs)),
+        subject=escape_html(summarize_names(distinct(filter(None, clusters)) or table.designs)),
         tone=tone,
         verdict=escape_html(verdict),
         conclusions="".join(map(_render_conclusion, table.designs, table.conclusions, table.risks)),

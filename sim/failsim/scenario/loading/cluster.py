@@ -55,6 +55,7 @@ from failsim.scenario.loading.subnets import load_subnet, reject_and_across_subn
 from failsim.scenario.loading.unsimulated import GUESSED, VOLUMES, list_separate_monitors, list_unsimulated
 from failsim.scenario.schema import RELEASES, find_release
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, join_with_or, merge_nodes, quoted, to_yaml_node
 
 
@@ -183,7 +184,7 @@ def _load_resource(
         checkpoints.append(key)
 
     requirements = [
-        tuple(dict.fromkeys(_load_dependency(source, provider, name, siblings) for provider in alternatives))
+        distinct(_load_dependency(source, provider, name, siblings) for provider in alternatives)
         for entry in entries(item.get("depends_on"))
         for alternatives in split_dependency(entry, siblings)
     ]

@@ -22,6 +22,7 @@ from failsim.sql_server.instance import PRODUCT_KEY, SqlInstance, find_instances
 from failsim.sql_server.placement import list_installed
 from failsim.sql_server.template import CHECKPOINTS, Holder
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 # How the user can state the holder, and how to state the keys.
@@ -179,7 +180,7 @@ class StandardCheckpoints(Struct):
         `settle`: how the user can state the holder, and how to state the keys.
         """
         first = self.plan.resources[holders[0]]
-        first = replace(first, checkpoints=tuple(dict.fromkeys((*first.checkpoints, *keys))))
+        first = replace(first, checkpoints=distinct((*first.checkpoints, *keys)))
         self.plan = replace(self.plan, resources={**self.plan.resources, first.name: first})
         for key, certain in keys.items():
             for node, tree in self.registries.items():

@@ -13,6 +13,7 @@ from failsim.commands.arguments import find_name
 from failsim.scenario.key_hints import MIRROR
 from failsim.scenario.loading.sites import Sites
 from failsim.scenario.loading.source import NO_SETTINGS, Source, entries, get_value
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 
@@ -35,11 +36,11 @@ def with_storage(source: Source, cluster: YamlNode, plan: ClusterPlan, sites: Si
         has_volume = plan.since(FIRST_RELEASE) and (volumes.intersection(holds) or re.match(VOLUME_PATH, name))
         storage = StoragePlan(
             holds=holds,
-            sites=tuple(dict.fromkeys(stated_sites)),
+            sites=distinct(stated_sites),
             pool=get_value(item, "pool", default=False),
             redundant=get_value(item, "redundant", default=False),
             witness=plan.quorum.witness,
-            networks=tuple(dict.fromkeys(networks)),
+            networks=distinct(networks),
             shared_volume=get_value(item, "shared_volume", default=True if has_volume else None),
         )
         storage = _with_modes(source, item.get("replication"), storage, plan)

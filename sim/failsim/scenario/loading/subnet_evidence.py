@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType
 from failsim.history.notes import summarize_names
+from failsim.syntax.sequences import distinct
 
 Nodes = tuple[str, ...]
 
@@ -50,7 +51,7 @@ def _split_by_order(plan: ClusterPlan, addresses: list[ResourcePlan], owner: str
     if set(map(str.lower, plan.networks)) >= set(networks) and not (has_sites and len(set(networks)) > 1):
         return Split(dict.fromkeys(names, plan.nodes), is_clear=False)
 
-    sites = list(dict.fromkeys(plan.sites.get(node, "") for node in (owner, *plan.sites, *plan.nodes)))
+    sites = distinct(plan.sites.get(node, "") for node in (owner, *plan.sites, *plan.nodes))
     named = [site for network in networks for site in sites if re.search(rf"(?i)\b{re.escape(site)}\b", network)]
     is_named = sorted(named) == sorted(sites)
     if "" in sites or len(sites) != len(names):

@@ -34,6 +34,7 @@ from failsim.scenario.loading.subnet_evidence import (
     list_splits,
 )
 from failsim.scenario.loading.unsimulated import list_resources
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 UNPLACED = "unplaced"
@@ -75,7 +76,7 @@ def with_subnets(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Cluste
         placed = placed if any(_list_contradictions(inferred)) else inferred
 
     warnings += () if is_stretched(placed) else list_doubts(placed, splits)
-    plan = replace(placed, subnet_warnings=tuple(dict.fromkeys(warnings)))
+    plan = replace(placed, subnet_warnings=distinct(warnings))
     if any(subnet.nodes for subnet in plan.subnets.values()):
         return _stop_stranded(plan)
     addresses = {name: replace(plan.resources[name], subnet="") for name in plan.address_networks}

@@ -24,6 +24,7 @@ from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, DEFAULT_LIMIT, LIMIT
 from failsim.scenario.suite.subjects import OF_CLUSTER, OF_ROLE, Names
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH, LISTS, Template, Unmet, read_word
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted, to_yaml_node
 
 RECORD = "record"
@@ -60,7 +61,7 @@ class Test(NamedTuple):
     @property
     def limited(self) -> tuple[str, ...]:
         """The roles whose limits it uses."""
-        return tuple(dict.fromkeys(use.role for use in self.uses))
+        return distinct(use.role for use in self.uses)
 
     @property
     def objectives(self) -> dict[str, int]:
