@@ -28,6 +28,9 @@ FORMAT = 1
 OPERATOR = "operator"
 """The `by` of a command that no application ran."""
 
+Checkpoint = tuple[str, KeyPath]
+"""A resource and the key that it checkpoints."""
+
 Cell = tuple[tuple[str, ...], str | None]
 """A value's or a key's place inside a registry: folded names of the key, folded name of the value."""
 
@@ -281,6 +284,10 @@ class CheckpointEvent(Event, kw_only=True):
 
     resource: str
     key: KeyPath
+
+    @property
+    def checkpoint(self) -> Checkpoint:
+        return self.resource, self.key
 
 
 class Notified(CheckpointEvent, kw_only=True, tag="notified"):

@@ -28,7 +28,7 @@ from msgspec.structs import replace
 
 from failsim.history import events
 from failsim.history.account import Entry, Location, Statement
-from failsim.history.events import AnyEvent, Cell, cell
+from failsim.history.events import AnyEvent, Cell, Checkpoint, cell
 from failsim.history.expect import Expect
 from failsim.history.key_copies import CurrentCopies, KeyCopy
 from failsim.history.notes import ScenarioNote
@@ -158,11 +158,11 @@ class Ledger:
         # the disk, by its number too. `saving` is by the id of the `save-started` event, and `merging` has the images
         # that are prepared for the next save.
         self.unlisted: dict[tuple[str, KeyPath, int], tuple[Image | None, Image | None]] = {}
-        self.newest: dict[tuple[str, KeyPath], Image] = {}
-        self.previous: dict[tuple[str, KeyPath], Image] = {}
+        self.newest: dict[Checkpoint, Image] = {}
+        self.previous: dict[Checkpoint, Image] = {}
         self.saving: dict[int, Image] = {}
-        self.saving_of: dict[int, tuple[str, KeyPath]] = {}
-        self.merging: dict[tuple[str, KeyPath], Image] = {}
+        self.saving_of: dict[int, Checkpoint] = {}
+        self.merging: dict[Checkpoint, Image] = {}
         self.stored: dict[tuple[str, KeyPath, bytes], Image] = {}  # former images by digest; a node may have them
 
         # Which nodes have had each checkpointed key, from each event id on, and the node that the service last used.
@@ -327,9 +327,9 @@ class Ledger:
 
     def _save_started(self, event: events.SaveStarted) -> AnyEvent:
         assert event.node is not None
-        self.saving_of[event.id] = event.resource, event.key
+        self.saving_of[event.id] = event.checkpoint
         if event.trigger in PREPARED_TRIGGERS:
-            merged = self.merging.pop((event.resource, event.key))
+            merged = self.merging.pop(event.checkpoint)
             self.saving[event.id] = replace(merged, version=event.version)
             return replace(event, writes=merged.writes)
 
@@ -348,7 +348,7 @@ class Ledger:
     def _saved(self, event: events.Saved) -> AnyEvent:
         # The version is the one under which it landed: another save of the key may have come between.
         image = replace(self._finish_save(event.save), version=event.version)
-        checkpoint = event.resource, event.key
+        checkpoint = event.checkpoint
         before = self.newest.get(checkpoint)
         if before is not None:
             self.previous[checkpoint] = self.stored[*checkpoint, before.tree.digest] = before
@@ -376,7 +376,7 @@ class Ledger:
 
     def _merged(self, event: events.Merged) -> AnyEvent:
         """Prepare the merged image: the image that was read, with the local changes and their writes applied."""
-        checkpoint = event.resource, event.key
+        checkpoint = event.checkpoint
         before = self.newest[checkpoint] if event.base is None else self._find_image(*checkpoint, event.base)
         assert event.node is not None
         local, key = self.nodes[event.node], physical(event.key)
@@ -390,7 +390,7 @@ class Ledger:
         tree = place.tree.at(key)
         assert tree is not None, f"event {event.id} deletes {event.key.hklm} in a merge"
         writes = _list_ids(place.standing)
-        self.merging[event.resource, event.key] = Image(before.version, tree, place.standing, before.assumed, writes)
+        self.merging[event.checkpoint] = Image(before.version, tree, place.standing, before.assumed, writes)
         return self._quarantined(event)  # both events list the writes of the local changes
 
     def _forced(self, event: events.QuorumForced) -> AnyEvent:
@@ -450,7 +450,7 @@ class Ledger:
         raise HistoryError(f"no image of {key} for {resource!r} has version {version}")
 
     def _added(self, event: events.CheckpointAdded) -> AnyEvent:
-        checkpoint = event.resource, event.key
+        checkpoint = event.checkpoint
         if event.loaded:  # a loaded database lists it again, so the images that it left on the disk count again
             unlisted = self.unlisted.pop((*checkpoint, event.number), ())
             for images, image in zip((self.newest, self.previous), unlisted, strict=False):
@@ -461,7 +461,7 @@ class Ledger:
         return event
 
     def _removed(self, event: events.CheckpointRemoved) -> AnyEvent:
-        checkpoint = event.resource, event.key
+        checkpoint = event.checkpoint
         newest, previous = self.newest.pop(checkpoint, None), self.previous.pop(checkpoint, None)
         if newest is not None:
             self.stored[*checkpoint, newest.tree.digest] = newest
@@ -529,7 +529,7 @@ class Ledger:
         return event
 
     def _damaged(self, event: events.ImageDamaged) -> AnyEvent:
-        checkpoint = event.resource, event.key
+        checkpoint = event.checkpoint
         if damaged := self.newest.pop(checkpoint, None):
             self.stored[*checkpoint, damaged.tree.digest] = damaged
         before = self.previous.pop(checkpoint, None)

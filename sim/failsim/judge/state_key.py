@@ -40,6 +40,7 @@ from msgspec.structs import replace
 
 from failsim.history import events
 from failsim.history.account import Status
+from failsim.history.events import Checkpoint
 from failsim.history.expect import Invariant
 from failsim.history.fates import Fate
 from failsim.history.key_copies import KeyCopy
@@ -54,7 +55,7 @@ from failsim.judge.findings.warnings import list_failed_steps
 from failsim.judge.state_fields import freeze_other_fields
 from failsim.judge.tracking.anomaly_state import write_group_key
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.tracking.monitor_state import Checkpoint, is_local
+from failsim.judge.tracking.monitor_state import is_local
 from failsim.judge.tracking.write_record import WriteRecord
 from failsim.registry import physical
 

@@ -795,7 +795,7 @@ class Verdict:
         by_resource: JsonObject = {}
         saved_at = {(save.resource, save.key, save.version): save.at for save in self.reading.saves}
         for span in self.reading.spans:
-            image = self.monitor.newest.get((span.resource, span.key))
+            image = self.monitor.newest.get(span.checkpoint)
             if span.last is not None or image is None:
                 continue
             at = saved_at.get((span.resource, span.key, image.version), 0)

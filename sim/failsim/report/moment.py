@@ -106,7 +106,7 @@ class Moment:
 def _build_table(reading: HistoryIndex, root: KeyPath) -> Table:
     """The table of one key, with a column for each node and each current checkpoint that overlaps the key."""
     spans = [span for span in reading.spans if span.last is None and overlap(root, span.physical)]
-    images = [reading.ledger.newest.get((span.resource, span.key)) for span in spans]
+    images = [reading.ledger.newest.get(span.checkpoint) for span in spans]
     nodes = reading.begin.nodes
     places = [_Column(reading.ledger.place_of(node, root), TOP) for node in nodes]
     places += [_Column(image, physical(span.key)) for span, image in zip(spans, images, strict=True)]

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from failsim.declarations.faults import CUTTING, TARGETS
 from failsim.history import events
-from failsim.history.events import AnyEvent
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.ledger import Ledger, Place
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import find_settled_end
@@ -28,9 +28,6 @@ from failsim.report.picture.follower import Follower
 from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 from failsim.report.write_values import describe_values
 from failsim.syntax.sequences import distinct, group_pairs
-
-Checkpoint = tuple[str, KeyPath]
-"""A resource and the key that it checkpoints."""
 
 Stored = dict[tuple[int, str, KeyPath], str]
 """The stored values in words, by position in the history, resource and key."""

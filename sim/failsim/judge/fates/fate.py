@@ -9,7 +9,7 @@ Terms: a checkpoint *covers* a write if the write is in or below its key, is *li
 
 from collections.abc import Callable
 
-from failsim.history.events import HiveReverted, Restored, Write
+from failsim.history.events import Checkpoint, HiveReverted, Restored, Write
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen
@@ -20,7 +20,6 @@ from failsim.judge.fates.replica_settings import find_lacking_replicas
 from failsim.judge.fates.uniform_values import find_nodes_lacking_write, is_on_all_owners
 from failsim.judge.fates.write_judgment import Judgment
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.tracking.monitor_state import Checkpoint
 from failsim.judge.tracking.write_record import (
     ONLINE,
     PENDING,

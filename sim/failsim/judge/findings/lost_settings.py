@@ -25,7 +25,7 @@ from msgspec.structs import replace
 
 from failsim.history import events
 from failsim.history.account import Location
-from failsim.history.events import AnyEvent
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.expect import Invariant
 from failsim.history.fates import Cause
 from failsim.history.key_copies import KeyCopy, Setting
@@ -34,7 +34,6 @@ from failsim.judge.nodes.key_owners import find_successor
 from failsim.judge.nodes.role_owners import list_hosts
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.tracking.monitor_state import Checkpoint
 from failsim.judge.tracking.outdated_copies import (
     MANUAL_START,
     OUTDATED_BACKUP,
@@ -249,7 +248,7 @@ def find_unverified_copies(history: Sequence[AnyEvent], monitor: Monitor) -> dic
     for event in history:
         match event:
             case events.CheckpointRemoved(loaded=False):
-                removals[event.resource, event.key] = event
+                removals[event.checkpoint] = event
             case events.ResourceDeleted():
                 deleted.add(event.resource)
             case events.ProcessStarted():
@@ -258,11 +257,11 @@ def find_unverified_copies(history: Sequence[AnyEvent], monitor: Monitor) -> dic
                     if may_read and monitor.may_be_outdated(event.resource, key, event.node, event.id):
                         starts.setdefault((event.resource, key), (removal, event.node))
             case events.SaveStarted(trigger=events.Trigger.ADDED):
-                saves.pop((event.resource, event.key), None)
+                saves.pop(event.checkpoint, None)
                 if monitor.may_be_outdated(event.resource, event.key, event.node, event.id):
-                    saves[event.resource, event.key] = event
+                    saves[event.checkpoint] = event
             case events.CheckpointAdded(loaded=False):
-                checkpoint = event.resource, event.key
+                checkpoint = event.checkpoint
                 removals.pop(checkpoint, None)
                 # The key may come back on another resource, or as part of a larger checkpoint.
                 early = {each: starts.pop(each) for each in list(starts) if event.key.covers(each[1])}

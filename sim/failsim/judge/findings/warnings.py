@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from failsim.history import events
 from failsim.history.account import Entry, find_suppression
-from failsim.history.events import AnyEvent, Begin, Command
+from failsim.history.events import AnyEvent, Begin, Checkpoint, Command
 from failsim.history.expect import Expect, Invariant
 from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger
@@ -75,18 +75,18 @@ def list_permanent_removals(history: Sequence[AnyEvent]) -> list[Removal]:
 
     One is not missing if the run adds another that covers its key, whether before or after the removal.
     """
-    added: set[tuple[str, KeyPath]] = set()
-    removed: dict[tuple[str, KeyPath], int] = {}  # the command that removed each checkpoint
+    added: set[Checkpoint] = set()
+    removed: dict[Checkpoint, int] = {}  # the command that removed each checkpoint
     written: list[KeyPath] = []
     for event in history:
         match event:
             case events.CheckpointRemoved():
-                added.discard((event.resource, event.key))
+                added.discard(event.checkpoint)
                 is_replaced = any(key.covers(event.key) for _, key in added)
                 if not (event.loaded or is_replaced) and (command := find_causing_command(history, event)):
-                    removed[event.resource, event.key] = command
+                    removed[event.checkpoint] = command
             case events.CheckpointAdded():
-                added.add((event.resource, event.key))
+                added.add(event.checkpoint)
                 removed = {(resource, key): by for (resource, key), by in removed.items() if not event.key.covers(key)}
             case events.ResourceDeleted():
                 removed = {(resource, key): by for (resource, key), by in removed.items() if resource != event.resource}

@@ -140,7 +140,7 @@ class _WhatIfReplay:
         node, instead, engine = self.instead.node, self.instead, self.reading.begin.engine
         after = self.ledger.nodes[node].tree
         for span in self.listed:
-            place = span.resource, span.key
+            place = span.checkpoint
             self._land(place)
             if span.resource in instead.added and any(span.physical.covers(event.key) for event in self.writes):
                 self.read(CheckpointRemoved(id=0, at=0, resource=span.resource, key=span.key, number=0))
@@ -165,7 +165,7 @@ class _WhatIfReplay:
         """A save in flight has landed before the next one starts."""
         for save in list(self.ledger.saving):
             started = self.reading.history[save - 1]
-            if isinstance(started, SaveStarted) and (started.resource, started.key) == place:
+            if isinstance(started, SaveStarted) and started.checkpoint == place:
                 self._landed(started)
 
     def _landed(self, save: SaveStarted) -> None:
@@ -186,9 +186,9 @@ class _WhatIfReplay:
                 if earlier := set(taken.replaced).union(*indirect).intersection(self.instead.writes):
                     self.superseding[event.write] = earlier
             case Restored():
-                self._restore(event.node, (event.resource, event.key))
+                self._restore(event.node, event.checkpoint)
             case RestoreFailed() if event.error.number in UNREADABLE:
-                self._restore(event.node, (event.resource, event.key))
+                self._restore(event.node, event.checkpoint)
             case Fault(fault="quorum-damage"):
                 self._damage(event.parameters["file"])
             case ImageDamaged():
@@ -198,7 +198,7 @@ class _WhatIfReplay:
             case Saved() | SaveFailed() if event.save not in (None, *self.ledger.saving):
                 pass  # this replay has skipped that save, or has already completed it
             case Saved():
-                self.damaged.discard((event.resource, event.key))
+                self.damaged.discard(event.checkpoint)
                 self.ledger.take(event)
             case ResourceState():
                 self.online.pop(event.resource, None)
@@ -215,7 +215,7 @@ class _WhatIfReplay:
     def _reaches_service(self, write: Write, now: AnyEvent) -> bool:
         """Whether the write is saved, is made where its resource runs, or has no checkpoint that could revert it."""
         spans = [span for span in self.reading.covering(write.key) if span.reaches(now.id)]
-        images = (self.ledger.newest.get((span.resource, span.key)) for span in spans)
+        images = (self.ledger.newest.get(span.checkpoint) for span in spans)
         is_served = now.id == write.id and any(self.online.get(span.resource) == write.node for span in spans)
         return not spans or is_served or any(image and write.write in image.writes for image in images)
 
@@ -223,7 +223,7 @@ class _WhatIfReplay:
         """Return whether the key exists and has changed. Writing equal data triggers no save."""
         assert event.node is not None
         tree = self.ledger.nodes[event.node].tree.at(physical(event.key))
-        newest = self.ledger.newest.get((event.resource, event.key))
+        newest = self.ledger.newest.get(event.checkpoint)
         same = event.trigger is Trigger.CHANGE and newest is not None and not newest.assumed and tree == newest.tree
         return tree is not None and not same
 
@@ -238,7 +238,7 @@ class _WhatIfReplay:
         """Damage the newest image, if it exists and is not damaged yet."""
         folder, _, name = file.replace("/", "\\").rpartition("\\")
         for span in self.reading.spans:
-            resource, key = place = span.resource, span.key
+            resource, key = place = span.checkpoint
             known = self.reading.resources.get(resource)
             named = folder.lower() in (resource.lower(), "" if known is None else known.guid.lower())
             newest, left = self.ledger.newest.get(place), self.ledger.previous.get(place)
@@ -262,7 +262,7 @@ class _WhatIfReplay:
         """Return whether the write is kept, superseded, or not covered by any checkpoint."""
         made = replace(event, node=self.instead.node)
         spans = [span for span in self.reading.covering(event.key) if span.reaches(self.instead.index)]
-        listed = [(span.resource, span.key) for span in spans if span.last is None]
+        listed = [span.checkpoint for span in spans if span.last is None]
         holder, others = find_holding_checkpoint(self.reading.ledger, self.ledger, made, listed)
         kept = holder is not None and not others
         return kept or not spans or event.write in self.superseded

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.events import AnyEvent
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.json_types import Frozen
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.write_record import OFFLINE, ONLINE
@@ -30,6 +30,10 @@ class CheckpointSpan(Frozen):
     number: int
     first: int
     last: int | None = None
+
+    @property
+    def checkpoint(self) -> Checkpoint:
+        return self.resource, self.key
 
     def reaches(self, index: int) -> bool:
         """Whether the checkpoint was listed at that index or later."""
@@ -85,11 +89,11 @@ class HistoryIndex:
         self.states = {name: ValueHistory(each.state) for name, each in begin.resources.items()}
         self.hosts = {name: ValueHistory(each.node) for name, each in begin.resources.items()}
         self.exists = {name: ValueHistory(True) for name in begin.resources}
-        self.checkpoints: dict[tuple[str, KeyPath], None] = {}  # every resource and key, in order of registration
+        self.checkpoints: dict[Checkpoint, None] = {}  # every resource and key, in order of registration
         self.nodes = {node: ValueHistory("Up") for node in begin.nodes}
         self.disk = ValueHistory(frozenset())
         self._groups = {name: each.group for name, each in begin.resources.items()}
-        self._open: dict[tuple[str, KeyPath], CheckpointSpan] = {}
+        self._open: dict[Checkpoint, CheckpointSpan] = {}
         for checkpoint in begin.checkpoints:
             self._open_span(checkpoint, 0)
         for index, event in enumerate(history):
@@ -107,7 +111,7 @@ class HistoryIndex:
                 self.writes[event.write] = index, event
                 self.made.setdefault(event.command, []).append(event.write)
             case events.Saved():
-                self.checkpoints[event.resource, event.key] = None  # an interrupted command saves it without adding it
+                self.checkpoints[event.checkpoint] = None  # an interrupted command saves it without adding it
                 self.saves.append(event)
             case events.Quarantined():
                 self.aside |= dict.fromkeys(event.writes, event)
@@ -137,7 +141,7 @@ class HistoryIndex:
             case events.CheckpointAdded():
                 self._open_span(event, index)
             case events.CheckpointRemoved():
-                span = self._open.pop((event.resource, event.key))
+                span = self._open.pop(event.checkpoint)
                 self.spans.append(replace(span, last=index))
 
     def _look_at_disk(self, index: int, event: events.Fault) -> None:

@@ -34,7 +34,7 @@ from failsim.history.account import (
     Location,
     Status,
 )
-from failsim.history.events import AnyEvent, Trigger
+from failsim.history.events import AnyEvent, Checkpoint, Trigger
 from failsim.history.key_copies import list_differences
 from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, Place, get_context
 from failsim.history.run_facts import (
@@ -50,7 +50,7 @@ from failsim.history.run_facts import (
 )
 from failsim.judge.tracking import write_record
 from failsim.judge.tracking.anomaly_state import AnomalyState
-from failsim.judge.tracking.monitor_state import UP, Checkpoint, MonitorState, Registration, is_local
+from failsim.judge.tracking.monitor_state import UP, MonitorState, Registration, is_local
 from failsim.judge.tracking.outdated_copies import find_outdated_copies
 from failsim.judge.tracking.write_record import OFFLINE, QUORUM, LocalState, WriteRecord, get_written_data
 from failsim.judge.tracking.write_warnings import NameIndex, WriteWarning, find_write_warning
@@ -96,7 +96,7 @@ class Monitor(MonitorState):
         """Process the event, and return it with `replaced`, `writes` and `undone` filled in."""
         if type(event) is events.ImageDamaged:
             # Before the ledger drops the image, while its writes are still known.
-            self._note_unexplained(self._in_image((event.resource, event.key)), damaged=event)
+            self._note_unexplained(self._in_image(event.checkpoint), damaged=event)
         elif type(event) is events.Write:
             self.last_event = event.id
             return self._take_write(event)
@@ -348,7 +348,7 @@ class Monitor(MonitorState):
         }
 
     def _watch_ended(self, event: events.WatchEnded) -> None:
-        self.unwatched[event.resource, event.key] = event
+        self.unwatched[event.checkpoint] = event
 
     def _note_end(self, write: int, **how: AnyEvent | None) -> None:
         self._note(write, **how)
@@ -364,10 +364,10 @@ class Monitor(MonitorState):
         self.records[write] = replace(self.records[write], **fields)
 
     def _saved_image(self, event: events.Saved) -> None:
-        self._note_save((event.resource, event.key), event, event.resource)
+        self._note_save(event.checkpoint, event, event.resource)
         self._supersede(self.superseding)
         self.amiss.saved(event)
-        image, root = self.newest[event.resource, event.key], physical(event.key)
+        image, root = self.newest[event.checkpoint], physical(event.key)
         for made in self._list_redundant(event.key):
             if write_record.has_written_data(image, event.key, made):
                 continue
@@ -431,7 +431,7 @@ class Monitor(MonitorState):
         return [record.event for record in records if not record.savers and physical(key).covers(record.event.key)]
 
     def _not_restored(self, event: events.RestoreFailed) -> None:
-        place = event.resource, event.key
+        place = event.checkpoint
         self.unrestored[place] = event
         for write in self._in_image(place):
             record = self.records[write]
@@ -485,7 +485,7 @@ class Monitor(MonitorState):
     def _undone(self, event: write_record.RevertEvent) -> None:
         self._note_undone(event.undone, event)
         if isinstance(event, events.Restored):
-            self.unrestored.pop((event.resource, event.key), None)
+            self.unrestored.pop(event.checkpoint, None)
             root = physical(event.key)
             for write in list(self.replaces):  # the restore would have undone what they replaced
                 made = self.records[write].event
@@ -562,7 +562,7 @@ class Monitor(MonitorState):
         self.quorum_owner = event.owner
 
     def _added_checkpoint(self, event: events.CheckpointAdded) -> None:
-        place = event.resource, event.key
+        place = event.checkpoint
         if place not in self.listed:
             self._covering.clear()
             self.lists_more = True
@@ -570,7 +570,7 @@ class Monitor(MonitorState):
         self.unwatched.pop(place, None)
 
     def _removed_checkpoint(self, event: events.CheckpointRemoved) -> None:
-        place = event.resource, event.key
+        place = event.checkpoint
         self.listed = {**self.listed, place: structs.replace(self.listed[place], left=event.id)}
         self._supersede(self.superseding)
 

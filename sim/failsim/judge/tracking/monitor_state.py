@@ -17,6 +17,7 @@ from failsim.history.account import (
     Status,
     find_suppression,
 )
+from failsim.history.events import Checkpoint
 from failsim.history.ledger import DATABASE, Ledger
 from failsim.history.questions import Question
 from failsim.json_types import Frozen
@@ -24,9 +25,6 @@ from failsim.judge.rule_ids import entry_rule_id
 from failsim.judge.tracking import write_record
 from failsim.judge.tracking.write_record import WriteRecord
 from failsim.registry import KeyPath, Win32, physical
-
-Checkpoint = tuple[str, KeyPath]
-"""A resource and its key."""
 
 UP = ("Up", "Paused")
 """The states of a node that is a member of the cluster."""

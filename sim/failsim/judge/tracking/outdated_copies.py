@@ -11,14 +11,14 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.events import AnyEvent, Change
+from failsim.history.events import AnyEvent, Change, Checkpoint
 from failsim.history.fates import Cause
 from failsim.history.key_copies import Setting, list_outdated_settings
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED
 from failsim.judge.tracking.anomaly_state import list_holders
-from failsim.judge.tracking.monitor_state import Checkpoint, MonitorState
+from failsim.judge.tracking.monitor_state import MonitorState
 from failsim.judge.tracking.write_record import ONLINE, PENDING, get_written_data
 from failsim.registry import overlap, physical
 
@@ -65,7 +65,7 @@ class OutdatedCopies(Frozen):
         return self
 
     def _saved(self, monitor: MonitorState, event: events.Saved) -> OutdatedCopies:
-        checkpoint, root = (event.resource, event.key), physical(event.key)
+        checkpoint, root = event.checkpoint, physical(event.key)
         image = monitor.newest[checkpoint].tree
         is_outdated = any(
             setting.read(image, root) != setting.data and not is_written(monitor, setting)

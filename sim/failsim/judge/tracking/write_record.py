@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from enum import IntEnum
 
 from failsim.history import events
-from failsim.history.events import Cell
+from failsim.history.events import Cell, Checkpoint
 from failsim.history.ledger import Image
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, physical
@@ -110,7 +110,7 @@ class WriteRecord(Frozen, kw_only=True):
     undone: RevertEvent | events.Write | None = None
     replaced: events.Write | None = None
     secured: frozenset[str] = frozenset()
-    failed_restores: Mapping[tuple[str, KeyPath], events.RestoreFailed] = {}
+    failed_restores: Mapping[Checkpoint, events.RestoreFailed] = {}
 
     @property
     def ended(self) -> bool:

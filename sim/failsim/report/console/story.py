@@ -199,7 +199,7 @@ def _omit_routine_checkpoints(reading: HistoryIndex) -> _Rewording:
             case events.HiveReverted():
                 present[event.node].difference_update(event.undone)
             case events.ImageDamaged():
-                stored.pop((event.resource, event.key), None)
+                stored.pop(event.checkpoint, None)
             case events.Saved(resource=resource, key=key):
                 if event.writes == stored.get((resource, key), ()) and event.trigger is not events.Trigger.FORCED:
                     yield event.id, None

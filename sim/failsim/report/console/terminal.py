@@ -18,7 +18,7 @@ from rich.text import Text
 
 from failsim.declarations.faults import describe_fault
 from failsim.history import events
-from failsim.history.events import AnyEvent, Change
+from failsim.history.events import AnyEvent, Change, Checkpoint
 from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
@@ -34,7 +34,6 @@ from failsim.judge.wording import (
     summarize_names,
 )
 from failsim.log_text import find_command_breaks, make_log_safe
-from failsim.registry import KeyPath
 from failsim.registry.unknown_text import show_unknown
 from failsim.report import account
 from failsim.report.availability.run import describe_availability
@@ -447,7 +446,7 @@ def _find_counters(writes: list[events.Write]) -> set[int]:
     return {event for write in writes if write.write in replaced for event in (write.id, write.command)}
 
 
-def _key_suffixes(checkpoints: Collection[tuple[str, KeyPath]]) -> dict[tuple[str, KeyPath], str]:
+def _key_suffixes(checkpoints: Collection[Checkpoint]) -> dict[Checkpoint, str]:
     """Return a suffix that distinguishes each checkpoint of a resource with several: the key's name or path."""
     keys = Counter(resource for resource, _ in checkpoints)
     names = Counter(resource for resource, _ in {(resource, key.name.lower()) for resource, key in checkpoints})
@@ -523,7 +522,7 @@ def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
 
 
 def _describe_checkpoint(
-    event: AnyEvent, suffixes: dict[tuple[str, KeyPath], str], by_id: dict[int, events.Write], *, verbose: bool
+    event: AnyEvent, suffixes: dict[Checkpoint, str], by_id: dict[int, events.Write], *, verbose: bool
 ) -> _Description | None:
     """As `_describe`, for the events of a checkpoint."""
     list_names = partial(_list_targets, by_id=by_id)

@@ -78,7 +78,7 @@ class _Recorder:
             if isinstance(event, events.Write) and not event.rejected and len(self.deltas) == delta_count:
                 self._record_rewrite(index, event)
             if isinstance(event, events.Saved | events.ImageDamaged | events.CheckpointRemoved):
-                self._record_heading(index, (event.resource, event.key))
+                self._record_heading(index, event.checkpoint)
             before = after
 
         return {
