@@ -13,6 +13,7 @@ from functools import lru_cache
 from failsim.history.events import Misfit
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Value, physical
+from failsim.registry.values import plain_data
 
 
 class Reads(StrEnum):
@@ -29,7 +30,7 @@ class Between(Frozen, tag=True):
     high: int
 
     def fits(self, value: Value | None) -> bool:
-        plain = None if value is None else value.plain()
+        plain = plain_data(value)
         return isinstance(plain, int) and self.low <= plain <= self.high
 
     def __str__(self) -> str:
@@ -42,7 +43,7 @@ class OneOf(Frozen, tag=True):
     plain: tuple[int | str | None, ...]
 
     def fits(self, value: Value | None) -> bool:
-        found = None if value is None else value.plain()
+        found = plain_data(value)
         return any(found == each and type(found) is type(each) for each in self.plain)
 
     def __str__(self) -> str:

@@ -25,6 +25,7 @@ from failsim.declarations.defaults import NEVER
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, RESOURCE, ROLE, SETTINGS, find_setting
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.tree import NameMap
+from failsim.registry.values import plain_data
 
 T = TypeVar("T")
 
@@ -279,8 +280,7 @@ def _is_valid(name: str, data: object) -> bool:
 
 
 def _read_data(key: KeyTree, name: str) -> object:
-    value = key.value(name)
-    return None if value is None else value.plain()
+    return plain_data(key.value(name))
 
 
 def _read_strings(key: KeyTree, name: str) -> tuple[str, ...]:

@@ -31,6 +31,7 @@ from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS, Check, Move
 from failsim.history.layout import Layout
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import KeyPath, Value, physical
+from failsim.registry.values import plain_data
 from failsim.syntax.sequences import distinct
 
 __all__ = ["ClusterPlan", "GroupPlan", "Obligations", "Policy", "ResourcePlan", "ResourceType", "guid"]
@@ -474,7 +475,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         """With `since` and the next two methods, this makes a plan a `failsim.declarations.settings.Configuration`."""
         is_of_role = SETTINGS[name].holder is ObjectKind.ROLE
         stated = ((self.groups if is_of_role else self.resources)[holder] if holder else self).properties.get(name)
-        return None if stated is None else stated.plain()
+        return plain_data(stated)
 
     @property
     def has_hyper_v_defaults(self) -> bool:

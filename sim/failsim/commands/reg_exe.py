@@ -15,7 +15,7 @@ from failsim.commands import arguments, requests
 from failsim.commands.arguments import CommandError, FileReaders, T, Word, hint, parse_number, parse_target, show
 from failsim.commands.requests import Request
 from failsim.registry import Value, in_view, type_name, type_number
-from failsim.registry.values import Type
+from failsim.registry.values import Type, encode_utf16
 from failsim.syntax.reason import refused
 
 SWITCHES = {
@@ -167,7 +167,7 @@ def parse_data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
         case Type.QWORD:
             return Value.qword(0 if given is None else parse_number(word, 0, 2**64 - 1, "REG_QWORD data"))
         case Type.SZ | Type.EXPAND_SZ | Type.LINK | Type.NONE:
-            return Value(kind, (word.text + "\0").encode("utf-16-le", "surrogatepass"))
+            return Value(kind, encode_utf16(word.text + "\0"))
         case Type.MULTI_SZ:
             return Value.multi_sz(_split_multi_string(word, separator))
     if re.fullmatch("[0-9a-fA-F]*", word.text) is None:

@@ -160,7 +160,7 @@ def list_differences(checkpoint: events.CheckpointAtStart, registry: KeyTree, ot
         tree = current.at(change.path) or copy.at(change.path)
         if change.name is None and tree is not None and (tree.values or tree.keys):
             continue  # its contents stand for it
-        setting = Setting(checkpoint.resource, KeyPath((*root.names, *change.path)), change.name, None)
+        setting = Setting(checkpoint.resource, root.descend(change.path), change.name, None)
         yield setting._replace(data=setting.read(current, root))
 
 

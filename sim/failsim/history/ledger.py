@@ -111,6 +111,10 @@ class Place(msgspec.Struct, eq=False):
             return tree is not None
         return None if tree is None else tree.value(name)
 
+    def value_for(self, write: events.Write) -> object:
+        """Return what this place has at the write's target, as `value_at` does."""
+        return self.value_at(write.key, write.value)
+
 
 _MUTABLE_TYPES = frozenset({dict, list, set, Place})
 """The types of the fields that `Ledger.copy` must copy. Flushed places never change and are shared."""

@@ -562,7 +562,7 @@ Difference = tuple[KeyPath, str | None, Value | None, Value | None]
 def _list_differences(top: KeyPath, copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
     """Compare two trees of the key `top`, ignoring key classes, trailing nulls, and secrets that cannot be compared."""
     for change in diff(copy, truth):
-        key = KeyPath((*top.names, *change.path))
+        key = top.descend(change.path)
         if change.name is None:
             # A key that only one tree has is reported through its contents, unless it has none.
             created = change.kind is ChangeKind.CREATED

@@ -179,7 +179,7 @@ def _list_data(finding: Finding, cluster: Cluster) -> Iterable[str | None]:
             subtrees = dict((local.key(key) or EMPTY).walk())
             for path in sorted(subtrees):
                 for name in sorted(name for name, _ in subtrees[path].values):
-                    yield from (node, *path, name, _describe_value(local, KeyPath((*key.names, *path)), name))
+                    yield from (node, *path, name, _describe_value(local, key.descend(path), name))
 
 
 def _describe_value(local: CollectedRegistry, key: KeyPath, name: str | None) -> str | None:

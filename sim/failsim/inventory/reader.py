@@ -289,7 +289,7 @@ def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple
     """Yield the values in or below a key that differ between two exports of it."""
     for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
         if change.name is not None and model.values_differ(change.before, change.after, same_node=True):
-            yield KeyPath((*key.names, *change.path)), change.name
+            yield key.descend(change.path), change.name
 
 
 def _add_reg_file(local: CollectedRegistry, data: bytes) -> Callable[[], KeyTree]:
@@ -332,7 +332,7 @@ def _add_hive(local: CollectedRegistry, data: bytes, key: str) -> Callable[[], K
     for names, written in times.items():
         moment = json_values.from_filetime(written)
         if moment is not None:
-            local.written[KeyPath((*top.names, *names))] = moment
+            local.written[top.descend(names)] = moment
     tree = local.tree
     return lambda: tree
 

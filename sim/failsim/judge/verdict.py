@@ -68,7 +68,7 @@ from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.judge.wording import MAX_LISTED, name_change
-from failsim.registry import KeyPath, KeyTree, as_typed
+from failsim.registry import KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
 from failsim.syntax.sequences import distinct
 
@@ -817,7 +817,7 @@ class Verdict:
                 place = self.monitor.place_of(node, root)
                 tree = place.tree.at(root)
                 for names, key in () if tree is None else tree.walk():
-                    path = KeyPath((*root.names, *names))
+                    path = root.descend(names)
                     keys[as_typed(path)] = {name or "(default)": value.to_json() for name, value in key.values.items()}
             by_node[node] = keys
         return by_node

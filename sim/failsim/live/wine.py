@@ -36,6 +36,7 @@ from weakref import WeakSet
 
 from failsim.json_types import Frozen
 from failsim.registry import Filter, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error
+from failsim.registry.values import encode_utf16
 
 with contextlib.suppress(ImportError):  # Windows has none, and must be able to import this module
     import fcntl
@@ -344,7 +345,7 @@ def _encode_bytes(data: bytes) -> str:
 
 
 def _encode_text(name: str) -> str:
-    return _encode_bytes(name.encode("utf-16-le", "surrogatepass"))
+    return _encode_bytes(encode_utf16(name))
 
 
 def _decode_bytes(word: str) -> bytes:

@@ -11,7 +11,7 @@ from msgspec import Meta, Struct
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.json_types import Frozen, JsonObject
 from failsim.playground.messages import MAX_ACTIONS, MAX_COMMAND_LENGTH
-from failsim.registry import KeyPath, Type, physical
+from failsim.registry import Type, physical
 from failsim.scenario.model import Scenario
 from failsim.scenario.suite.subjects import read_certain_plan
 from failsim.scenario.times import format_time
@@ -89,7 +89,7 @@ def list_settings(scenario: Scenario) -> Iterator[Setting]:
         for root in map(physical, resource.checkpoints):
             tree = scenario.machines[plan.first_owner(resource.group)].at(root)
             found = [
-                Setting(str(KeyPath((*root.names, *names))), name, _VALUE_TYPES[value.type], str(value.plain()))
+                Setting(str(root.descend(names)), name, _VALUE_TYPES[value.type], str(value.plain()))
                 for names, key in (tree.walk() if tree else ())
                 for name, value in key.values.items()
                 if name and value.type in _VALUE_TYPES and value.plain() is not None

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from operator import mul
 
 from failsim.registry.names import upcase
+from failsim.registry.values import encode_utf16
 
 SIGNATURE = b"regf"
 """The first four bytes of a hive."""
@@ -88,7 +89,7 @@ def name_hash(name: str) -> bytes:
 
 
 def _units(text: str) -> Sequence[int]:
-    data = text.encode("utf-16-le", "surrogatepass")
+    data = encode_utf16(text)
     units: tuple[int, ...] = struct.unpack(f"<{len(data) // 2}H", data)
     return units
 

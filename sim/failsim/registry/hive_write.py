@@ -15,7 +15,7 @@ from failsim.registry import hive
 from failsim.registry.hive import BIN, CELL, INLINE, NIL, NK, PAGE, SEGMENT, SK, name_hash, name_hint
 from failsim.registry.names import upcase
 from failsim.registry.tree import KeyTree
-from failsim.registry.values import Value
+from failsim.registry.values import Value, encode_utf16
 
 _SIZE_LIMIT = 1 << 31
 _COUNT_LIMIT = 0xFFFF
@@ -74,7 +74,7 @@ def _stored(name: str) -> tuple[bytes, bool, int]:
 
 
 def _unicode(name: str) -> bytes:
-    data = name.encode("utf-16-le", "surrogatepass")
+    data = encode_utf16(name)
     if data.decode("utf-16-le", "surrogatepass") != name:
         raise ValueError(f"a hive cannot store the name {name!r}: it contains a split UTF-16 surrogate pair")
     return data

@@ -60,6 +60,10 @@ class KeyPath:
         r"""Return the key below: `path / "Sub"`, also `path / r"Sub\Deeper"`. ValueError for an empty name."""
         return _from_names((*self.names, *below.split("\\")))
 
+    def descend(self, names: Iterable[str]) -> KeyPath:
+        """Return the key to which these names lead from this one. It is the inverse of `below`."""
+        return KeyPath((*self.names, *names))
+
     @property
     def parent(self) -> KeyPath:
         """The key above. IndexError for HKEY_LOCAL_MACHINE itself."""

@@ -29,7 +29,7 @@ from failsim.files import text as texts
 from failsim.json_types import Frozen
 from failsim.registry.names import KeyPath
 from failsim.registry.tree import EMPTY, Change, ChangeKind, KeyTree
-from failsim.registry.values import Type, Value
+from failsim.registry.values import Type, Value, encode_utf16
 from failsim.registry.views import NATIVE, physical
 
 HEADERS = {5: "Windows Registry Editor Version 5.00", 4: "REGEDIT4"}
@@ -510,7 +510,7 @@ def write_reg(tree: KeyTree, key: KeyPath, *, version: int = 5) -> bytes:
 
 def _entries_of_tree(tree: KeyTree, key: KeyPath) -> Iterator[RegEntry]:
     for names, below in tree.walk():
-        path = KeyPath((*key.names, *names))
+        path = key.descend(names)
         yield RegCreate(path)
         for name, value in below.values.items():
             yield RegSet(path, name, value)
@@ -538,7 +538,7 @@ def write_changes(entries: Iterable[RegEntry], *, version: int = 5) -> bytes:
 def entries_of(changes: Iterable[Change], key: KeyPath) -> Iterator[RegEntry]:
     """Convert the changes under `key` (from `tree.diff`) to `.reg` entries."""
     for change in changes:
-        path = KeyPath((*key.names, *change.path))
+        path = key.descend(change.path)
         if change.name is not None:
             after = change.after
             yield RegDeleteValue(path, change.name) if after is None else RegSet(path, change.name, after)
@@ -601,7 +601,7 @@ def _wrapped(head: str, data: bytes) -> list[str]:
 
 def _encoded(text: str, version: int) -> bytes:
     if version == 5:
-        return codecs.BOM_UTF16_LE + text.encode("utf-16-le", "surrogatepass")
+        return codecs.BOM_UTF16_LE + encode_utf16(text)
     try:
         return texts.encode_text(text, "cp1252")
     except UnicodeEncodeError as error:

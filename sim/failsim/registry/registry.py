@@ -24,7 +24,7 @@ from msgspec.structs import replace
 from failsim.json_types import Frozen
 from failsim.registry.names import KeyPath
 from failsim.registry.tree import EMPTY, KeyTree
-from failsim.registry.values import Value
+from failsim.registry.values import Value, encode_utf16
 from failsim.registry.win32 import Win32, Win32Error
 
 KEY_NAME_LIMIT = 256  # UTF-16 units, as all three counts of characters
@@ -344,4 +344,4 @@ def _too_long(name: str) -> bool:
 
 def _units(name: str) -> int:
     """Return the length of a name as Windows counts it, in UTF-16 units."""
-    return len(name) if name.isascii() else len(name.encode("utf-16-le", "surrogatepass")) // 2
+    return len(name) if name.isascii() else len(encode_utf16(name)) // 2

@@ -22,7 +22,7 @@ from zlib import crc32
 
 from failsim.json_types import Frozen
 from failsim.registry.names import KeyPath, upcase
-from failsim.registry.values import Value
+from failsim.registry.values import Value, encode_utf16
 
 T = TypeVar("T")
 
@@ -149,7 +149,7 @@ class NameMap(Generic[T]):
             # The first byte keeps leaves and forks apart, the lengths keep names and items apart.
             state = blake2b(b"fork" if self._branches else b"leaf", digest_size=16)
             for folded, (_, item) in sorted(self._leaf.items(), key=_by_name):
-                state.update(_framed(folded.encode("utf-16-le", "surrogatepass")) + of(item))
+                state.update(_framed(encode_utf16(folded)) + of(item))
             for slot, branch in enumerate(self._branches):
                 if branch is not None:
                     state.update(bytes((slot,)) + branch.digest(of))
@@ -219,7 +219,7 @@ def _slot(folded: str, level: int) -> int:
 
 @lru_cache(maxsize=1 << 14)
 def _crc(folded: str) -> int:
-    return crc32(folded.encode("utf-16-le", "surrogatepass"))
+    return crc32(encode_utf16(folded))
 
 
 def _node(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
@@ -342,7 +342,7 @@ class KeyTree:
         return found
 
     def _digest_here(self) -> bytes:
-        named = b"-" if self.class_name is None else b"+" + self.class_name.encode("utf-16-le", "surrogatepass")
+        named = b"-" if self.class_name is None else b"+" + encode_utf16(self.class_name)
         state = blake2b(b"v" if self.volatile else b"s", digest_size=16)
         state.update(_framed(named) + self.values.digest(_value_digest) + self.keys.digest(_key_digest))
         return state.digest()

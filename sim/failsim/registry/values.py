@@ -94,12 +94,12 @@ class Value(Frozen, gc=False):  # holds nothing that could be part of a cycle
     @staticmethod
     def sz(text: str) -> Value:
         """REG_SZ with its terminating null."""
-        return Value(Type.SZ.value, _utf16(text + "\0"))
+        return Value(Type.SZ.value, encode_utf16(text + "\0"))
 
     @staticmethod
     def expand_sz(text: str) -> Value:
         """REG_EXPAND_SZ with its terminating null."""
-        return Value(Type.EXPAND_SZ.value, _utf16(text + "\0"))
+        return Value(Type.EXPAND_SZ.value, encode_utf16(text + "\0"))
 
     @staticmethod
     def multi_sz(texts: Sequence[str]) -> Value:
@@ -199,12 +199,18 @@ def _integer(kind: Type, number: int) -> Value:
     return Value(kind.value, struct.pack(layout, number))
 
 
-def _utf16(text: str) -> bytes:
+def plain_data(value: Value | None) -> int | str | list[str] | None:
+    """Like `Value.plain`, for a value that may be missing."""
+    return None if value is None else value.plain()
+
+
+def encode_utf16(text: str) -> bytes:
+    """Encode a name or a string as Windows stores it, which allows lone surrogates."""
     return text.encode("utf-16-le", "surrogatepass")
 
 
 def _listed(texts: Sequence[str]) -> bytes:
-    return _utf16("".join(text + "\0" for text in texts) + "\0")
+    return encode_utf16("".join(text + "\0" for text in texts) + "\0")
 
 
 def _decoded(data: bytes) -> str | None:
@@ -251,7 +257,7 @@ def _typed(given: dict[object, object]) -> Value:
         case list(texts) | tuple(texts) if kind == Type.MULTI_SZ:
             return Value.multi_sz(_only_texts(texts))
         case str(text) if kind in _TEXTS:
-            return Value(kind, _utf16(text + "\0"))
+            return Value(kind, encode_utf16(text + "\0"))
         case str(text) if kind in _LAYOUTS:
             return _integer_of_bytes(kind, text)
         case str(text):

@@ -144,7 +144,7 @@ class _Column(msgspec.Struct):
             return
         for below, tree in subtree.walk():
             for name, _ in tree.values:
-                yield KeyPath((*start.names, *below)), name
+                yield start.descend(below), name
 
 
 def _build_entry(reading: HistoryIndex, column: _Column, key: KeyPath, name: str) -> Entry:

@@ -262,7 +262,7 @@ def stored_values(reading: HistoryIndex) -> Stored:
             covered = (write for cell, write in edited.items() if root.covers(write.key) and image.is_known(cell))
             values = []
             for write in islice(covered, 2):
-                data = place.value_at(write.key, write.value)
+                data = place.value_for(write)
                 shown = data.show() if isinstance(data, Value) else "absent"
                 values.append(f"{write.value or '(default)'} = {shown}")
             stored[index, resource, key] = ", ".join(values)

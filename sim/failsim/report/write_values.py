@@ -26,7 +26,7 @@ def _describe_old_value(verdict: Verdict, ledger: Ledger, event: Write) -> str:
     """`ledger` must not have taken the write yet."""
     if event.node in verdict.begin.nodes:
         place = ledger.place_of(str(event.node), event.key)
-        data = place.value_at(event.key, event.value) if place.is_known(event.cell) else None
+        data = place.value_for(event) if place.is_known(event.cell) else None
         if isinstance(data, Value) and not (is_stand_in(data) or contains_unknown(data)):
             return format_value(event, data)
         if not data and not may_have_existed(verdict, event):

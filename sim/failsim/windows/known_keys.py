@@ -115,7 +115,7 @@ class KnownRegistry(Frozen):
 
     def find_incomplete(self, key: KeyPath) -> KeyPath | None:
         """Return this key, or one of its subkeys, if it may have more than the simulated one."""
-        below = (KeyPath((*key.names, *names)) for names, _ in ((self.open_keys or EMPTY).at(key) or EMPTY).walk())
+        below = (key.descend(names) for names, _ in ((self.open_keys or EMPTY).at(key) or EMPTY).walk())
         return next(filter(self.has_more, below), None)
 
     def may_start_with(self, key: KeyPath, name: str) -> bool:

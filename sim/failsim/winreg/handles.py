@@ -43,7 +43,7 @@ class Key:
         """
         if name.startswith("\\"):
             raise to_error(Win32.BAD_PATHNAME)
-        path = KeyPath((*self.path.names, *filter(None, name.split("\\"))))
+        path = self.path.descend(filter(None, name.split("\\")))
         is_32_bit = access & constants.KEY_WOW64_32KEY
         if (is_32_bit and access & constants.KEY_WOW64_64KEY) or any(len(each) > KEY_NAME_LIMIT for each in path.names):
             raise to_error(Win32.INVALID_PARAMETER)

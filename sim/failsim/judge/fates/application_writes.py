@@ -88,7 +88,7 @@ def find_overwrites(
         if isinstance(event, events.Write) and event.value is not None and not event.rejected:
             assert event.node is not None
             command = commands[event.command]
-            before = ledger.place_of(event.node, event.key).value_at(event.key, event.value)
+            before = ledger.place_of(event.node, event.key).value_for(event)
             made[event.write] = _Change(event, command.by, before)
             if command.by != OPERATOR and command.reread == reverts and event.data != before:
                 replaced = _list_replaced(made, made[event.write])

@@ -192,7 +192,7 @@ def _agrees(monitor: Monitor, ledger: Ledger, event: Write, checkpoint: Checkpoi
         return False
 
     state, host = monitor.around[resource]
-    return state != ONLINE or ledger.nodes[host].value_at(event.key, event.value) == get_written_data(event)
+    return state != ONLINE or ledger.nodes[host].value_for(event) == get_written_data(event)
 
 
 def has_write(monitor: Monitor, ledger: Ledger, event: Write, place: Checkpoint) -> bool:
@@ -219,7 +219,7 @@ def has_write(monitor: Monitor, ledger: Ledger, event: Write, place: Checkpoint)
     if state != ONLINE:
         return True
     registry = ledger.nodes[host]
-    host_is_equal = is_in_effect and registry.value_at(event.key, event.value) == get_written_data(event)
+    host_is_equal = is_in_effect and registry.value_for(event) == get_written_data(event)
     return host_is_equal or event.write in registry.standing.get(cell, ())
 
 

@@ -57,7 +57,7 @@ def _has_write(monitor: Monitor, event: events.Write, place: Place) -> bool:
     if event.write in place.standing.get(cell, ()):
         return True
     is_in_original = event.write in monitor.copies[event.node].standing.get(cell, ())
-    return is_in_original and place.value_at(event.key, event.value) == get_written_data(event)
+    return is_in_original and place.value_for(event) == get_written_data(event)
 
 
 def _determine_cause(monitor: Monitor, record: WriteRecord) -> Cause:

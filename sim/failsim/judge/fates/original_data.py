@@ -11,7 +11,7 @@ from failsim.registry.unlisted import entry_identity
 
 def get_original(monitor: Monitor, event: Write, node: str) -> object:
     """A node's initial data in the place of a write, in the form of `Place.value_at`."""
-    return Place(monitor.begin.registry.get(node, EMPTY)).value_at(event.key, event.value)
+    return Place(monitor.begin.registry.get(node, EMPTY)).value_for(event)
 
 
 def writes_original(monitor: Monitor, event: Write) -> bool:
@@ -42,7 +42,7 @@ def is_complete_undo(monitor: Monitor, event: Write) -> bool:
 
 def _is_as_before(monitor: Monitor, undo: Write, node: str) -> bool:
     place = monitor.nodes[node]
-    current = place.value_at(undo.key, undo.value)
+    current = place.value_for(undo)
     if current == get_original(monitor, undo, node):
         return True
     # Unknown data may have had any type, but presumably the same one on every node.

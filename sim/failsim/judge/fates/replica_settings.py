@@ -32,7 +32,7 @@ def find_lacking_replicas(monitor: Monitor, event: Write) -> list[str]:
             nodes = (
                 monitor.around[other.resource][1:] if other.resource in monitor.around and not index else other.nodes
             )
-            keys |= {node: KeyPath((*other.keys[index].names, *below)) for node in list_nodes(monitor) if node in nodes}
+            keys |= {node: other.keys[index].descend(below) for node in list_nodes(monitor) if node in nodes}
     lacking = find_nodes_lacking(monitor, event, keys)
     return [] if lacking and is_complete_undo(monitor, event) else lacking
 

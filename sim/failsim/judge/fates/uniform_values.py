@@ -38,7 +38,7 @@ def find_nodes_lacking(monitor: Monitor, event: Write, keys: dict[str, KeyPath])
 def _has_change(monitor: Monitor, event: Write, node: str) -> bool:
     """Whether the node has the write's data, or its own data from the same statement."""
     place = monitor.nodes[node]
-    if place.value_at(event.key, event.value) == get_written_data(event):
+    if place.value_for(event) == get_written_data(event):
         return True
     in_effect = (monitor.records[write].event for write in place.standing.get(event.cell, ()))
     return any(is_counterpart(monitor, event, other) for other in in_effect) or _had_data(monitor, event, node)

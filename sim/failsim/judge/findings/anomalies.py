@@ -67,7 +67,7 @@ def _find_diverged_values(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
             uncovered.setdefault(event.cell, event)
 
     for event in uncovered.values():
-        held = [monitor.nodes[node].value_at(event.key, event.value) for node in possible_owners(monitor, event)]
+        held = [monitor.nodes[node].value_for(event) for node in possible_owners(monitor, event)]
         if any(data != held[0] for data in held):
             detail = f"{format_target(event)} differs between nodes, and no checkpoint covers it"
             yield Anomaly(AnomalyKind.DIVERGED, ended_at, None, detail)

@@ -462,7 +462,7 @@ def _edit_each_node(case: _FixCase, keys: Sequence[KeyPath]) -> tuple[str, ...]:
     if None in edits or len(made) > MAX_LISTED or len(case.sharing) > 1 or any(map(classify_write, case.made)):
         return ()
     registry = begin.registry[case.host]
-    narrower = (KeyPath((*key.names, "Parameters")) if is_root_of_service(physical(key)) else key for key in keys)
+    narrower = (key / "Parameters" if is_root_of_service(physical(key)) else key for key in keys)
     kept = [key for key in narrower if not is_machine_wide(key) and registry.at(physical(key)) is not None]
     if not _is_safe_to_add(case.reading, case.resource, kept, case.index):
         return ()

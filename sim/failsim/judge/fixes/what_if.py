@@ -127,7 +127,7 @@ class _WhatIfReplay:
                     self._restore(node, (resource, span.key))
         self.before = place.tree
         deleted = [event for event in select_top_level_writes(self.writes) if event.change is Change.DELETE]
-        if not all(place.value_at(event.key, event.value) for event in deleted):
+        if not all(place.value_for(event) for event in deleted):
             return False
         for event in self.writes:
             self.ledger.take(replace(event, node=node))

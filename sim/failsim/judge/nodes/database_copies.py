@@ -8,6 +8,7 @@ from failsim.history.ledger import Place
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.monitor_state import UP
 from failsim.registry import KeyPath, KeyTree, upcase
+from failsim.registry.values import plain_data
 
 
 def effective_copies(monitor: Monitor) -> list[Place]:
@@ -36,5 +37,4 @@ def _list_subkeys(database: KeyTree, name: str) -> list[str]:
 
 
 def read_property(database: KeyTree, path: tuple[str, ...], name: str) -> object:
-    value = database.value_at(KeyPath(("Cluster", *path)), name)
-    return None if value is None else value.plain()
+    return plain_data(database.value_at(KeyPath(("Cluster", *path)), name))

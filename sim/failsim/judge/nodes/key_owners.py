@@ -22,6 +22,7 @@ from failsim.judge.nodes.database_copies import effective_copies, list_nodes, re
 from failsim.judge.nodes.role_owners import list_hosts
 from failsim.judge.tracking.monitor import Monitor
 from failsim.registry import KeyPath, upcase
+from failsim.registry.values import plain_data
 
 _ROOT_DEPTH = 4
 r"""The number of names in a service's key, and in an instance's: SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.X."""
@@ -58,8 +59,7 @@ def find_successor(monitor: Monitor, resource: str) -> str | None:
     deleted = monitor.begin.resources[resource]
 
     def read_parameter(name: str) -> object:
-        value = monitor.begin.database.value_at(KeyPath(("Resources", deleted.guid, "Parameters")), name)
-        return None if value is None else value.plain()
+        return plain_data(monitor.begin.database.value_at(KeyPath(("Resources", deleted.guid, "Parameters")), name))
 
     service = _get_service(resource, deleted.type, read_parameter)
     return next(_find_resources_running(monitor, upcase(service)), None) if service else None

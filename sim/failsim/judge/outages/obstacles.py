@@ -18,6 +18,7 @@ from failsim.judge.outages import Obstacle, ObstacleKind, Quarantine
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.wording import summarize_names
 from failsim.registry import KeyTree
+from failsim.registry.values import plain_data
 
 QUARANTINED = 1672
 
@@ -297,7 +298,7 @@ class ClusterSnapshot:
         value = None if key is None else key.value(path[-1])
         if write := self._written.get(_fold(path)):
             value = write.data
-        return None if value is None else value.plain()
+        return plain_data(value)
 
 
 def _fold(path: Sequence[str]) -> tuple[str, ...]:

@@ -132,4 +132,4 @@ def write_group_key(monitor: MonitorState, write: int) -> WriteGroupKey:
 
 
 def _has_written_data(monitor: MonitorState, node: str, write: events.Write) -> bool:
-    return monitor.place_of(node, write.key).value_at(write.key, write.value) == get_written_data(write)
+    return monitor.place_of(node, write.key).value_for(write) == get_written_data(write)

@@ -203,7 +203,7 @@ class Monitor(MonitorState):
             assert event.node is not None
             here = self.nodes[event.node]
             self._note_edited_node(event.node, event.key)
-            before = here.value_at(event.key, event.value)
+            before = here.value_for(event)
             if before == get_written_data(event):
                 self.amiss.replaced[event.write] = 0  # it changes nothing, so an image is complete without it
             elif here.is_known(event.cell):

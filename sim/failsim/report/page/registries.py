@@ -134,7 +134,7 @@ class _Recorder:
             if subtree is None:
                 continue
             for names, key in subtree.walk():
-                path = KeyPath((*deeper.names, *names))
+                path = deeper.descend(names)
                 yield path, None, PRESENT
                 for name, value in key.values.items():
                     yield path, name, value
@@ -143,7 +143,7 @@ class _Recorder:
         if (old is None) != (new is None):
             self._record_delta(index, place, at, None, ABSENT if new is None else PRESENT)
         for change in diff(EMPTY if old is None else old, EMPTY if new is None else new):
-            path = KeyPath((*at.names, *change.path))
+            path = at.descend(change.path)
             value: Value | int | None = change.after
             if change.name is None:  # a key
                 value = ABSENT if change.kind == "deleted" else PRESENT
@@ -154,7 +154,7 @@ class _Recorder:
         if event.node is None or event.node not in self.nodes:
             return
         for node in event.nodes or (event.node,):
-            value = self.ledger.place_of(node, event.key).value_at(event.key, event.value)
+            value = self.ledger.place_of(node, event.key).value_for(event)
             if not isinstance(value, Value):
                 value = PRESENT if value is True else ABSENT
             self._record_delta(index, self.nodes.index(node), event.key, event.value, value)

@@ -156,7 +156,7 @@ class StandardCheckpoints(Struct):
             stated = checkpoint_key(self.source, entry, may_be_subkey=True)
             # A name such as `Cluster` always means the instance's subkey, even if HKLM has a key of that name.
             is_full_path = tree.at(physical(stated)) is not None and find_name(stated.names[0], CHECKPOINTS) is None
-            key = stated if is_full_path else KeyPath((*root.names, *stated.names))
+            key = stated if is_full_path else root.descend(stated.names)
             if tree.at(physical(key)) is None:
                 hint = did_you_mean(stated.names[-1], CHECKPOINTS) if len(stated.names) == 1 else ""
                 hint = hint or f"; the instance's keys are below '{root}', so check 'version' and 'instance_id'"
