@@ -726,9 +726,14 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         return plan.owner or (plan.preferred_owners or self.nodes)[0]
 
     @property
+    def is_nt4(self) -> bool:
+        """Whether the release is Server 2003 or earlier."""
+        return self.profile is Profile.NT4
+
+    @property
     def reports_networks(self) -> bool:
         """Whether events 1122 and 1123 are logged: up to Server 2003 (fact 210), for the networks that are listed."""
-        return self.profile is Profile.NT4 and UNNAMED not in self.networks
+        return self.is_nt4 and UNNAMED not in self.networks
 
     @property
     def declared_networks(self) -> tuple[str, ...]:

@@ -13,7 +13,6 @@ from msgspec.structs import replace
 from failsim.cluster.addresses import follow_address
 from failsim.cluster.database import select_private
 from failsim.cluster.plan import GroupPlan, ResourcePlan, ResourceType, dependency_fields
-from failsim.cluster.profile import Profile
 from failsim.cluster.properties import HEARTBEAT_RANGES, with_cluster_properties
 from failsim.cluster.state import (
     OFFLINE,
@@ -139,7 +138,7 @@ def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
     if cluster.owner(resource) != node:
         return False
     names = cluster.plan.groups[cluster.plan.resources[resource].group].resources
-    if cluster.plan.profile is not Profile.NT4:
+    if not cluster.plan.is_nt4:
         names = (resource,)
     return any(cluster.state_of(name) not in STOPPED for name in names)
 
@@ -184,7 +183,7 @@ class RemoveDependency(ConfigChange, tag=True):
             return Win32.RESOURCE_NOT_FOUND
         if self.on not in _needs(cluster, self.resource):
             return Win32.DEPENDENCY_NOT_FOUND
-        if cluster.plan.profile is not Profile.NT4:
+        if not cluster.plan.is_nt4:
             groups = cluster.plan.resources[self.resource].requirements
             in_use = cluster.state_of(self.resource) not in STOPPED and cluster.state_of(self.on) is State.ONLINE
             return Win32.RESOURCE_ONLINE if in_use and (self.on,) not in groups else None
@@ -213,7 +212,7 @@ class SetDependencies(ConfigChange, tag=True):
         plan = cluster.plan
         if any(name not in plan.resources for name in (self.resource, *self.on)):
             return Win32.RESOURCE_NOT_FOUND
-        if self.expression and plan.profile is Profile.NT4:
+        if self.expression and plan.is_nt4:
             return Win32.NOT_SUPPORTED
         for need in self.on:
             if refused := _dependency_refusal(cluster, self.resource, need):
@@ -238,7 +237,7 @@ def _dependency_refusal(cluster: ClusterState, resource: str, on: str) -> Win32 
 
 def _while_online(cluster: ClusterState, change: AddDependency | SetDependencies) -> Win32 | None:
     state = cluster.state_of(change.resource)
-    may_change = state is State.ONLINE and cluster.plan.profile is not Profile.NT4
+    may_change = state is State.ONLINE and not cluster.plan.is_nt4
     if may_change and change.applied(cluster, "").is_supported(change.resource):
         return None
     return None if state in STOPPED else Win32.RESOURCE_ONLINE
@@ -453,7 +452,7 @@ class SetQuorum(ConfigChange, tag=True):
             for name, resource in cluster.plan.resources.items():
                 if name.lower() == self.witness.lower() and resource.type != ResourceType.PHYSICAL_DISK:
                     return Win32.NOT_QUORUM_CAPABLE
-        if cluster.plan.profile is Profile.NT4:
+        if cluster.plan.is_nt4:
             return None if self.model is Model.DISK_ONLY else Win32.NOT_SUPPORTED
         if self.model is Model.CLOUD and not cluster.plan.since("2016"):
             return Win32.NOT_SUPPORTED
@@ -473,7 +472,7 @@ class SetNodeWeight(ConfigChange, tag=True):
     votes: bool
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
-        if cluster.plan.profile is Profile.NT4:
+        if cluster.plan.is_nt4:
             return Win32.NOT_SUPPORTED
         if cluster.nodes[self.node].evicted:
             return Win32.CLUSTER_NODE_NOT_FOUND

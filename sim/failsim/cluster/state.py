@@ -16,7 +16,6 @@ from msgspec.structs import replace
 from failsim.cluster import replicas
 from failsim.cluster.network import WITNESS, Loss, NetworkLink, Topology, list_heartbeat_links, list_routes
 from failsim.cluster.plan import ClusterPlan, per_plan
-from failsim.cluster.profile import Profile
 from failsim.cluster.properties import enforces_anti_affinity, site_order
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.votes import Model, VoteAssignment, adjust_votes, configured_votes, newest_votes
@@ -465,7 +464,7 @@ class ClusterState(Frozen):
     @property
     def counts_votes(self) -> bool:
         """Whether quorum is vote-based rather than decided by a disk alone."""
-        return self.plan.profile is not Profile.NT4
+        return not self.plan.is_nt4
 
     @property
     def share_server(self) -> str:

@@ -278,6 +278,10 @@ class Write(Event, kw_only=True, tag="write"):
     def cell(self) -> Cell:
         return cell(self.key, self.value)
 
+    @property
+    def is_deletion(self) -> bool:
+        return self.change is Change.DELETE
+
 
 class CheckpointEvent(Event, kw_only=True):
     """The fields of the events that concern one checkpoint."""

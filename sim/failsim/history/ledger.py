@@ -632,7 +632,7 @@ def _apply_write(place: Place, event: events.Write) -> tuple[int, ...]:
     at = event.cell
     tree = place.tree.at(event.key)
     if event.value is None:  # deleting a key that is missing, or creating one that exists, changes nothing
-        is_unchanged = (tree is None) == (event.change is events.Change.DELETE)
+        is_unchanged = (tree is None) == (event.is_deletion)
     else:
         is_unchanged = event.data == (None if tree is None else tree.value(event.value))
 
@@ -643,7 +643,7 @@ def _apply_write(place: Place, event: events.Write) -> tuple[int, ...]:
         replaced = place.standing.pop(at, ())
         place.standing[at] = (event.write,)
 
-    if tree is None and event.change is not events.Change.DELETE:
+    if tree is None and not event.is_deletion:
         # Missing parent keys are created implicitly, which replaces any writes that deleted them.
         deepest = len(event.key) - 1 if event.value is None else len(event.key)
         for depth in range(1, deepest + 1):

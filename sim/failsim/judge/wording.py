@@ -148,7 +148,7 @@ def format_target(event: events.Write) -> str:
 def name_change(event: events.Write) -> str:
     """Such as `Port = 8080`, or `the deletion of Port`. A long value is left out."""
     name = as_typed(event.key) if event.value is None else show_unknown(event.value) or "(default)"
-    if event.change is events.Change.DELETE:
+    if event.is_deletion:
         return f"the deletion of {name}"
     data = "" if event.data is None else show_unknown(event.data.show())
     return f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"the change to {name}"

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.declarations.faults import FAULT_SPECS
 from failsim.driver.run import ActiveRun, RunError
 from failsim.history.events import AnyEvent, Begin
@@ -34,7 +33,7 @@ class LiveRun(Frozen):
 
 def unsupported_reason(scenario: Scenario) -> str | None:
     """Return one sentence on why the scenario cannot run live, or None if it can."""
-    if scenario.cluster.profile is not Profile.NT4:
+    if not scenario.cluster.is_nt4:
         return f"'live' does not support profile {scenario.cluster.profile.value!r}; use 'failsim run' to simulate it"
     if scenario.failure_rates:
         return "'live' does not support 'failure_rates'; use 'failsim sweep' to simulate them"

@@ -12,7 +12,6 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from failsim.api import import_cluster
-from failsim.cluster.profile import Profile
 from failsim.explore.repair.adviser import Adviser
 from failsim.harness.session import Session, SimulationError
 from failsim.history import events
@@ -78,7 +77,7 @@ class OwnGame:
             "cluster_file": yaml_writer.write(self._document),
             "settings": list(dict.fromkeys(list_settings(self._scenario))),
             "drains": plan.since("2012"),
-            "has_witness": plan.quorum.has_witness or plan.profile is Profile.NT4,
+            "has_witness": plan.quorum.has_witness or plan.is_nt4,
         }
         return {"id": self.path.name, "own": menu, "first": self.answer(OwnRequest("own"))}
 

@@ -1,6 +1,6 @@
 """The old and the new value of a registry change in words, for figures and the reports on procedures."""
 
-from failsim.history.events import Change, Write
+from failsim.history.events import Write
 from failsim.history.ledger import Ledger
 from failsim.judge.verdict import Verdict
 from failsim.registry import Value
@@ -36,7 +36,7 @@ def _describe_old_value(verdict: Verdict, ledger: Ledger, event: Write) -> str:
 
 def _describe_new_value(event: Write) -> str:
     if event.data is None:
-        return "deleted" if event.change is Change.DELETE else "created"
+        return "deleted" if event.is_deletion else "created"
     return "not known" if is_stand_in(event.data) else show_unknown(format_value(event, event.data))
 
 

@@ -37,7 +37,7 @@ STOPS_LOCAL_NODE = re.compile(
 def check_default_node(step: YamlNode) -> None:
     """Warn about a `do:` step that stops a node or process, but names no node. The first may not own the role."""
     for line in () if step.get("on") else as_item_list(step.value["do"]):
-        if isinstance(line.value, str) and STOPS_LOCAL_NODE.fullmatch(line.value):
+        if line.is_text and STOPS_LOCAL_NODE.fullmatch(line.value):
             problem = f"{quoted(line.value.strip())} names no node, so it acts on the first one"
             step.warn("do", f"{problem}; add 'on: NODE' or 'on: {{owner_of: ROLE}}'")
 

@@ -204,7 +204,7 @@ Act = Do | App | Script | Fault
 
 def may_have_witness(plan: ClusterPlan, acts: Iterable[Act]) -> bool:
     """Return whether the cluster has a voting witness, or one of these steps may add one."""
-    return plan.profile is not Profile.NT4 and (plan.quorum.has_witness or any(map(_may_set_witness, acts)))
+    return not plan.is_nt4 and (plan.quorum.has_witness or any(map(_may_set_witness, acts)))
 
 
 def _may_set_witness(act: Act) -> bool:

@@ -74,7 +74,7 @@ def _overrides_subnet_threshold(plan: ClusterPlan) -> bool:
 IGNORED: tuple[tuple[tuple[str, ...], Callable[[ClusterPlan], bool], str], ...] = (
     (
         ("quorum", "sites.witness", *_WITNESS_TIMERS, *_SHARE_FAULTS),
-        lambda plan: plan.profile is Profile.NT4,
+        lambda plan: plan.is_nt4,
         "under profile nt4, which has only a quorum disk; it needs release 2008 or later",
     ),
     (("timing.service_exit",), lambda plan: not plan.since("2016"), "before release 2016, where heartbeats decide"),
@@ -183,7 +183,7 @@ def read_cluster_origin(document: YamlNode, expanded: YamlNode, plan: ClusterPla
     return Origin(
         settings=distinct(_cluster_settings(cluster, plan)),  # included roles all have one line
         release=release,
-        is_default=plan.profile is Profile.NT4 and not release and "profile" not in cluster.value,
+        is_default=plan.is_nt4 and not release and "profile" not in cluster.value,
         assumed=tuple((" ".join(entry.value.split()), entry.line) for entry in entries(cluster.get("assumed"))),
         warnings=tuple(expanded.list_warnings()),
         cluster=expanded.data(),
@@ -260,7 +260,7 @@ def list_notes(origin: Origin, plan: ClusterPlan, *, sets_witness: bool = False)
 
     `sets_witness`: a step may add or replace the witness.
     """
-    if origin.is_default and plan.profile is Profile.NT4:
+    if origin.is_default and plan.is_nt4:
         yield note_default_release()
     for text, line in origin.assumed:
         if text.startswith(NODES_NOT_UP):
@@ -467,7 +467,7 @@ def _list_ignored_settings(origin: Origin, plan: ClusterPlan, *, sets_witness: b
     models = Model if sets_witness else ()
     later = [replace(plan, stated_quorum=replace(plan.stated_quorum, model=model)) for model in models]
     for key, line in sorted((*origin.settings, *origin.step_settings), key=lambda setting: setting[1]):
-        if plan.profile is Profile.NT4 and key.startswith("quorum."):
+        if plan.is_nt4 and key.startswith("quorum."):
             continue  # the whole section is reported
         if key == "quorum" and plan.stated_quorum == QuorumPlan(
             model=Model.DISK_ONLY, witness=plan.stated_quorum.witness

@@ -91,7 +91,7 @@ def normalize_properties(item: YamlNode, described: Schema) -> None:
 def _normalize_holder(holder: YamlNode, kind: ObjectKind, keys: Schema) -> None:
     """Rewrite one of the `HOLDERS`. `keys`: the schema of each of its own keys."""
     properties = holder.get("properties") or holder.stand_in({})
-    if not isinstance(properties.value, dict):
+    if not properties.is_mapping:
         return
 
     _spell_names(properties, kind)
@@ -135,7 +135,7 @@ def _move_out(holder: YamlNode, properties: YamlNode, kind: ObjectKind, keys: Sc
             continue
         item = copy(properties.value[name])
         item.value = find_word(str(item.value), list_words(keys[key])) or item.value
-        if key == "type" and isinstance(item.value, str):
+        if key == "type" and item.is_text:
             item.value = find_type_name(item.value)
 
         if key not in holder.value:

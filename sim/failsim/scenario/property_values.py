@@ -48,7 +48,7 @@ def read_parameter(name: str, typed: YamlNode, kind: str | None) -> YamlNode:
     item = _read_powershell(typed, kind)
     if isinstance(item.value, bool) and kind != "text":
         item.value = _read_number(name, item.value) if kind else int(item.value)
-    elif isinstance(item.value, str) and not item.value.isdigit():
+    elif item.is_text and not item.value.isdigit():
         setting = find_setting(name)
         if setting and SETTINGS[setting].holder is PRIVATE and SETTINGS[setting].unit:  # a time, such as `40s`
             return read_property(setting, typed, "number")
@@ -69,14 +69,14 @@ def _read_powershell(typed: YamlNode, kind: str | None) -> YamlNode:
 def _read_names(name: str, item: YamlNode) -> None:
     """Split `A, B` into a list. Warn about one that PowerShell has cut short, as in `{A, B, C, D...}`."""
     # A site's name can have a comma, and the loader reports one that is unknown.
-    if isinstance(item.value, str) and "," in item.value and name != "PreferredSite":
+    if item.is_text and "," in item.value and name != "PreferredSite":
         names = filter(None, map(str.strip, item.value.split(",")))
         item.value = [item.stand_in(each) for each in names]
-    if isinstance(item.value, str) or not item.value:
+    if item.is_text or not item.value:
         return
 
     *others, last = item.value
-    if isinstance(last.value, str) and _ELLIPSIS.search(last.value):
+    if last.is_text and _ELLIPSIS.search(last.value):
         whole = _ELLIPSIS.sub("", last.value).strip()
         item.value = [*others, last.stand_in(whole)] if whole else others
         item.warn(

@@ -144,7 +144,7 @@ def _warn_if_ambiguous(typed: YamlNode, item: YamlNode, described: Schema, key: 
 def _read_witness_kind(quorum: YamlNode) -> None:
     """Read `witness: none` or `witness: cloud` as the quorum model, unless another one is stated."""
     witness = quorum.get("witness")
-    if witness is None or not isinstance(witness.value, str):
+    if witness is None or not witness.is_text:
         return
     for model, words in _WITNESS_KINDS.items():
         if re.fullmatch(words, fold(witness.value)):

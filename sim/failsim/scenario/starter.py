@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 
-from failsim.cluster.profile import Profile
 from failsim.declarations.resource_types import ResourceType
 from failsim.json_types import Frozen, JsonObject
 from failsim.scenario.model import Scenario
@@ -58,7 +57,7 @@ def starter_text(starter: Starter) -> str:
 def list_default_design(scenario: Scenario) -> Iterator[str]:
     """Yield a sentence each for the release and the witness, if the cluster file leaves them to a default."""
     plan = scenario.cluster
-    if plan.profile is Profile.NT4:  # it always has a quorum disk, and a note of its own
+    if plan.is_nt4:  # it always has a quorum disk, and a note of its own
         return
     if not scenario.origin.release:
         yield f"A cluster that sets no 'release' runs Windows Server {plan.release}."

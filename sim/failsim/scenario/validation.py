@@ -123,11 +123,11 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
     name = _NAMES[described["type"]]
     if "enum" in described:
         return join_with_or(described["enum"])
-    if isinstance(item.value, dict) and (described is EVENTS or described is EVENTS["items"]):
+    if item.is_mapping and (described is EVENTS or described is EVENTS["items"]):
         return "IDs that must be logged, as in 'events: [1135]', or 'events: []' for none at all, without counts"
-    if described["type"] == "array" and (isinstance(item.value, dict) or described["items"] is STEP):
+    if described["type"] == "array" and (item.is_mapping or described["items"] is STEP):
         return f"{name}, with '- ' before each entry"
-    if described.get("items") == WORD and isinstance(item.value, str) and item.value:
+    if described.get("items") == WORD and item.is_text and item.value:
         words = [quoted(word) if "\\" in word else word for word in map(str.strip, item.value.split(","))]
         return f"{name}, such as [{', '.join(words)}]"
     if described.get("additionalProperties") is False:
@@ -146,7 +146,7 @@ def _refuse_unitless(item: YamlNode, file: str, alternatives: list[Schema], wher
 
 def _nearest_alternative(item: YamlNode, fitting: list[Schema]) -> Schema:
     """Return the schema that has the most keys of a mapping, or else the first that no pattern rules out."""
-    if isinstance(item.value, dict) and len(fitting) > 1:
+    if item.is_mapping and len(fitting) > 1:
         return max(fitting, key=lambda option: len(set(option.get("properties", ())) & set(item.value)))
     return next((each for each in fitting if re.match(each.get("pattern", ""), str(item.value))), fitting[0])
 

@@ -119,7 +119,7 @@ class _Locator:
     def _read_key(self, node: YamlNode) -> YamlNode:
         """Read a dotted key and return its value."""
         while True:
-            if isinstance(node.value, list):  # the latest table of a [[list]]
+            if node.is_list:  # the latest table of a [[list]]
                 node = next(table for table in reversed(node.value) if table.line)
             token = self._tokens.popleft()
             (name,) = tomllib.loads(f"{token.value} = 0")

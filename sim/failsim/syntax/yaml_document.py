@@ -130,6 +130,18 @@ class YamlNode:
         self.keys: dict[str, YamlNode] = {}
         self.warnings: tuple[InputWarning, ...] = ()
 
+    @property
+    def is_mapping(self) -> bool:
+        return isinstance(self.value, dict)
+
+    @property
+    def is_list(self) -> bool:
+        return isinstance(self.value, list)
+
+    @property
+    def is_text(self) -> bool:
+        return isinstance(self.value, str)
+
     def stand_in(self, value: object) -> YamlNode:
         """Return a new node with this value, at the same position."""
         return YamlNode(value, self.line, self.column)
@@ -162,9 +174,9 @@ class YamlNode:
 
     def data(self) -> Any:
         """Return the value as plain data, without positions."""
-        if isinstance(self.value, dict):
+        if self.is_mapping:
             return {key: item.data() for key, item in self.value.items()}
-        if isinstance(self.value, list):
+        if self.is_list:
             return [item.data() for item in self.value]
         return self.value
 
@@ -190,7 +202,7 @@ def merge_nodes(base: YamlNode, over: YamlNode) -> YamlNode:
     """
     if over.value is None:
         return base
-    if not isinstance(base.value, dict) or not isinstance(over.value, dict):
+    if not base.is_mapping or not over.is_mapping:
         return over
 
     merged = YamlNode({}, over.line, over.column)
@@ -410,7 +422,7 @@ def _convert_node(node: yaml.Node, text: str, file: str) -> YamlNode:
         key = _convert_node(key_node, text, file)
         if isinstance(key_node, yaml.ScalarNode):
             key.value = key_node.value  # a key is text, whatever it looks like: on, 1, null
-        if not isinstance(key.value, str):
+        if not key.is_text:
             raise ScenarioError(file, key.line, key.column, "a key cannot be a list or a mapping; put it in quotes")
         if key.value in entries:
             raise ScenarioError(file, key.line, key.column, f"duplicate key {quoted(key.value)}; remove one of them")

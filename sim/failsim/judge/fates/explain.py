@@ -135,7 +135,7 @@ def _who(monitor: Monitor, event: Write) -> str:
 def _describe_replacement(monitor: Monitor, record: WriteRecord) -> str:
     later = record.replaced
     assert later is not None
-    if later.change is Change.DELETE:
+    if later.is_deletion:
         action = "deleted it"
     elif later.data is None or record.event.value is None:  # setting a value also creates its key
         action = "created the key again"
@@ -277,7 +277,7 @@ def _describe_resource_state(reading: HistoryIndex, record: WriteRecord, resourc
         return f"{resource} was online, but this cluster does not save changes as they happen (saves_on_change: false)."
     if local_state is LocalState.ONLINE and resource in record.unwatched:
         ended = record.unwatched[resource]
-        if event.change is Change.DELETE and event.command in ended.because:
+        if event.is_deletion and event.command in ended.because:
             return (
                 f"{resource} was online, but deleting {ended.key} stopped the cluster from monitoring it. "
                 "The checkpoint still contains the key."

@@ -13,7 +13,6 @@ import re
 from typing import NamedTuple
 
 from failsim.history import events
-from failsim.history.events import Change
 from failsim.history.fates import Fate
 from failsim.judge.fates.fate import judge
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -88,14 +87,14 @@ def _find_wipes(reading: HistoryIndex, command: int) -> list[Wipe]:
     """The keys that a command creates after it has deleted their content, but not the keys themselves."""
     attempts = (reading.writes[write] for write in reading.made[command])
     made = [event for _, event in attempts if not event.rejected]
-    deletes = [event for event in made if event.change is Change.DELETE]
+    deletes = [event for event in made if event.is_deletion]
     if not deletes or _REGISTRY_PROGRAM.match(reading.commands[command].text):
         return []
 
     wipes = []
     for creation in made:
         # A key is created by a write without a value, or by one of the default value, whose name is empty.
-        if creation.change is Change.DELETE or creation.value:
+        if creation.is_deletion or creation.value:
             continue
         below = tuple(delete for delete in deletes if delete.id < creation.id and creation.key.covers(delete.key))
         # `New-Item -Force` records no delete of the key itself. A command that does was asked to delete it.

@@ -6,7 +6,7 @@ every node (KB 290651, KB 237541). `failsim.judge.nodes.key_owners` decides whic
 
 from msgspec.structs import replace
 
-from failsim.history.events import Change, Write
+from failsim.history.events import Write
 from failsim.judge.fates.own_data import is_counterpart
 from failsim.judge.fates.startup_parameters import has_unknown_parameter, is_startup_parameter, lacks_parameter_change
 from failsim.judge.nodes.key_owners import possible_owners
@@ -56,7 +56,7 @@ def _had_data(monitor: Monitor, event: Write, node: str) -> bool:
 
     for record in monitor.records.values():
         other = record.event
-        deletes_key = other.value is None and other.change is Change.DELETE and other.key.covers(event.key)
+        deletes_key = other.value is None and other.is_deletion and other.key.covers(event.key)
         if other.node == node and (other.cell == event.cell or deletes_key):
             return False
     return True

@@ -661,9 +661,7 @@ def _fix_unprotected(
         return Advice(fix=KEEP_IDENTITY)
 
     is_node_specific = _belongs_to_the_node(reading, event)
-    has_no_resource = (
-        is_node_specific or event.change is Change.DELETE or find_unknown_vendor_key(begin, event.key) is not None
-    )
+    has_no_resource = is_node_specific or event.is_deletion or find_unknown_vendor_key(begin, event.key) is not None
     resource = None if has_no_resource else _nearest(reading, event.key)
     # The procedure has removed the key's checkpoint, and the role has moved since.
     if resource is not None and any(physical(each.key).covers(event.key) for each in begin.checkpoints):

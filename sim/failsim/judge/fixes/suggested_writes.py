@@ -45,11 +45,11 @@ _PROMPT = LineWriter(TargetShell.CMD)
 
 def select_top_level_writes(writes: Sequence[events.Write]) -> list[events.Write]:
     """Return the writes that need their own command. Deleting a key also deletes its contents."""
-    gone = [event.key for event in writes if event.change is Change.DELETE and event.value is None]
+    gone = [event.key for event in writes if event.is_deletion and event.value is None]
     return [
         event
         for event in writes
-        if event.change is not Change.DELETE
+        if not event.is_deletion
         or not any(key.covers(event.key) and (event.value is not None or key != event.key) for key in gone)
     ]
 
@@ -62,7 +62,7 @@ def render_write_command(event: events.Write, node: str, writer: LineWriter = _P
         return None
     words = _reg_arguments(event)
     key = QuotedArgument(f"\\\\{node}\\{as_typed(event.key)}")
-    verb = "reg delete" if event.change is Change.DELETE else "reg add"
+    verb = "reg delete" if event.is_deletion else "reg add"
     line = None if words is None else writer.program(verb, key, *words, "/f")
     if line is not None:
         return line
@@ -80,10 +80,10 @@ def is_masked(value: Value) -> bool:
 
 def _reg_arguments(event: events.Write) -> list[str | QuotedArgument] | None:
     """The arguments between the key and `/f`; None if reg.exe cannot write the data."""
-    if event.change is Change.CREATE or (event.change is Change.DELETE and event.value is None):
+    if event.change is Change.CREATE or (event.is_deletion and event.value is None):
         return []
     name: list[str | QuotedArgument] = ["/v", QuotedArgument(event.value, optional=True)] if event.value else ["/ve"]
-    if event.change is Change.DELETE:
+    if event.is_deletion:
         return name
     assert event.data is not None
     data = _reg_data(event.data)
@@ -114,7 +114,7 @@ def _cmdlets(event: events.Write, writer: LineWriter) -> str | None:
     if "/" in key or key != key.rstrip() or (event.value or "").lower() == "(default)":
         return None
     path, name = writer.literal(key), writer.literal(event.value or "(default)")
-    if event.change is Change.DELETE:
+    if event.is_deletion:
         if event.value is None:
             return f"Remove-Item -LiteralPath {path} -Recurse"
         return f"Remove-ItemProperty -LiteralPath {path} -Name {name}" if event.value else None

@@ -15,7 +15,6 @@ from msgspec.structs import replace
 
 from failsim.history.events import (
     AnyEvent,
-    Change,
     CheckpointRemoved,
     Command,
     End,
@@ -126,7 +125,7 @@ class _WhatIfReplay:
                 if span.resource == resource:
                     self._restore(node, (resource, span.key))
         self.before = place.tree
-        deleted = [event for event in select_top_level_writes(self.writes) if event.change is Change.DELETE]
+        deleted = [event for event in select_top_level_writes(self.writes) if event.is_deletion]
         if not all(place.value_for(event) for event in deleted):
             return False
         for event in self.writes:
@@ -251,7 +250,7 @@ class _WhatIfReplay:
 
     def _leave_out(self, event: Write) -> None:
         """Skip the original write, but create its key for the saves that read it."""
-        if event.rejected or event.change is Change.DELETE:
+        if event.rejected or event.is_deletion:
             return
         assert event.node is not None
         place = self.ledger.place_of(event.node, event.key)

@@ -6,7 +6,7 @@ import msgspec
 
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.history import events
-from failsim.history.events import Cell, Change
+from failsim.history.events import Cell
 from failsim.history.fates import AnomalyKind
 from failsim.json_types import Frozen
 from failsim.judge.tracking.monitor_state import MonitorState
@@ -71,7 +71,7 @@ class AnomalyState(msgspec.Struct):
     def undone(self, monitor: MonitorState, event: events.Restored | events.HiveReverted) -> None:
         """Record the deleted items that a restore or a power loss brought back."""
         reverted = (monitor.records[write].event for write in event.undone if not monitor.records[write].replaced)
-        deleted = [format_target(write) for write in reverted if write.change is Change.DELETE]
+        deleted = [format_target(write) for write in reverted if write.is_deletion]
         if deleted:
             places = summarize_names(deleted)
             self._report(AnomalyKind.RESURRECTED, event, f"{places} reappeared after being deleted")

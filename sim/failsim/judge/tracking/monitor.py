@@ -208,7 +208,7 @@ class Monitor(MonitorState):
                 self.amiss.replaced[event.write] = 0  # it changes nothing, so an image is complete without it
             elif here.is_known(event.cell):
                 equivalent = tuple(self._find_equivalent(here, event.cell, before))
-            if event.change is not events.Change.DELETE and self.begin.expect.changes is not None:
+            if not event.is_deletion and self.begin.expect.changes is not None:
                 # It also creates the missing keys above it, which replaces their deletion on the other nodes.
                 key = event.key.parent if event.value is None and event.key.names else event.key
                 while key.names and here.tree.at(key) is None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.events import AnyEvent, Change, Checkpoint
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.fates import Cause
 from failsim.history.key_copies import Setting, list_outdated_settings
 from failsim.history.ledger import Ledger
@@ -196,7 +196,7 @@ def _list_writes(monitor: MonitorState, setting: Setting) -> Iterator[tuple[even
             continue
         if write.cell == cell:
             yield write, get_written_data(write)
-        elif write.value is None and write.change is Change.DELETE:
+        elif write.value is None and write.is_deletion:
             if write.key.covers(setting.key):
                 yield write, False if setting.name is None else None
         elif setting.name is None and setting.key.covers(write.key):
@@ -212,7 +212,7 @@ def is_requested(monitor: MonitorState, setting: Setting, data: object) -> bool:
     copies = [copy for copy in monitor.key_copies if copy.source.has_outdated(setting, data)]
     for write, written in _list_writes(monitor, setting):
         precedes_copy = any(write.node == copy.node and write.command < copy.command for copy in copies)
-        makes_room = write.change is Change.DELETE and (precedes_copy or monitor.records[write.write].replaced)
+        makes_room = write.is_deletion and (precedes_copy or monitor.records[write.write].replaced)
         # The setting had other data when the copy was read, so a later edit had replaced this one.
         is_obsolete = monitor.records[write.write].replaced and any(write.command < copy.command for copy in copies)
         if written == data and not (makes_room or is_obsolete):

@@ -41,7 +41,7 @@ class LocalState(IntEnum):
 
 def get_written_data(event: events.Write) -> object:
     """Return the data after the write: the value (None if absent), or for a key whether it exists."""
-    return event.change is not events.Change.DELETE if event.value is None else event.data
+    return not event.is_deletion if event.value is None else event.data
 
 
 def has_written_data(image: Image, key: KeyPath, event: events.Write) -> bool:

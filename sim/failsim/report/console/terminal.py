@@ -18,7 +18,7 @@ from rich.text import Text
 
 from failsim.declarations.faults import describe_fault
 from failsim.history import events
-from failsim.history.events import AnyEvent, Change, Checkpoint
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
@@ -484,7 +484,7 @@ def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
             why = f": {last_line or event.error.name}" if event.error else ""
             return f"{who}> {text} (exit code {status}{why})", "magenta", None
         case events.Write(rejected=False):
-            effect = "deleted" if event.change is Change.DELETE else "created"
+            effect = "deleted" if event.is_deletion else "created"
             if event.data is not None:
                 effect = f"= {event.data.show()}"
             return f"{_name_target(event)} {effect}", STYLES[fates[event.write]], None

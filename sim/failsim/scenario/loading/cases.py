@@ -17,7 +17,7 @@ def check_case_names(item: YamlNode | None) -> None:
     """Warn about each entry that cannot answer any question. It is ignored, so another case would be checked."""
     answers = {f"{kind}/": list_answers(kind) for kind in QuestionKind} | {OTHERS: [ALL]}
     known = OWNER, CHECKPOINT, FAILOVER, FINISHED, *answers
-    for name, answer in item.items() if item and isinstance(item.value, dict) else ():
+    for name, answer in item.items() if item and item.is_mapping else ():
         kind = "".join(name.partition("/")[:2])
         if kind not in known:
             hint = suggest_closest(kind, known)
@@ -33,7 +33,7 @@ def with_stated_cases(source: Source, item: YamlNode | None, scenario: Scenario)
         is_procedure = scenario.scripted or scenario.expect.changes is not None
         return with_built_in_keys(scenario) if is_procedure else scenario
     all_cases = with_all_cases(scenario)
-    if not isinstance(item.value, dict):
+    if not item.is_mapping:
         return all_cases
     try:
         one_case = with_case(all_cases, item.data())

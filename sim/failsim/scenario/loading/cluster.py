@@ -268,7 +268,7 @@ def split_dependency(entry: YamlNode, siblings: Collection[str]) -> list[list[Ya
 
     The entry is one resource, a list of alternatives (an OR dependency), or an expression as Windows prints it.
     """
-    if isinstance(entry.value, list) or find_name(entry.value, siblings):
+    if entry.is_list or find_name(entry.value, siblings):
         return [as_item_list(entry)]
 
     # YAML takes the brackets of `[A or B]` for those of a list.
@@ -352,7 +352,7 @@ def _load_needs(source: Source, item: YamlNode) -> tuple[Need, ...]:
 
 
 def _load_allowed_values(source: Source, item: YamlNode) -> Between | OneOf:
-    if not isinstance(item.value, dict):
+    if not item.is_mapping:
         return OneOf(tuple(entry.value for entry in as_item_list(item)))
     low, high = (entry.value for entry in item.value["between"].value)
     if low > high:

@@ -57,7 +57,7 @@ def include_cluster(source: Source, document: YamlNode, load: Load, parents: tup
     """
     stated = document.get("cluster") if document.keys else None
     reference = stated and (stated.get("file") if stated.keys else stated)
-    if stated is None or reference is None or not isinstance(reference.value, str):
+    if stated is None or reference is None or not reference.is_text:
         validate_document(document, source.file)
         return document
 

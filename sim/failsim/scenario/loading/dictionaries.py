@@ -39,10 +39,10 @@ def _locate_one(error: ScenarioError, document: YamlNode) -> ScenarioError:
 def _walk(item: YamlNode, path: str) -> Iterator[tuple[str, YamlNode]]:
     """Yield the item and everything in it, each with its path, in the order of the document."""
     yield path, item
-    if isinstance(item.value, dict):
+    if item.is_mapping:
         for key, child in item.items():
             yield f"{path}[{key!r}]", item.keys[key]
             yield from _walk(child, f"{path}[{key!r}]")
-    elif isinstance(item.value, list):
+    elif item.is_list:
         for index, child in enumerate(item.value):
             yield from _walk(child, f"{path}[{index}]")

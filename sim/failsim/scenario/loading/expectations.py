@@ -105,7 +105,7 @@ def _load_writes(source: Source, steps: LoadedSteps, section: YamlNode) -> Itera
             raise source.fail(section.keys[label], f"no step has the label {quoted(label)}{hint}")
 
         fate, cause = item, None
-        if isinstance(item.value, dict):
+        if item.is_mapping:
             fate, cause = item.value["fate"], item.get("cause")
         fates = tuple(Fate(word.value) for word in as_item_list(fate))
         causes = tuple(Cause(word.value) for word in as_item_list(cause)) if cause else ()
@@ -119,7 +119,7 @@ def _load_writes(source: Source, steps: LoadedSteps, section: YamlNode) -> Itera
 def _load_resources(source: Source, steps: LoadedSteps, section: YamlNode) -> Iterator[tuple[str, ExpectedResource]]:
     """Load `RESOURCE: STATE` or `RESOURCE: {state: STATE, node: NODE}`."""
     for resource, item in source.known_keys(expand_all(source, section, steps.resources), steps.resources, "resource"):
-        fields = {"state": item} if isinstance(item.value, str) else item.value
+        fields = {"state": item} if item.is_text else item.value
         if not fields:
             raise source.fail(item, f"nothing is expected of {quoted(resource)}; add state or node")
         state = source.known_or_none(fields.get("state"), STATES, "state")

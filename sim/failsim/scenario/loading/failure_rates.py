@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile, Span, longest, shortest
+from failsim.cluster.profile import Span, longest, shortest
 from failsim.scenario.loading.faults import LASTING, copy_for_each, load_kind
 from failsim.scenario.loading.source import Source, entries, means_all
 from failsim.scenario.loading.steps import StepLoader
@@ -36,7 +36,7 @@ def load_failure_rates(
 def load_operator(source: Source, plan: ClusterPlan, section: YamlNode | None) -> Operator | None:
     if section is None:
         return None
-    if plan.profile is Profile.NT4:
+    if plan.is_nt4:
         raise source.fail(section, "'operator' needs Server 2008 or later; set 'release' under 'cluster'")
     time = source.span(section.value["responds_in"])
     if shortest(time) == 0:

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from failsim.cluster.components.volumes import find_named_volumes
 from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
-from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
 from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
 from failsim.scenario.fault_hints import CANNOT_START, NETWORK_CABLE, SHARED_DISK
@@ -82,7 +81,7 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: 
     if kind is FaultKind.BLOCK_START and loaded.resource == plan.witness_resource:
         raise source.fail(item, "fault 'block-start' is not supported for the witness; use 'witness-offline'")
     loaded = _with_nodes(source, plan, sites, item, loaded)
-    if loaded.affects_witness and plan.profile is Profile.NT4:
+    if loaded.affects_witness and plan.is_nt4:
         raise source.fail(item, "a witness in a site needs Server 2008 or later; add 'release: 2022' to 'cluster'")
     return loaded
 
@@ -121,7 +120,7 @@ def _isolate_nodes(source: Source, plan: ClusterPlan, item: YamlNode) -> YamlNod
     item = copy(item)
     item.value = dict(item.value)
     node = item.value.pop("node")
-    if isinstance(node.value, dict) or "one_way" in item.value:
+    if node.is_mapping or "one_way" in item.value:
         raise source.fail(node, "this partition needs its sides by name; write 'between: [[NODE1], [NODE2]]'")
     sides = as_item_list(node)
     isolated = [source.known(side, plan.nodes, "node") for side in sides]
@@ -189,9 +188,9 @@ def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode,
         name = source.known(site, tuple(sites), "site")
         return replace(loaded, site=name, nodes=sites[name])
 
-    if node is None or isinstance(node.value, dict):  # the step resolves `owner_of`
+    if node is None or node.is_mapping:  # the step resolves `owner_of`
         return loaded
-    if isinstance(node.value, list):
+    if node.is_list:
         source.unique(node, "node")
     for entry in as_item_list(node):
         if "witness" in entry.value.lower() and find_name(entry.value, plan.nodes) is None:

@@ -43,9 +43,9 @@ def explain_missing_role(error: ScenarioError, document: YamlNode) -> ScenarioEr
     items = [] if document.get("role") else [item for key, item in document.items() if key in _SECTIONS]
     while items:
         item = items.pop()
-        if isinstance(item.value, dict):
+        if item.is_mapping:
             items += (*item.keys.values(), *item.value.values())
-        elif isinstance(item.value, list):
+        elif item.is_list:
             items += item.value
         elif item.line == error.line and (match := _REFERENCE.search(str(item.value))):
             problem = f"{match[0]} needs a role to refer to; add 'role: NAME' to the scenario"
@@ -64,7 +64,7 @@ class NodeResolver:
     def resolve(self, item: YamlNode, key: str = "") -> YamlNode:
         """Return a copy of an item without references. `key`: the key that it is under."""
         result = copy(item)
-        if isinstance(item.value, dict):
+        if item.is_mapping:
             result.value, result.keys = {}, {}
             for name, child in item.items():
                 place = item.keys.get(name, child)
@@ -72,13 +72,13 @@ class NodeResolver:
                     if each.value in result.value:
                         raise self._source.fail(place, f"two entries mean {quoted(each.value)}; remove one of them")
                     result.value[each.value], result.keys[each.value] = self.resolve(child, name), each
-        elif isinstance(item.value, list) and key == "between":  # each entry is one side of a partition
+        elif item.is_list and key == "between":  # each entry is one side of a partition
             result.value = [self.resolve(side, "node") for side in item.value]
-        elif isinstance(item.value, list):
+        elif item.is_list:
             result.value = [each for entry in item.value for each in self._expand(entry)]
         elif item.value == _ALL_OTHERS and key == "node":
             result.value = self._expand(item)
-        elif isinstance(item.value, str):
+        elif item.is_text:
             result.value = _REFERENCE.sub(lambda match: self._find_node(item, match[0]), item.value)
         return result
 

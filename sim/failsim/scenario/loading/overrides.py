@@ -110,7 +110,7 @@ def _remove_vote_properties(base: YamlNode, override: YamlNode) -> None:
 
 def _align(base: YamlNode, over: YamlNode) -> YamlNode:
     """Return `over` with the keys spelled as in `base`. Delete the entries that it sets to null from both."""
-    if over.keys and isinstance(base.value, list) and len(base.value) == 1:  # the only instance under `sql_server`
+    if over.keys and base.is_list and len(base.value) == 1:  # the only instance under `sql_server`
         base.value, base.keys = base.value[0].value, base.value[0].keys
     if not (base.keys and over.keys):
         return over

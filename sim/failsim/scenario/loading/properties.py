@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from failsim.cluster import database
 from failsim.cluster.migration import CLUSTER_LIMIT, HOST_LIMIT, THRESHOLD
 from failsim.cluster.plan import ClusterPlan, QuorumPlan, names_in
-from failsim.cluster.profile import Profile, timing
+from failsim.cluster.profile import timing
 from failsim.cluster.properties import timing_of, with_cluster_properties
 from failsim.commands.arguments import find_name
 from failsim.declarations.defaults import NEVER
@@ -145,7 +145,7 @@ def with_stated_properties(source: Source, cluster: YamlNode, plan: ClusterPlan)
                 raise source.fail(section.value[name], problem)
 
     # Only the earlier generation has a quorum log.
-    if properties.pop("QuorumLogFileSize", None) and plan.profile is Profile.NT4:
+    if properties.pop("QuorumLogFileSize", None) and plan.is_nt4:
         stated = {"quorum_log_size": max(get_value(section, "QuorumLogFileSize"), 1)} | plan.timing.stated
         plan = replace(plan, timing=timing(plan.profile, plan.release, stated))
 

@@ -138,16 +138,16 @@ class _Recovery:
                 kept[key] = to_yaml_node({"fault": "heal"})
 
         pruned = copy(item)
-        if isinstance(item.value, dict):
+        if item.is_mapping:
             pruned.value, pruned.keys = kept, {key: item.keys[key] for key in kept}
-        elif isinstance(item.value, list):
+        elif item.is_list:
             pruned.value = list(kept.values())
         return pruned
 
 
 def _list_children(item: YamlNode, path: str) -> list[tuple[str, str, YamlNode]]:
     """Return the key or index, the path and the value of each entry."""
-    entries = enumerate(item.value) if isinstance(item.value, list) else item.items() if item.keys else ()
+    entries = enumerate(item.value) if item.is_list else item.items() if item.keys else ()
     return [(str(key), f"{path}/{str(key).replace('/', '|')}", child) for key, child in entries]
 
 

@@ -143,15 +143,15 @@ def find_open_keys(
 
 def _list_files(source: Source, item: YamlNode) -> list[tuple[YamlNode, KeyPath | None]]:
     """Return (file, key or None) pairs from a file name, a list, or a mapping from file to key."""
-    if isinstance(item.value, list):
+    if item.is_list:
         return [pair for entry in item.value for pair in _list_files(source, entry)]
-    if isinstance(item.value, dict):
+    if item.is_mapping:
         for name, key in item.items():
-            if not isinstance(key.value, str):
+            if not key.is_text:
                 problem = f"{quoted(item.keys[name].value)} needs a key path; write it as 'HKLM\\SOFTWARE\\...'"
                 raise source.fail(key, problem)
         return [(item.keys[name], source.hklm(key, key.value)) for name, key in item.items()]
-    if not isinstance(item.value, str):
+    if not item.is_text:
         raise source.fail(item, "'file' must be a file name; use a .reg file in the scenario's folder")
     return [(item, None)]
 

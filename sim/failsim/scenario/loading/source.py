@@ -107,7 +107,7 @@ class Source:
 
     def span(self, item: YamlNode, limit: int = MAX_TIME) -> Span:
         """Parse a time or a time range. A leading `+` is ignored; the step interprets it."""
-        if isinstance(item.value, str):
+        if item.is_text:
             return self.time(item, item.value.removeprefix("+"), limit)
         low, high = (self.time(end, end.value.removeprefix("+"), limit) for end in item.value["between"].value)
         if low > high:
@@ -132,11 +132,11 @@ class Source:
 
     def value(self, item: YamlNode) -> Value:
         """Parse a registry value, inferring its type from its notation."""
-        if isinstance(item.value, str) and _REG_FILE_DATA.fullmatch(item.value):
+        if item.is_text and _REG_FILE_DATA.fullmatch(item.value):
             fix = "write a plain number for REG_DWORD, or {type: REG_BINARY, data: 01 02} for bytes"
             raise self.fail(item, f"{quoted(item.value)} is .reg file syntax; {fix}")
 
-        typed = _DATA_WITH_TYPE.fullmatch(item.value) if isinstance(item.value, str) and item.plain else None
+        typed = _DATA_WITH_TYPE.fullmatch(item.value) if item.is_text and item.plain else None
         if typed is not None:
             fix = f"write {{type: {typed[1].upper()}, data: {typed[2]}}} to set the type"
             raise self.fail(item, f"{quoted(item.value)} is ambiguous; {fix}, or put it in quotes for a string")
@@ -347,4 +347,4 @@ def entries(item: YamlNode | None) -> list[YamlNode]:
 
 def as_item_list(item: YamlNode) -> list[YamlNode]:
     """Return the items of a list, or a single item as a list."""
-    return list(item.value) if isinstance(item.value, list) else [item]
+    return list(item.value) if item.is_list else [item]

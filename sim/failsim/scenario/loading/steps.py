@@ -172,7 +172,7 @@ class StepLoader:
 
     def _load_role(self, item: YamlNode | None) -> str | None:
         """Return the role in `{owner_of: ROLE}`, or None for anything else."""
-        if item is None or not isinstance(item.value, dict):
+        if item is None or not item.is_mapping:
             return None
         return self._source.known(item.value["owner_of"], self.groups, "role")
 
@@ -233,7 +233,7 @@ class StepLoader:
     def _load_reboot(self, item: YamlNode) -> Do:
         """Load `fault: reboot` as the command that restarts the node."""
         node = item.get("node")
-        if node is None or isinstance(node.value, list):
+        if node is None or node.is_list:
             raise self._source.fail(item, "fault 'reboot' needs one 'node'; to overlap several steps, use 'at:'")
         if "for" in item.value:
             raise self._source.fail(item, "fault 'reboot' does not take 'for'; set 'node_boot' under 'timing'")
@@ -254,7 +254,7 @@ class StepLoader:
         """Load `at:`, a time or a time range. With a `+`, it is relative to the previous step."""
         if item is None:
             return After(0)
-        ends = [item] if isinstance(item.value, str) else item.value["between"].value
+        ends = [item] if item.is_text else item.value["between"].value
         relative = [end for end in ends if end.value.startswith("+")]
         if relative and number == 0:
             problem = f"the first step cannot have a relative time ({quoted(relative[0].value)}); remove the '+'"

@@ -77,7 +77,7 @@ def _share_clusters(source: Source, shared: YamlNode, load: Load) -> dict[str, Y
 
 def _find_cluster_file(source: Source, document: YamlNode) -> str:
     item = document.get("cluster")
-    if source.folder is None or item is None or not isinstance(item.value, str):
+    if source.folder is None or item is None or not item.is_text:
         return ""
     return to_relative(source.folder / item.value.replace("\\", "/"), source.folder / "..")
 
@@ -85,7 +85,7 @@ def _find_cluster_file(source: Source, document: YamlNode) -> str:
 def _load_table(source: Source, document: YamlNode) -> Table:
     if (item := document.get(TABLE)) is None:
         return Table("the table")
-    if source.folder is None or not isinstance(item.value, str):
+    if source.folder is None or not item.is_text:
         raise source.fail(item, f"'{TABLE}' must name a CSV file beside this file; 'failsim init --suite' writes one")
     path = source.folder / item.value.replace("\\", "/")
     return share(path, lambda: read_table(path, _find_cluster_file(source, document) or "CLUSTER_FILE"))

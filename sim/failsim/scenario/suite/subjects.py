@@ -14,7 +14,7 @@ from failsim.cluster import migration
 from failsim.cluster.components.volumes import find_volume_users
 from failsim.cluster.generation import MINUTE, NEVER
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
-from failsim.cluster.profile import Profile, longest
+from failsim.cluster.profile import longest
 from failsim.cluster.properties import failover_threshold, group_property, priority, resource_property
 from failsim.cluster.votes import Model
 from failsim.declarations.replica_modes import Failover
@@ -235,7 +235,7 @@ def _restarts(plan: ClusterPlan, _: str, names: Names) -> bool:
 def quorum_needs_network(plan: ClusterPlan, *_: object) -> bool:
     """An unplugged node still reaches a witness disk, and can win it against the only other voter."""
     quorum = plan.quorum
-    if plan.profile is Profile.NT4 or quorum.model is Model.DISK_ONLY:
+    if plan.is_nt4 or quorum.model is Model.DISK_ONLY:
         return False
     return quorum.model.is_share or len(plan.nodes) - len(quorum.without_vote) > 2
 
@@ -245,10 +245,10 @@ CONDITIONS = {
     "three-owners": _has_owners(3),
     "four-owners": _has_owners(4),
     "movable": Condition("another owner with a current copy of its storage", lambda p, r, _: list_move_targets(p, r)),
-    "wsfc": Condition("Server 2008 or later", lambda plan, *_: plan.profile is not Profile.NT4),
+    "wsfc": Condition("Server 2008 or later", lambda plan, *_: not plan.is_nt4),
     "drains": Condition("Server 2012 or later", lambda plan, *_: plan.since("2012")),
     "dynamic-quorum": Condition("dynamic quorum", lambda plan, *_: plan.quorum.dynamic),
-    "witness": Condition("a witness", lambda plan, *_: plan.profile is not Profile.NT4 and plan.quorum.has_witness),
+    "witness": Condition("a witness", lambda plan, *_: not plan.is_nt4 and plan.quorum.has_witness),
     "network-quorum": Condition("a file share witness, a cloud witness or three voting nodes", quorum_needs_network),
     "automatic": Condition("automatic failover", lambda plan, role, _: not needs_operator(plan, role)),
     "all-automatic": Condition(

@@ -57,7 +57,7 @@ class Template:
 
     def find_unmet(self, item: YamlNode, names: Names) -> Unmet | None:
         """Return the first condition under `only_if:` that is false. A list is true unless it is empty."""
-        stated = item.get(ONLY_IF) if isinstance(item.value, dict) else None
+        stated = item.get(ONLY_IF) if item.is_mapping else None
         for entry in as_item_list(stated) if stated else ():
             word = read_word(self._source, entry, (*CONDITIONS, *LISTS, RECORDED), "condition", "not ")
             if word == RECORDED:
@@ -76,7 +76,7 @@ class Template:
         """Return a copy of an item without loops, conditions or placeholders. `key`: the key that it is under."""
         result = copy(item)
         self.has_own_limit |= key in _GENERATED_LIMITS and item.value not in _GENERATED_LIMITS[key]
-        if isinstance(item.value, dict):
+        if item.is_mapping:
             result.value, result.keys = {}, {}
             for name, child in item.items():
                 for each, inner in self._expand_key(item.keys[name], names):
@@ -85,9 +85,9 @@ class Template:
                     expanded = self.expand(child, inner, name)
                     if (name, expanded.value) != ("max_outages", "<outage-count>"):  # without a row, any number will do
                         result.value[each], result.keys[each] = expanded, to_yaml_node(each, item.keys[name])
-        elif isinstance(item.value, list):
+        elif item.is_list:
             result.value = [each for entry in item.value for each in self._expand_entry(entry, names, key)]
-        elif isinstance(item.value, str):
+        elif item.is_text:
             whole = PLACEHOLDER.fullmatch(item.value)
             if whole and (value := self._find(whole[1], names, key)) is not None:
                 return to_yaml_node(value, item)
@@ -109,7 +109,7 @@ class Template:
 
     def _expand_entry(self, entry: YamlNode, names: Names, key: str) -> Iterator[YamlNode]:
         """An entry of a list can repeat, and can stand for several `steps:`."""
-        loop, block = (entry.get(FOR_EACH), entry.get("steps")) if isinstance(entry.value, dict) else (None, None)
+        loop, block = (entry.get(FOR_EACH), entry.get("steps")) if entry.is_mapping else (None, None)
         word = loop and read_word(self._source, loop, LISTS, "list")
         if word == "role":  # the node of an outer loop must not change with the role
             outer = {name: names[name] for name in ("node", "network-node") if name in names}
@@ -123,11 +123,11 @@ class Template:
                 expanded = self._resolve(expanded, each)
             if loop:
                 del expanded.value[FOR_EACH]
-            if block and not (isinstance(block.value, list) and len(expanded.value) == 1):
+            if block and not (block.is_list and len(expanded.value) == 1):
                 raise self._source.fail(entry, f"a block takes only '{FOR_EACH}', '{ONLY_IF}' and a list of 'steps'")
             if block:
                 yield from expanded.value["steps"].value
-            elif isinstance(entry.value, str) and isinstance(expanded.value, list):  # a placeholder for a list
+            elif entry.is_text and expanded.is_list:  # a placeholder for a list
                 yield from expanded.value
             else:
                 yield expanded
