@@ -1,11 +1,15 @@
 """The types of plain data: JSON and YAML documents, and the immutable records that msgspec can encode."""
 
+from collections.abc import Mapping
 from typing import Any, TypeAlias, dataclass_transform
 
 from msgspec import Struct, field
 
 JsonObject: TypeAlias = dict[str, Any]
 """An object in a document. mypy checks its keys but not its values."""
+
+Document: TypeAlias = Mapping[str, Any]
+"""Such an object, for code that only reads it."""
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
@@ -18,3 +22,8 @@ def encode_text(value: object) -> str:
     if not isinstance(value, str):
         raise NotImplementedError(f"cannot encode {type(value).__name__}")
     return str(value)
+
+
+def without_empty(section: Mapping[str, object]) -> JsonObject:
+    """Return an object of a document without the keys whose values are empty or 0."""
+    return {key: value for key, value in section.items() if value}

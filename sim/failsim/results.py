@@ -25,7 +25,7 @@ from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import needs_slow_end
 from failsim.history.context_json import Deferred
-from failsim.history.fates import Fate, join_fates
+from failsim.history.fates import Fate, all_survive, join_fates
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
@@ -148,7 +148,7 @@ class Check(check.Check, kw_only=True):
         failures = [line for line in self.failing if get_failure(line).heading == (Subject.WRITES, label)]
         rows: list[tuple[str, bool | None, str]] = []
         for fate, shown in self.writes[label].fates.items():
-            if not all(Fate(part).survives for part in fate.split("+")):
+            if not all_survive(fate):
                 # A failure with this fate may know more than the example does.
                 own = [line for line in failures if get_failure(line).fate == fate]
                 when = self.describe_when(own[0]) if len(own) == 1 else describe_example(shown.departures)
@@ -344,7 +344,7 @@ def list_example_tokens(result: check.Check | sweep.Sweep) -> list[str]:
 
     tokens = [each.replay for each in result.unlabeled.values()]
     fates = [each for writes in result.writes.values() for each in writes.fates.items()]
-    fates.sort(key=lambda each: all(Fate(part).survives for part in each[0].split("+")))
+    fates.sort(key=lambda each: all_survive(each[0]))
     tokens += (example.replay for _, example in fates)
     if isinstance(result, sweep.Sweep) and not result.scenario.expect.stated:
         tokens += (share.replay for role in result.availability.roles.values() for share in role.ends_down.values())

@@ -1,6 +1,5 @@
 """`failsim sweep`, `check` and `blame`: many runs of one scenario."""
 
-from collections.abc import Mapping
 from functools import partial
 from typing import Any, TypeVar
 
@@ -33,8 +32,8 @@ from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.files.csv_text import to_csv
 from failsim.gate.known_failures import doubt_excuse, find_excuse
-from failsim.history.fates import Fate
-from failsim.json_types import JsonObject
+from failsim.history.fates import all_survive
+from failsim.json_types import Document, JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.result import decide, exit_code
@@ -421,7 +420,7 @@ def _write_map_figure(name: str, drawing: LossMap) -> None:
     fates = [each for part in drawing.parts for each in part.fates]
     if not fates:
         fail(f"{name}: not written, because no step with a label changes the registry; add one, such as 'as: edit'")
-    label, _ = min(fates, key=lambda each: all(Fate(fate).survives for fate in each[1].split("+")))
+    label, _ = min(fates, key=lambda each: all_survive(each[1]))
     write, size = (None, loss_picture_size(drawing.picture)) if drawing.picture else (label, MAP_SIZE)
     write_figure(name, partial(results.LossMap(**asdict(drawing)).plot, write=write), size)
 
@@ -473,9 +472,7 @@ def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, 
     )
 
 
-def _write_page(
-    name: str, document: Mapping[str, Any], scenario: Scenario, loss_map: Mapping[str, Any] | None = None
-) -> None:
+def _write_page(name: str, document: Document, scenario: Scenario, loss_map: Document | None = None) -> None:
     """Write the web page for a sweep or check from its JSON document, with a replayed run for each outcome."""
     shares = [*document["writes"].values(), {"anomalies": document["anomalies"]}]
     tokens = []

@@ -13,6 +13,7 @@ from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import Batch
 from failsim.cli.output import echo_json
 from failsim.gate.known_failures import find_excuse
+from failsim.json_types import Document
 from failsim.judge.result import exit_code
 from failsim.limits.time_limit import Limits
 from failsim.report.console.scenario_result import show_batch_result, show_brief_result, show_shared_notes
@@ -34,7 +35,7 @@ _RESULT = "failsim.result"
 _PASSED = {exit_code(passed): passed for passed in (True, False, None)}
 
 
-def _keep_result(document: Mapping[str, Any]) -> None:
+def _keep_result(document: Document) -> None:
     """A command returns only its exit code, but whether a failure is expected depends on what has failed."""
     click.get_current_context().meta[_RESULT] = document
 
@@ -53,7 +54,7 @@ def is_one_of_several() -> bool:
     return _DOCUMENTS in click.get_current_context().meta
 
 
-def show_briefly(scenario: Scenario, document: Mapping[str, Any], *, if_passed: bool = False) -> bool:
+def show_briefly(scenario: Scenario, document: Document, *, if_passed: bool = False) -> bool:
     """Among several scenarios, give an expected failure one line, and optionally a pass. Else return False."""
     summary = get_summary(document)
     _keep_result(document)

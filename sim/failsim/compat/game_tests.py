@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from failsim.api import run
 from failsim.history.notes import ScenarioNote
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.judge.verdict import Verdict
 from failsim.playground import own_scenario
 from failsim.scenario.times import format_time
@@ -22,7 +22,7 @@ def build_test(
         "until": format_time(verdict.history[-1].at),
         "expect": own_scenario.expect_at_end([own_scenario.follow_run(verdict)]),
     }
-    return own_scenario.without_empty(sections)
+    return without_empty(sections)
 
 
 def check_test(cluster: JsonObject, test: JsonObject) -> str:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 
-from failsim.json_types import Frozen
+from failsim.json_types import Frozen, without_empty
 from failsim.registry import KeyPath, KeyTree, as_typed, physical
 from failsim.registry.lookup import HKLM_PREFIX, NameDict
 
@@ -59,4 +59,4 @@ class RegistryView(Mapping[str, dict[str, Data]]):
         return sum(1 for _ in self)
 
     def __repr__(self) -> str:
-        return repr({path: values for path, values in self.items() if values})
+        return repr(without_empty(self))

@@ -15,6 +15,7 @@ import msgspec
 from failsim.history.account import Location
 from failsim.history.questions import STATED_ANSWER
 from failsim.history.run_facts import Asked, RunContext, RunFacts, RunSetup
+from failsim.json_types import without_empty
 from failsim.registry import KeyPath
 from failsim.syntax.reason import Reason
 
@@ -51,7 +52,7 @@ def encode_context(context: RunContext) -> object:
         context = msgspec.structs.replace(context, annotations=needed)
     file_names = {f"{path}:": f"{PureWindowsPath(path).name}:" for path in context.setup.paths if path}
     parts = {name: _encode(part, file_names) for name, part in _list_saved_fields(context)}
-    return {name: part for name, part in parts.items() if part}  # one may have only `UNSAVED` fields
+    return without_empty(parts)  # one may have only `UNSAVED` fields
 
 
 def decode_context(data: object) -> RunContext:

@@ -58,3 +58,8 @@ class AnomalyKind(StrEnum):
 def join_fates(fates: Container[str]) -> str:
     """Name the fates that one step's writes have in a run, such as `kept+lost`."""
     return "+".join(fate for fate in Fate if fate in fates)
+
+
+def all_survive(joined: str) -> bool:
+    """Whether every fate in a name from `join_fates` survives a failover."""
+    return all(Fate(part).survives for part in joined.split("+"))

@@ -6,7 +6,7 @@ from failsim.declarations.resource_types import ResourceType
 from failsim.inventory import settings
 from failsim.inventory.json_values import as_number, as_text
 from failsim.inventory.model import Cluster, Resource
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.judge.wording import summarize_names
 
 POOL, ANY_VOLUME = "Storage Spaces Direct", "Cluster Shared Volumes"
@@ -45,7 +45,7 @@ def convert_storage(cluster: Cluster, assumed: list[str]) -> JsonObject:
             "Describe them under 'storage'."
         )
     return {
-        name: settings.without_empty({"holds": held, "pool": name == POOL, "shared_volume": name in cluster.volumes})
+        name: without_empty({"holds": held, "pool": name == POOL, "shared_volume": name in cluster.volumes})
         for name, held in holds.items()
         if name
     }
@@ -83,5 +83,5 @@ def convert_networks(cluster: Cluster, assumed: list[str]) -> JsonObject:
     for network in used:
         nodes = [node.name for node in cluster.nodes if node.name in network.nodes]
         section = {"role": _ROLES[network.role], "subnet": network.subnet, "nodes": nodes}
-        sections[network.name] = settings.without_empty(section)
+        sections[network.name] = without_empty(section)
     return sections

@@ -3,7 +3,7 @@
 Unknown: a setting that was not collected gets the release's default. Every result of the scenario says so.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 
 from failsim.declarations.defaults import NEVER
 from failsim.declarations.properties import list_relevant
@@ -32,11 +32,6 @@ QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
 """The quorum types, as Get-ClusterQuorum names them."""
 WITNESS_MODELS: dict[str, str] = {CLOUD_WITNESS: CLOUD, ResourceType.FILE_SHARE_WITNESS: SHARE}
 """The resource types that exist only as a witness."""
-
-
-def without_empty(section: Mapping[str, object]) -> JsonObject:
-    """Return a section of a scenario without the keys whose values are empty or 0."""
-    return {key: value for key, value in section.items() if value}
 
 
 def select_numbers(properties: dict[str, object], kind: ObjectKind) -> JsonObject:

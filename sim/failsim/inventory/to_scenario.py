@@ -31,7 +31,7 @@ from failsim.inventory.model import (
 )
 from failsim.inventory.pending_times import PendingTimes
 from failsim.inventory.replicas import list_groups, with_absent_instances, with_replicas
-from failsim.json_types import Frozen, JsonObject
+from failsim.json_types import Frozen, JsonObject, without_empty
 from failsim.registry import KeyPath, KeyTree, Value, as_typed, upcase, write_reg
 from failsim.registry.placeholders import MASKED, NOT_COLLECTED
 
@@ -109,7 +109,7 @@ def build_scenario(cluster: Cluster, folder: str) -> ImportedScenario:
     document: JsonObject = {"scenario": f"{cluster.name or 'The cluster'} as it was collected"}
     if notes:
         document["about"] = " ".join(notes)
-    document["cluster"] = settings.without_empty(section) | {
+    document["cluster"] = without_empty(section) | {
         "groups": groups,
         "collected": _list_collected_keys(cluster),
     }
@@ -209,7 +209,7 @@ def _list_collected_keys(cluster: Cluster) -> dict[str, list[str]]:
         key: None for key in next(iter(keys_by_node.values())) if all(key in keys for keys in keys_by_node.values())
     }
     own = {node: [as_typed(key) for key in keys if key not in common] for node, keys in keys_by_node.items()}
-    return {"all": [as_typed(key) for key in common], **settings.without_empty(own)}
+    return {"all": [as_typed(key) for key in common], **without_empty(own)}
 
 
 def _build_reg_files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
@@ -334,7 +334,7 @@ def _find_release(cluster: Cluster) -> JsonObject:
 def _convert_group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -> JsonObject:
     members = cluster.members(group.name)
     preferred = [node for node in group.preferred_owners if node in nodes]
-    section = settings.without_empty(
+    section = without_empty(
         {"owner": group.owner, "preferred_owners": preferred, "properties": settings.role_properties(cluster, group)}
     )
     section["resources"] = {resource.name: _convert_resource(cluster, resource, members, notes) for resource in members}
@@ -363,7 +363,7 @@ def _missing_keys(cluster: Cluster, resource: Resource) -> list[KeyPath]:
 
 def _convert_resource(cluster: Cluster, resource: Resource, members: list[Resource], notes: list[str]) -> JsonObject:
     properties = _convert_properties(resource)
-    section = settings.without_empty(
+    section = without_empty(
         {"type": resource.type, "properties": properties, "parameters": _convert_parameters(resource, properties)}
     )
     if resource.state != ONLINE:

@@ -6,16 +6,16 @@ the picture. The terminal, pages, notebooks and figures all draw this one table.
 Units:    microseconds, and seconds in JSON.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, zip_longest
 from textwrap import wrap
-from typing import Any, Self, TypeVar
+from typing import Self, TypeVar
 
 from msgspec import convert, to_builtins
 from msgspec.structs import replace
 
 from failsim.history.fates import Fate
-from failsim.json_types import Frozen, JsonObject
+from failsim.json_types import Document, Frozen, JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.wording import format_elapsed
@@ -182,7 +182,7 @@ def list_explained(picture: LossPicture, failures: Iterable[str]) -> list[str]:
     ]
 
 
-def read_picture(document: Mapping[str, Any]) -> LossPicture | None:
+def read_picture(document: Document) -> LossPicture | None:
     """Return the picture in the JSON document of a check or a map, or of a check with a map."""
     found = document.get("map", {}).get("picture") or document.get("picture")
     if not found:

@@ -9,13 +9,13 @@ import re
 from collections.abc import Callable
 from functools import lru_cache, partial
 from itertools import islice
-from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
 from failsim.history import events
+from failsim.json_types import JsonObject
 from failsim.playground.actions import (
     INSTANT,
     TURN,
@@ -97,7 +97,7 @@ def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], No
     last = all_frames[-1]
 
     # If the last action has no frames of its own, repeat the last picture with a sentence.
-    state: dict[str, Any] = {"servers": last.servers, "checkpoint": last.checkpoint, "quorum": last.quorum}
+    state: JsonObject = {"servers": last.servers, "checkpoint": last.checkpoint, "quorum": last.quorum}
     still = partial(Frame, time=seconds, picture=replace(last.picture, transfer=None), **state)
     shown = _frames_after(all_frames, previous.now)
     if not actions:
@@ -133,7 +133,7 @@ def _apply_preset(level: Level) -> _Session:
     return session
 
 
-def _write_scenario(document: dict[str, Any]) -> str:
+def _write_scenario(document: JsonObject) -> str:
     """Label the edits and expect the last to be kept, so that `failsim check` reports what the student saw."""
     edits = [step for step in document.get("steps", ()) if "Set-ItemProperty" in step.get("do", "")]
     for number, step in enumerate(edits, 1):

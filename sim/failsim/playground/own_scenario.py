@@ -17,7 +17,7 @@ from failsim.gate.scenario_tests import judge_scenario
 from failsim.gate.suite_limits import STRICT_CHECK, add_margin, sample_slow_runs
 from failsim.history.events import ResourceState
 from failsim.history.notes import ScenarioNote
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.judge.verdict import Verdict
 from failsim.playground.own_actions import TURN, OwnAction
 from failsim.report.picture.follower import Follower
@@ -214,10 +214,6 @@ def _describe_state(picture: Picture, verdict: Verdict) -> JsonObject:
         },
         "nodes": {node.name: _NODE_STATES[node.state] for node in picture.nodes if node.state in _NODE_STATES},
     }
-
-
-def without_empty(sections: JsonObject) -> JsonObject:
-    return {key: each for key, each in sections.items() if each}
 
 
 def _format_time(time: int) -> str:

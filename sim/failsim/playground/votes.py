@@ -9,6 +9,7 @@ from failsim.judge.outages.stops import WITNESS, Stops, initial_voters
 from failsim.judge.verdict import Verdict
 from failsim.playground.actions import NODES, ROLE
 from failsim.playground.messages import EventKind, Frame, Quorum
+from failsim.report.outage_bars import measure_downtime
 from failsim.report.quorum import VoteCount
 
 OUTDATED = 1561
@@ -72,7 +73,7 @@ class VoteCounter:
         `runs_elsewhere`: whether a second cluster runs the service, from now until the next frame.
         """
         self.copies |= dict.fromkeys(members, checkpoint)
-        outage_time = sum(min(outage.length, time - outage.start) for outage in self.outages if outage.start < time)
+        outage_time = measure_downtime(self.outages, time)
         if not self.runs_elsewhere:
             self.downtime += outage_time - self.outage_time
         self.outage_time, self.runs_elsewhere = outage_time, runs_elsewhere

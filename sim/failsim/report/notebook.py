@@ -3,11 +3,11 @@
 Never:    scenario text becomes markup. Invisible characters are spelled out (`escape_invisible`).
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from itertools import islice
-from typing import Any
 
 from failsim.history.fates import Fate
+from failsim.json_types import Document
 from failsim.judge.loss_picture import LossPicture, read_picture
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.account import describe_anomalies, describe_setup, name_write
@@ -22,9 +22,6 @@ from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import describe_region
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary, summarize_run
 from failsim.scenario.model import DEFAULT_TITLE
-
-Document = Mapping[str, Any]
-
 
 MAX_ITEMS = 12
 """The most items of one kind that are shown. The rest are counted."""

@@ -5,7 +5,7 @@ Units:     microseconds.
 """
 
 from collections import Counter
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import groupby
 
 from msgspec.structs import replace
@@ -117,9 +117,11 @@ def _build_bar(
         segments=tuple(segments),
         text=text,
         totals=tuple((phase, format_duration(total, exact=True)) for phase, total in totals.items()),
-        limits=tuple(_list_limits(expected, _place(outages, longest.start))),
+        limits=tuple(_list_limits(expected, measure_downtime(outages, longest.start))),
         failed_steps=tuple(
-            (_place(outages, each.at), f"step {each.step} fails") for each in failures[:1] if each.at is not None
+            (measure_downtime(outages, each.at), f"step {each.step} fails")
+            for each in failures[:1]
+            if each.at is not None
         ),
         unmeasured=slow.high and slow.high - slow.low if slow else 0,
         estimate=format_range(slow) if slow else "",
@@ -144,7 +146,8 @@ def _split(verdict: Verdict, outage: Outage, resources: Container[str]) -> list[
     return segments
 
 
-def _place(outages: Sequence[Outage], time: int) -> int:
+def measure_downtime(outages: Iterable[Outage], time: int) -> int:
+    """The downtime up to this time, which is also its place in a bar."""
     return sum(min(each.length, time - each.start) for each in outages if each.start < time)
 
 

@@ -7,14 +7,14 @@ Units:    seconds. A region is a convex polygon over one or two windows; with on
 """
 
 import math
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
+from failsim.json_types import Document
 from failsim.judge.loss_windows.range_wording import UNBOUNDED, describe_offset, describe_range
 from failsim.judge.wording import describe_choice
 
 Point = tuple[float, float]
-Region = Mapping[str, Any]
+Region = Document
 """One region in the output of `failsim check --map --json`."""
 
 ANYWHERE = "anywhere on the map"
@@ -54,9 +54,9 @@ def format_window_name(name: str) -> str:
     return describe_choice(name)
 
 
-def describe_region(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
+def describe_region(region: Region, loss_map: Document | None = None) -> str:
     """Describe the bounds as conditions. With the map's document, name the steps and omit redundant bounds."""
-    axes: list[Mapping[str, Any]] = [
+    axes: list[Document] = [
         loss_map["axes"][name] if loss_map else {"name": format_window_name(name), "instant": False}
         for name in region["bounds"]
     ]

@@ -25,7 +25,7 @@ from failsim.history.notes import (
     select_assumptions,
     select_warnings,
 )
-from failsim.json_types import Frozen, JsonObject, encode_text
+from failsim.json_types import Document, Frozen, JsonObject, encode_text
 from failsim.judge.failures.failure import Failure, fail_warnings
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
@@ -81,8 +81,6 @@ from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.reason import get_kind
 from failsim.syntax.reason_wording import WORDINGS
 from failsim.syntax.sequences import distinct
-
-Document = Mapping[str, Any]
 
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
 _TIMERS = "durations are simulated from the cluster's timers. Set measured ones under 'timing:'."

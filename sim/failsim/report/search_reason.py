@@ -1,7 +1,6 @@
 """The text after PASS, WARNING or INCONCLUSIVE in the last line of a check, a sweep or a map."""
 
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
 
 from failsim.history.account import (
     CONDITIONAL,
@@ -15,6 +14,7 @@ from failsim.history.account import (
 from failsim.history.expect import Expect
 from failsim.history.fates import LOSSES
 from failsim.history.notes import SCRIPT_ERROR, SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote
+from failsim.json_types import Document
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages.estimate_wording import DEFAULT_COVERAGE, describe_coverage
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -28,8 +28,6 @@ from failsim.report.last_line import (
     join_clauses,
 )
 from failsim.syntax.sequences import distinct
-
-Document = Mapping[str, Any]
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:

@@ -30,6 +30,7 @@ from failsim.commands.parse import normalize_program_name
 from failsim.harness.node_process import NodeProcess, find_author, find_caller
 from failsim.harness.programs.patches import keep_real, replace
 from failsim.harness.programs.process import current, outside
+from failsim.json_types import JsonObject, without_empty
 from failsim.scripts.batch.builtins import BUILTINS
 from failsim.scripts.batch.child import ChildEnd
 from failsim.scripts.batch.unknowns import DOUBTFUL, format_with_unknowns
@@ -125,9 +126,9 @@ class _Child:
         self.stdin, self.stdout, self.stderr = map(self._open, range(3))
         if isinstance(route, str):
             self._reads = parent.list_current_reads() if parent.application else []
-            step: dict[str, Any] = {"script": route, "shell": "process", "on": parent.node, "app": parent.application}
+            step: JsonObject = {"script": route, "shell": "process", "on": parent.node, "app": parent.application}
             step |= {"env": self._select_variables(route), "has_read": self._reads}
-            step = {key: each for key, each in step.items() if each}
+            step = without_empty(step)
             self._step = parent.session.start(step, self._label)
         if self._targets[0] not in (None, PIPE, subprocess.DEVNULL):
             self.doubt("gets standard input, which is not simulated")

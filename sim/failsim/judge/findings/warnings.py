@@ -10,7 +10,7 @@ from failsim.history import events
 from failsim.history.account import Entry, find_suppression
 from failsim.history.events import AnyEvent, Begin, Checkpoint, Command
 from failsim.history.expect import Expect, Invariant
-from failsim.history.fates import Fate
+from failsim.history.fates import Fate, all_survive
 from failsim.history.ledger import Ledger
 from failsim.history.notes import (
     IGNORED_SETTING,
@@ -253,7 +253,7 @@ def describe_losses(fates: Mapping[str, Collection[str]]) -> dict[str, str]:
     """Describe each label that has a fate which does not survive, such as `lost` or `kept+lost`."""
     described = {}
     for label, found in fates.items():
-        if losses := [fate for fate in found if not all(Fate(part).survives for part in fate.split("+"))]:
+        if losses := [fate for fate in found if not all_survive(fate)]:
             described[label] = f"{label} {'is' if len(found) == 1 else 'can be'} {' or '.join(losses)}"
     return described
 

@@ -6,7 +6,7 @@
 from typing import Self
 
 from failsim.history.notes import ScenarioNote
-from failsim.json_types import Frozen, JsonObject
+from failsim.json_types import Frozen, JsonObject, without_empty
 
 
 class Unmeasured(Frozen):
@@ -74,7 +74,7 @@ class Estimate(Frozen):
             "roles_with_stated_times": list(self.stated),
             "regression_limits": has_regression_limits,
         }
-        return {name: value for name, value in fields.items() if value}
+        return without_empty(fields)
 
 
 NO_ESTIMATE = Estimate()

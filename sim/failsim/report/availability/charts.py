@@ -2,10 +2,11 @@
 
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from failsim.json_types import Document
 from failsim.judge.wording import format_count, summarize_names
 from failsim.report.availability.document import get_roles
 from failsim.report.availability.uptime import format_statistic
@@ -28,7 +29,7 @@ class Chart(NamedTuple):
     bars: list[Bar]
 
 
-def chart_downtime(document: Mapping[str, Any]) -> list[Chart]:
+def chart_downtime(document: Document) -> list[Chart]:
     """Return the distribution and the causes for the roles that have downtime."""
     roles = get_roles(document)
     alike: dict[str, list[str]] = {}
@@ -55,7 +56,7 @@ def chart_downtime(document: Mapping[str, Any]) -> list[Chart]:
     return [chart for chart in charts if chart.bars]
 
 
-def _compare_groups(groups: Sequence[Mapping[str, Any]]) -> Iterator[Bar]:
+def _compare_groups(groups: Sequence[Document]) -> Iterator[Bar]:
     """Yield the downtime of the runs that have the same outages, which shows what separates short from long."""
     total = sum(group["runs"] for group in groups)
     for group in groups:

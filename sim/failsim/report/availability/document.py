@@ -1,11 +1,7 @@
 """Read the availability from the JSON document of a check or sweep."""
 
-from collections.abc import Mapping
-from typing import Any
-
+from failsim.json_types import Document
 from failsim.judge.outages.estimate import DowntimeRange
-
-Document = Mapping[str, Any]
 
 
 def get_availability(document: Document) -> Document:

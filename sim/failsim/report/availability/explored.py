@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from failsim.json_types import Document
 from failsim.judge.outages.estimate_wording import describe_coverage
 from failsim.judge.wording import format_count, format_duration, format_seconds
-from failsim.report.availability.document import Document, get_availability, read_ranges
+from failsim.report.availability.document import get_availability, read_ranges
 from failsim.report.availability.fault_sets import group_by_faults
 from failsim.report.availability.uptime import (
     INDEPENDENCE,

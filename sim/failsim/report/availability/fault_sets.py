@@ -1,8 +1,8 @@
 """Groups the reasons for a sweep's failures by their set of faults, whatever the order of the faults."""
 
-from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from failsim.json_types import Document
 from failsim.judge.outages.parts import THEN, FaultsAndEffect
 
 
@@ -15,7 +15,7 @@ class FaultSet(NamedTuple):
     replay: str
 
 
-def group_by_faults(by_reason: Mapping[str, Any]) -> list[FaultSet]:
+def group_by_faults(by_reason: Document) -> list[FaultSet]:
     """Group the shares of a sweep's JSON document. The smallest sets come first, and among those the most frequent."""
     groups: dict[FaultsAndEffect, list[FaultSet]] = {}
     for reason, share in by_reason.items():

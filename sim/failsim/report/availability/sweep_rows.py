@@ -1,12 +1,11 @@
 """The result of a sweep as a table with one figure in each row, from its JSON document."""
 
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
 
 from failsim.files.csv_text import Cell
+from failsim.json_types import Document
 from failsim.report.availability.fault_sets import group_by_faults
 
-Document = Mapping[str, Any]
 Row = tuple[Cell, ...]
 
 

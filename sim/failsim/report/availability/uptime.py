@@ -3,8 +3,9 @@
 from collections.abc import Callable
 from math import floor, log10
 
+from failsim.json_types import Document
 from failsim.judge.wording import format_count, format_duration
-from failsim.report.availability.document import Document, get_roles
+from failsim.report.availability.document import get_roles
 
 INDEPENDENCE = (
     "Failures are assumed to be independent. A shared cause, such as a power cut, counts only if it has its own rate."

@@ -1,18 +1,16 @@
 """Show availability and losses in the results of `check`, `check --map` and `sweep`."""
 
-from collections.abc import Collection, Mapping
-from typing import Any
+from collections.abc import Collection
 
 from rich.console import Console
 
 from failsim.history.expect import Expect
-from failsim.history.fates import Fate
+from failsim.history.fates import Fate, all_survive
+from failsim.json_types import Document
 from failsim.judge.wording import convert_long_times
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.summary import ReplayPrinter
 from failsim.report.console.terminal import STYLES, choose_symbols, print_paragraph
-
-Document = Mapping[str, Any]
 
 
 def fate_style(fate: str) -> str:
@@ -20,15 +18,10 @@ def fate_style(fate: str) -> str:
     return STYLES[Fate(fate)] if fate in list(Fate) else "yellow"
 
 
-def survives(fate: str) -> bool:
-    """Whether every fate in a combination such as `kept+lost` survives a failover."""
-    return all(Fate(part).survives for part in fate.split("+"))
-
-
 def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[str] = ()) -> bool:
     """Whether the fate is a loss that the scenario expects for this label, with all of these causes."""
     wanted = expect.writes.get(label)
-    if wanted is None or expect.changes is not None or survives(fate):
+    if wanted is None or expect.changes is not None or all_survive(fate):
         return False
     return set(fate.split("+")) <= set(wanted.fates) and (not wanted.causes or set(causes) <= set(wanted.causes))
 

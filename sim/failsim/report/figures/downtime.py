@@ -1,10 +1,8 @@
 """Draws the distribution of downtime in a sweep, and its causes."""
 
-from collections.abc import Mapping
-from typing import Any
-
 from matplotlib.axes import Axes
 
+from failsim.json_types import Document
 from failsim.judge.wording import format_count
 from failsim.report.availability.charts import Bar, Chart, chart_downtime
 from failsim.report.colors import BLUE
@@ -12,7 +10,7 @@ from failsim.report.figures.canvas import into, shown
 from failsim.report.figures.shares import frame_shares
 
 
-def downtime_shares(document: Mapping[str, Any], ax: Axes | None = None) -> Axes:
+def downtime_shares(document: Document, ax: Axes | None = None) -> Axes:
     """Draw the roles with the most downtime. `document`: that of `failsim sweep --json`."""
     runs = document["availability"]["runs"]
     if not runs:

@@ -1,10 +1,10 @@
 """Draws what a check found about each role and quorum."""
 
-from collections.abc import Mapping, Sequence
-from typing import Any
+from collections.abc import Sequence
 
 from matplotlib.axes import Axes
 
+from failsim.json_types import Document
 from failsim.judge.wording import summarize_names
 from failsim.report.availability.document import without_placeholders
 from failsim.report.availability.explored import format_downtime
@@ -15,7 +15,7 @@ _LOOKS = {True: ("o", GREEN, "yes"), False: ("X", VERMILLION, "no"), None: ("d",
 
 
 def guarantees(
-    availability: Mapping[str, Any] | None,
+    availability: Document | None,
     ax: Axes | None = None,
     *,
     title: str = "",

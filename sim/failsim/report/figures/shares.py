@@ -1,15 +1,13 @@
 """Draws a bar chart of how often each labeled write had each fate."""
 
-from collections.abc import Mapping
-from typing import Any
-
 from matplotlib.axes import Axes
 
+from failsim.json_types import Document
 from failsim.judge.wording import format_count
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
-def outcome_shares(writes: Mapping[str, Any], ax: Axes | None = None, *, unit: str = "run", title: str = "") -> Axes:
+def outcome_shares(writes: Document, ax: Axes | None = None, *, unit: str = "run", title: str = "") -> Axes:
     """Draw how often each labeled write had each fate: with 95% confidence intervals for runs, exactly for schedules.
 
     `writes`: that key of `failsim sweep --json`, in which `writes[label]["fates"][fate]` has `count`, `share` and
@@ -18,13 +16,13 @@ def outcome_shares(writes: Mapping[str, Any], ax: Axes | None = None, *, unit: s
     return into(ax, shares_size(writes), lambda ax: _draw_shares(writes, ax, unit, title))
 
 
-def shares_size(writes: Mapping[str, Any]) -> tuple[float, float]:
+def shares_size(writes: Document) -> tuple[float, float]:
     """Return the figure size in inches for these labels and fates."""
     rows = sum(len(found["fates"]) + 1.5 for found in writes.values())
     return 6.0, 0.75 + 0.21 * rows
 
 
-def _draw_shares(writes: Mapping[str, Any], ax: Axes, unit: str, title: str) -> Axes:
+def _draw_shares(writes: Document, ax: Axes, unit: str, title: str) -> Axes:
     y, ticks, names = 0.0, [], []
     for label, found in writes.items():
         ax.text(-0.012, y, shown(label), ha="right", va="center", fontweight="bold", transform=ax.get_yaxis_transform())
@@ -55,7 +53,7 @@ def frame_shares(ax: Axes, label: str, title: str) -> Axes:
     return ax
 
 
-def _draw_share(ax: Axes, y: float, fate: str, outcome: Mapping[str, Any], unit: str) -> None:
+def _draw_share(ax: Axes, y: float, fate: str, outcome: Document, unit: str) -> None:
     share, text = 100 * outcome["share"], format_count(outcome["count"], unit)
     ax.barh(y, share, height=0.62, edgecolor="black", linewidth=0.5, alpha=0.85, **filling(fate))
     if "ci95" in outcome:

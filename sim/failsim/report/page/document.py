@@ -12,7 +12,6 @@ from functools import cache
 from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path
-from typing import Any
 from urllib.parse import quote
 
 from msgspec import to_builtins
@@ -20,7 +19,7 @@ from msgspec.structs import replace
 
 from failsim import __version__
 from failsim.history.fates import LOSSES
-from failsim.json_types import JsonObject
+from failsim.json_types import Document, JsonObject
 from failsim.judge.outages.estimate import NO_ESTIMATE
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict
@@ -148,9 +147,7 @@ def comparison(verdicts: Mapping[str, Verdict], *, title: str = "", before: str 
     return _document(title, content, before + _render_aside(notes), is_linked=False, **assets)
 
 
-def exploration(
-    document: Mapping[str, Any], runs: Mapping[str, Verdict], *, loss_map: Mapping[str, Any] | None = None
-) -> str:
+def exploration(document: Document, runs: Mapping[str, Verdict], *, loss_map: Document | None = None) -> str:
     """Return the page of a sweep or check, from its JSON document and the runs to include, by replay token.
 
     `loss_map`: the JSON document of a map of one or two windows, which is drawn beside it.

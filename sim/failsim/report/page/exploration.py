@@ -7,9 +7,8 @@ Units:    map times are microseconds; outlines are convex polygons over one or t
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
 
-from failsim.json_types import JsonObject
+from failsim.json_types import Document, JsonObject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.loss_picture import read_picture
 from failsim.judge.shown_failures import merge_failures
@@ -22,8 +21,6 @@ from failsim.report.page.escaping import escape_html, escape_invisible
 from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import compute_polygon, describe_region, format_window_name
 from failsim.report.result_summary import Summary, get_summary
-
-Document = Mapping[str, Any]
 
 MAX_HEADLINE_FAILURES = 3
 """More failures than this would push the example run off the first screen."""

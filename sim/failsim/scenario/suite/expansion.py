@@ -8,9 +8,10 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from copy import copy
 from importlib.resources import files
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from failsim.history.notes import select_warnings
+from failsim.json_types import JsonObject
 from failsim.scenario.loading.cluster_file import INCLUDED_KEYS
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.loading.source import Source
@@ -144,7 +145,7 @@ class Expansion:
 
         own = copy(self._document)  # the cluster's sections are the same for every subject, and have no placeholders
         own.value = {key: item for key, item in own.items() if key not in (*INCLUDED_KEYS, TABLE, FOR_EACH)}
-        added: dict[str, Any] = {"role": names["role"]} if "role" in names else {}
+        added: JsonObject = {"role": names["role"]} if "role" in names else {}
         if self._warnings:
             added["accept_warnings"] = list(dict.fromkeys(each.code for each in self._warnings))
         document = self._finish(template.expand(own, names), added)
@@ -258,7 +259,7 @@ class Expansion:
         ]
         return "each role has its own row for this test" if limits and all(row not in each for each in limits) else ""
 
-    def _finish(self, document: YamlNode, added: dict[str, Any]) -> YamlNode:
+    def _finish(self, document: YamlNode, added: JsonObject) -> YamlNode:
         sections = to_yaml_node(added, self._document.keys[FOR_EACH])
         document.value, document.keys = sections.value | document.value, sections.keys | document.keys
         return normalize(document)
