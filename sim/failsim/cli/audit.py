@@ -33,7 +33,7 @@ from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, escape_to_one_line
 @click.argument("cluster", metavar="CLUSTER", callback=expand_path)
 @output_file("--page", help="Also write the result to FILE as a web page.")
 @click.option("--baseline", metavar="FILE", help="Report only the findings that are not in this baseline file.")
-@click.option("--update-baseline", is_flag=True, help="With --baseline: accept the current findings and write FILE.")
+@flag("--update-baseline", help="With --baseline: accept the current findings and write FILE.")
 @flag("--strict", help="Also fail for a current fault or a risk.")
 @accept
 @as_json

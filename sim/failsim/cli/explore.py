@@ -68,7 +68,7 @@ verbose_option = options.flag("--verbose", help="Show every assumption, and long
     ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
 )
 @options.scenarios
-@click.option("--seeds", type=click.IntRange(min=1), required=True, metavar="N", help="Run seeds 0 to N-1.")
+@options.number("--seeds", required=True, help="Run seeds 0 to N-1.")
 @options.policy
 @options.profile
 @options.until_each
@@ -151,7 +151,7 @@ def sweep(
 @options.policy
 @options.profile
 @options.until_each
-@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Verify with up to N timings (default: 1000).")
+@options.number("--at-most", help="Verify with up to N timings (default: 1000).")
 @options.flag("--verbose", help="Also show the commands of each fix, and the smallest change.")
 @options.as_json
 def blame(
@@ -191,11 +191,8 @@ def blame(
 @options.max_memory
 @options.jobs_searching
 @options.search_algorithm
-@click.option(
-    "--tolerate",
-    metavar="TIME",
-    callback=options.parse_time_option,
-    help="Accept a loss that needs a fault within TIME, such as 1s, between a change and its save.",
+@options.duration(
+    "--tolerate", help="Accept a loss that needs a fault within TIME, such as 1s, between a change and its save."
 )
 @options.strict
 @options.policy

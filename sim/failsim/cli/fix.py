@@ -4,9 +4,8 @@ import difflib
 import os
 from collections.abc import Callable, Iterator, Sequence
 
-import click
-
 from failsim.cli.exit_codes import fail, print_stderr
+from failsim.cli.options import flag
 from failsim.cli.output import print_file, write
 from failsim.cli.output_paths import PROCEDURES, output_file
 from failsim.judge.result import exit_code
@@ -34,11 +33,9 @@ _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 
 def fix_options(command: Callable[..., int]) -> Callable[..., int]:
     """Add --fix, --out and --diff to a command, which receives them as `fixes`, `fix_out` and `diff`."""
-    diff = click.option(
-        "--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected script."
-    )
+    diff = flag("--diff", help="With --fix: print a unified diff instead of the corrected script.")
     out = output_file("--out", "fix_out", replaces=PROCEDURES, help="With --fix: write the corrected script to FILE.")
-    fixes = click.option("--fix", "fixes", is_flag=True, help="Verify and print a corrected script.")
+    fixes = flag("--fix", "fixes", help="Verify and print a corrected script.")
     return fixes(out(diff(command)))
 
 

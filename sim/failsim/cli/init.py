@@ -116,12 +116,7 @@ class _WithScriptArguments(click.Command):
 @options.flag("--accept", help="With --suite: update the suite after an intended change to the cluster.")
 @options.flag("--check", help="With --suite: search each test for failures and limits, as CI does (slower).")
 @options.flag("--verbose", "-v", help="With --suite: list every row that --accept would change.")
-@click.option(
-    "--budget",
-    type=click.IntRange(min=1),
-    metavar="N",
-    help=f"With --check: the --budget that CI gives each test (default: {USUAL_BUDGET}).",
-)
+@options.number("--budget", help=f"With --check: the --budget that CI gives each test (default: {USUAL_BUDGET}).")
 @click.option("--sql-server", type=_VERSIONS, metavar="VERSION", help="The SQL Server version, from 2005 to 2025.")
 @click.option("--instance", metavar="NAME", help="The SQL Server instance name (default: the default instance).")
 @click.option("--network-name", metavar="NAME", help="The virtual name that clients connect to.")

@@ -9,7 +9,7 @@ from msgspec import to_builtins
 from failsim import __version__
 from failsim.cli.exit_codes import exit_on
 from failsim.cli.options import as_json, examples, expand_path
-from failsim.cli.output import print_json, print_line, print_script
+from failsim.cli.output import echo_json, print_line, print_script
 from failsim.cli.output_paths import output_file
 from failsim.declarations.resource_types import ResourceType
 from failsim.gate.clusters import load_cluster
@@ -60,16 +60,14 @@ def lab(file: str | None, out: str | None, cluster: str | None, as_json: bool) -
             for name, row in comparison.rows.items()
         }
         recorded = {"release": results.release, "build": results.build, "sql_server": to_builtins(results.sql_server)}
-        print_json(
-            [
-                {
-                    **recorded,
-                    "experiments": rows,
-                    "engine": comparison.engine,
-                    "withheld": comparison.withheld,
-                    "summary": summary,
-                }
-            ]
+        echo_json(
+            {
+                **recorded,
+                "experiments": rows,
+                "engine": comparison.engine,
+                "withheld": comparison.withheld,
+                "summary": summary,
+            }
         )
         return code
 

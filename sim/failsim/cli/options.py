@@ -70,6 +70,8 @@ def expand_path(context: click.Context, option: click.Parameter, path: str | Non
 
 
 flag = partial(click.option, is_flag=True)
+number = partial(click.option, type=click.IntRange(min=1), metavar="N")
+duration = partial(click.option, metavar="TIME", callback=parse_time_option)
 scenario = click.argument("scenario", callback=expand_path)
 scenarios = click.argument("scenarios", nargs=-1, required=True, metavar="SCENARIO...", callback=expand_paths)
 seed = click.option("--seed", type=int, help="Choose timings and the faults under 'may:' at random, using this seed.")
@@ -84,24 +86,19 @@ profile = click.option(
     type=click.Choice(PROFILES),
     help="Windows Server family: nt4 is NT 4.0 to 2003, wsfc is 2008 and later (default: as in the YAML file).",
 )
-_until = partial(click.option, "--until", metavar="TIME", callback=parse_time_option)
+_until = partial(duration, "--until")
 until = _until(help="Stop at this simulated time, such as 10min.")
 until_each = _until(help="Stop each run at this simulated time, such as 10min.")
-within = click.option(
-    "--within",
-    metavar="TIME",
-    callback=parse_time_option,
-    help=VALUES["within"],
-)
+within = duration("--within", help=VALUES["within"])
 max_memory = click.option(
     "--max-memory",
     metavar="SIZE",
     callback=_size,
     help=VALUES["max_memory"],
 )
-at_most = click.option("--at-most", type=click.IntRange(min=1), metavar="N", help=VALUES["at_most"])
-budget = click.option("--budget", type=click.IntRange(min=1), metavar="N", help=VALUES["budget"])
-_jobs = partial(click.option, "--jobs", type=click.IntRange(min=1), metavar="N")
+at_most = number("--at-most", help=VALUES["at_most"])
+budget = number("--budget", help=VALUES["budget"])
+_jobs = partial(number, "--jobs")
 jobs = _jobs(help="Number of worker processes (default: one per CPU).")
 dask = click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
 jobs_searching = _jobs(help="Number of worker processes (default: 1).")

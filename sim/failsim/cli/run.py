@@ -139,7 +139,8 @@ def run(
         output.write(page, render_page(reported[0]).encode("ascii"))
 
     if as_json:
-        _print_json(verdicts, several=several)
+        documents = [_to_json(verdict) for verdict in verdicts]
+        output.echo_json(documents if several else documents[0])
     elif shows_cluster and not batch.invalid and all(map(_is_uneventful, verdicts)):
         for line in _list_hints(loaded[0].file):
             print_paragraph(console(), line, style="dim")
@@ -152,11 +153,6 @@ def run(
     else:
         _show_run(scenarios[0], loaded[0], verdicts[0], verbose=verbose, naive=naive, strict=strict, **settings)
     return batch.error_code if batch.invalid else exit_code_for_runs(verdicts)
-
-
-def _print_json(verdicts: Sequence[Run], *, several: bool) -> None:
-    documents = [_to_json(verdict) for verdict in verdicts]
-    output.echo_json(documents if several else documents[0])
 
 
 def _are_only_clusters(loaded: Sequence[Scenario], *, several: bool) -> bool:
@@ -225,7 +221,7 @@ def _stream(name: str, scenario: Scenario, as_json: bool, **settings: Any) -> in
             digest.update(line)
             file.write(line)
     if as_json:
-        output.print_json([{"history": name, "events": count, "history_sha256": digest.hexdigest()}])
+        output.echo_json({"history": name, "events": count, "history_sha256": digest.hexdigest()})
     else:
         click.echo(f"{name}: {count} events, SHA-256 {digest.hexdigest()}")
     return 0

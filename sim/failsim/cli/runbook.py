@@ -185,23 +185,14 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 @click.option(
     "--failures", type=int, metavar="N", help="With --disturbed: 2 also checks every pair of disturbances (default: 1)."
 )
-@click.option(
+@options.duration(
     "--tolerate",
-    metavar="TIME",
-    callback=options.parse_time_option,
     help="With --disturbed: accept a loss that needs the disturbance within a window of at most TIME, such as 1s.",
 )
-@click.option(
-    "--at-most", type=click.IntRange(min=1), metavar="N", help="With --check: stop after N timings (default: 100000)."
-)
+@options.number("--at-most", help="With --check: stop after N timings (default: 100000).")
 @options.within
 @options.max_memory
-@click.option(
-    "--jobs",
-    type=click.IntRange(min=1),
-    metavar="N",
-    help="Number of worker processes (default: 1, or one per CPU if many files take long).",
-)
+@options.number("--jobs", help="Number of worker processes (default: 1, or one per CPU if many files take long).")
 @options.seed
 @options.policy
 @options.profile

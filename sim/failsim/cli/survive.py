@@ -105,9 +105,7 @@ class _SingleChoice(click.Choice[str]):
     metavar="CLASS",
     help=f"Fail unless every role survives these failures: {', '.join(CLASSES)}. Can be repeated.",
 )
-@click.option(
-    "--max-downtime", metavar="TIME", callback=options.parse_time_option, help="With --require: the longest downtime."
-)
+@options.duration("--max-downtime", help="With --require: the longest downtime.")
 @click.option(
     "--redundant",
     multiple=True,
