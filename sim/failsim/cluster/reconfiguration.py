@@ -47,7 +47,7 @@ class ConfigChange(Frozen, tag=True):
 # --- owners -------------------------------------------------------------------------------------------------
 
 
-class AddOwner(ConfigChange, tag=True):
+class AddOwner(ConfigChange):
     """`/addowner`: add a possible owner of the resource (3.1.4.1.24)."""
 
     resource: str
@@ -64,7 +64,7 @@ class AddOwner(ConfigChange, tag=True):
         return _with_owners(cluster, self.resource, {*possible_owners(cluster, self.resource), self.node})
 
 
-class RemoveOwner(ConfigChange, tag=True):
+class RemoveOwner(ConfigChange):
     """`/removeowner`: remove a possible owner of the resource (3.1.4.1.25, 3.1.4.2.25)."""
 
     resource: str
@@ -81,7 +81,7 @@ class RemoveOwner(ConfigChange, tag=True):
         return _with_owners(cluster, self.resource, {*possible_owners(cluster, self.resource)} - {self.node})
 
 
-class SetPossibleOwners(ConfigChange, tag=True):
+class SetPossibleOwners(ConfigChange):
     """`Set-ClusterOwnerNode -Resource`: replace the resource's possible owners."""
 
     resource: str
@@ -100,7 +100,7 @@ class SetPossibleOwners(ConfigChange, tag=True):
         return _with_owners(cluster, self.resource, set(self.nodes))
 
 
-class SetPreferredOwners(ConfigChange, tag=True):
+class SetPreferredOwners(ConfigChange):
     """`/setowners`, `Set-ClusterOwnerNode -Group`: replace the ordered list of preferred owners."""
 
     group: str
@@ -146,7 +146,7 @@ def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
 # --- dependencies -------------------------------------------------------------------------------------------
 
 
-class AddDependency(ConfigChange, tag=True):
+class AddDependency(ConfigChange):
     """`/adddependency`: the resource needs another one of its group.
 
     From 2008 on, the resource may be online (MSDN addclusterresourcedependency), if the other one is too (assumed).
@@ -168,7 +168,7 @@ class AddDependency(ConfigChange, tag=True):
         return with_resource_plan(cluster, self.resource, depends_on=(*others, self.on))
 
 
-class RemoveDependency(ConfigChange, tag=True):
+class RemoveDependency(ConfigChange):
     """`/removedependency`: remove a dependency.
 
     Before 2008, both resources must be Offline or Failed (3.1.4.1.21). Later releases refuse only to take an online
@@ -197,7 +197,7 @@ class RemoveDependency(ConfigChange, tag=True):
         return with_resource_plan(cluster, self.resource, **dependency_fields(remaining))
 
 
-class SetDependencies(ConfigChange, tag=True):
+class SetDependencies(ConfigChange):
     """`Set-ClusterResourceDependency`: replace the resource's dependencies. `expression`: as in `ResourcePlan`.
 
     OR dependencies came with 2008 (fact 219; the error number is assumed). From then on, the resource may be online
@@ -246,7 +246,7 @@ def _while_online(cluster: ClusterState, change: AddDependency | SetDependencies
 # --- resources, groups and nodes ----------------------------------------------------------------------------
 
 
-class CreateResource(ConfigChange, tag=True):
+class CreateResource(ConfigChange):
     """`/create /group: /type:`: create a resource, which stays Offline until it is brought online."""
 
     resource: str
@@ -269,7 +269,7 @@ class CreateResource(ConfigChange, tag=True):
         return with_group_plan(replace(cluster, resources=resources), self.group, resources=members)
 
 
-class DeleteResource(ConfigChange, tag=True):
+class DeleteResource(ConfigChange):
     """`/delete`: delete the resource and its checkpoints (fact 8; 3.1.4.2.11).
 
     An online resource is refused with ERROR_IO_PENDING (KB 258629; fact 72).
@@ -297,7 +297,7 @@ class DeleteResource(ConfigChange, tag=True):
         return replace(cluster, plan=plan, resources=_without(cluster.resources, self.resource))
 
 
-class ChangeGroup(ConfigChange, tag=True):
+class ChangeGroup(ConfigChange):
     """`resource /moveto:GROUP`: move the resource and its whole dependency tree to another group.
 
     Both groups must be hosted by the same node (MSDN clusresource-changeresourcegroup; the error number is assumed).
@@ -344,7 +344,7 @@ class ChangeGroup(ConfigChange, tag=True):
         return cluster
 
 
-class CreateGroup(ConfigChange, tag=True):
+class CreateGroup(ConfigChange):
     """`group /create`: a new group without resources, owned by the node where the command was typed (assumed)."""
 
     group: str
@@ -359,7 +359,7 @@ class CreateGroup(ConfigChange, tag=True):
         return replace(cluster, plan=plan, groups={**cluster.groups, self.group: Group(here)})
 
 
-class DeleteGroup(ConfigChange, tag=True):
+class DeleteGroup(ConfigChange):
     """`group /delete`: refused as long as it has resources (3.1.4.1.44)."""
 
     group: str
@@ -378,7 +378,7 @@ class DeleteGroup(ConfigChange, tag=True):
         return replace(cluster, plan=plan, groups=_without(cluster.groups, self.group))
 
 
-class SetGroupProperties(ConfigChange, tag=True):
+class SetGroupProperties(ConfigChange):
     """`group /prop NAME=VALUE`: common properties of a group."""
 
     group: str
@@ -399,7 +399,7 @@ def _lacks_property(cluster: ClusterState, values: tuple[tuple[str, Value], ...]
     return None if all(has_setting(cluster.plan, name) for name, _ in values) else Win32.NOT_SUPPORTED
 
 
-class EvictNode(ConfigChange, tag=True):
+class EvictNode(ConfigChange):
     """`node /evict`: remove the node from the configuration and from every owner list (3.1.4.1.72).
 
     A running node leaves gracefully (fact 165). Before Server 2008, the members must know that it is down (per the text
@@ -437,7 +437,7 @@ class EvictNode(ConfigChange, tag=True):
 # --- quorum -------------------------------------------------------------------------------------------------
 
 
-class SetQuorum(ConfigChange, tag=True):
+class SetQuorum(ConfigChange):
     """`Set-ClusterQuorum`: set the quorum model. `witness` None means a disk with the default name.
 
     `nt4` supports only the shared disk, and a listed resource must be a disk to serve as one (the error numbers are
@@ -462,7 +462,7 @@ class SetQuorum(ConfigChange, tag=True):
         return _with_quorum(cluster, model=self.model, witness=self.witness)
 
 
-class SetNodeWeight(ConfigChange, tag=True):
+class SetNodeWeight(ConfigChange):
     """`(Get-ClusterNode N).NodeWeight = 0`: whether the node has a vote (MSDN nodes-nodeweight).
 
     Refused where it is the last that has one (assumed, with its number).
@@ -491,7 +491,7 @@ class SetNodeWeight(ConfigChange, tag=True):
         return tuple(node for node in cluster.plan.nodes if node in without)
 
 
-class SetDynamicQuorum(ConfigChange, tag=True):
+class SetDynamicQuorum(ConfigChange):
     """`(Get-Cluster).DynamicQuorum = 0`: whether votes follow the members (MSDN clusters-dynamicquorum)."""
 
     dynamic: bool
@@ -503,7 +503,7 @@ class SetDynamicQuorum(ConfigChange, tag=True):
         return _with_quorum(cluster, dynamic=self.dynamic)
 
 
-class SetLowerPriority(ConfigChange, tag=True):
+class SetLowerPriority(ConfigChange):
     """`(Get-Cluster).LowerQuorumPriorityNodeID = 1`: the node that loses its vote first; None (0): unset."""
 
     node: str | None
@@ -515,7 +515,7 @@ class SetLowerPriority(ConfigChange, tag=True):
         return _with_quorum(cluster, lower_priority=self.node)
 
 
-class SetClusterProperties(ConfigChange, tag=True):
+class SetClusterProperties(ConfigChange):
     """`(Get-Cluster).PreferredSite = 'East'`: properties in `failsim.cluster.database.CLUSTER_COMMON`."""
 
     values: tuple[tuple[str, Value], ...]

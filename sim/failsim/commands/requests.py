@@ -43,6 +43,10 @@ class Shell(StrEnum):
     SC = "sc"
 
 
+class _Tagged(Frozen, tag=True):
+    """The base of the requests. An encoded request has the name of its class."""
+
+
 class Target(Frozen):
     r"""A key as addressed: HKLM-relative and physical (views and links resolved), on `node` if `\\NODE\` was typed."""
 
@@ -53,7 +57,7 @@ class Target(Frozen):
 # --- the registry -------------------------------------------------------------------------------------------
 
 
-class CreateKey(Frozen, tag=True):
+class CreateKey(_Tagged):
     """`reg add KEY`, `New-Item`. `may_exist` False: fails if the key exists (New-Item without -Force).
 
     `parents` False: the parent must exist (New-Item without -Force). `default`: its default value (-Value).
@@ -67,7 +71,7 @@ class CreateKey(Frozen, tag=True):
     opens: bool = False
 
 
-class SetValue(Frozen, tag=True):
+class SetValue(_Tagged):
     """`reg add /v`, `Set-ItemProperty`, `New-ItemProperty`; "" is the default value.
 
     `creates_key` False: the key must exist. `may_exist` False: the value must not (New-ItemProperty without -Force).
@@ -86,27 +90,27 @@ class SetValue(Frozen, tag=True):
     is_declared: bool = False
 
 
-class DeleteValue(Frozen, tag=True):
+class DeleteValue(_Tagged):
     """`reg delete /v`, `/ve`, `Remove-ItemProperty`."""
 
     target: Target
     name: str
 
 
-class DeleteValues(Frozen, tag=True):
+class DeleteValues(_Tagged):
     """`reg delete /va`, `Clear-Item`: all values of the key, its subkeys stay."""
 
     target: Target
 
 
-class DeleteKey(Frozen, tag=True):
+class DeleteKey(_Tagged):
     """`reg delete KEY`, `Remove-Item`. `recurse` False: fails where the key has subkeys."""
 
     target: Target
     recurse: bool = True
 
 
-class ImportFile(Frozen, tag=True):
+class ImportFile(_Tagged):
     r"""`reg import FILE`, `regedit /s FILE`. `view` 32: under Wow6432Node, as for a 32-bit program (`/reg:32`).
 
     `content` is None for a file that the run creates: an export, or a policy's undo file. Undo files are on the quorum
@@ -118,7 +122,7 @@ class ImportFile(Frozen, tag=True):
     view: int = 64
 
 
-class ExportKey(Frozen, tag=True):
+class ExportKey(_Tagged):
     """`reg export KEY FILE`: writes a simulated file, never one on the real disk."""
 
     target: Target
@@ -126,7 +130,7 @@ class ExportKey(Frozen, tag=True):
     overwrite: bool
 
 
-class SaveKey(Frozen, tag=True):
+class SaveKey(_Tagged):
     """`reg save KEY FILE`: writes the key's tree, without volatile keys, to a simulated file."""
 
     target: Target
@@ -134,7 +138,7 @@ class SaveKey(Frozen, tag=True):
     overwrite: bool
 
 
-class RestoreKey(Frozen, tag=True):
+class RestoreKey(_Tagged):
     """`reg restore KEY FILE`: RegRestoreKey, which triggers no change notification (fact 103).
 
     `content` is None if an earlier step of the run writes the file.
@@ -145,7 +149,7 @@ class RestoreKey(Frozen, tag=True):
     content: KeyTree | None
 
 
-class CopyKey(Frozen, tag=True):
+class CopyKey(_Tagged):
     """`reg copy K1 K2 [/s]`."""
 
     source: Target
@@ -162,7 +166,7 @@ class Show(StrEnum):
     NOTHING = "/on"
 
 
-class CompareKeys(Frozen, tag=True):
+class CompareKeys(_Tagged):
     """`reg compare K1 K2`: exit code 0 if identical, 2 if different. `name` None: all values."""
 
     left: Target
@@ -197,7 +201,7 @@ class Listing(StrEnum):
     NONE = "none"  # no output, only an error if the key is missing
 
 
-class QueryKey(Frozen, tag=True):
+class QueryKey(_Tagged):
     """`reg query`, `Get-ItemProperty`, `Get-Item`, `Get-ChildItem`: changes nothing. `name` None: all values.
 
     `separator`: between the texts of a REG_MULTI_SZ (`/se`). `numbers`: types with their numbers (`/z`).
@@ -213,7 +217,7 @@ class QueryKey(Frozen, tag=True):
     shell: Shell = Shell.REG
 
 
-class CopyValue(Frozen, tag=True):
+class CopyValue(_Tagged):
     """`Copy-ItemProperty`, `Move-ItemProperty`, `Rename-ItemProperty`. `moves`: the source is deleted."""
 
     source: Target
@@ -223,14 +227,14 @@ class CopyValue(Frozen, tag=True):
     moves: bool = False
 
 
-class ClearValue(Frozen, tag=True):
+class ClearValue(_Tagged):
     """`Clear-ItemProperty`: the value stays, its data is empty: no text, no bytes, 0."""
 
     target: Target
     name: str
 
 
-class CopyItem(Frozen, tag=True):
+class CopyItem(_Tagged):
     """`Copy-Item`, `Move-Item`, `Rename-Item`: copies into the target if it exists, otherwise creates it.
 
     `recurse`: include subkeys. `moves`: the source is deleted. `renames`: the target must not exist.
@@ -243,7 +247,7 @@ class CopyItem(Frozen, tag=True):
     renames: bool = False
 
 
-class Nothing(Frozen, tag=True):
+class Nothing(_Tagged):
     """A no-op that prints `output`: help, writing a log, or an unconfirmed prompt."""
 
     output: str = ""
@@ -265,7 +269,7 @@ class ResourceVerb(StrEnum):
     DEPENDENCIES = "dependencies"
 
 
-class OnResource(Frozen, tag=True):
+class OnResource(_Tagged):
     """A resource command such as `cluster resource R /online` or `Start-ClusterResource`.
 
     `resource` None (listing verbs only): all resources. `name`: one property, or a checkpoint pattern.
@@ -277,7 +281,7 @@ class OnResource(Frozen, tag=True):
     name: str | None = None
 
 
-class AddCheckpoints(Frozen, tag=True):
+class AddCheckpoints(_Tagged):
     r"""`cluster resource R /addcheckpoints:KEY[,KEY]`, `Add-ClusterCheckpoint`: keys as typed, HKLM-relative.
 
     `text` keeps each key as it was typed, since a leading backslash makes the call fail (fact 15).
@@ -287,14 +291,14 @@ class AddCheckpoints(Frozen, tag=True):
     text: tuple[str, ...]
 
 
-class RemoveCheckpoints(Frozen, tag=True):
+class RemoveCheckpoints(_Tagged):
     """`cluster resource R /removecheckpoints:KEY`, `Remove-ClusterCheckpoint`. `text` empty: all of them."""
 
     resource: str
     text: tuple[str, ...]
 
 
-class SetParameters(Frozen, tag=True):
+class SetParameters(_Tagged):
     """`cluster resource R /priv NAME=VALUE`, `/prop`, `Set-ClusterParameter`: a write below HKLM\\Cluster.
 
     `common` True: a common property (`/prop`), kept in the resource's own key; else private (`Parameters`).
@@ -331,7 +335,7 @@ class MigrationType(StrEnum):
     TURN_OFF = "TurnOff"
 
 
-class OnGroup(Frozen, tag=True):
+class OnGroup(_Tagged):
     """A group command such as `cluster group G /moveto:NODE`. `name`: one property.
 
     With MOVE, `node` None means the best other node. With STATUS, `node` selects the groups that it owns.
@@ -365,7 +369,7 @@ class Failback(StrEnum):
     POLICY = "Policy"
 
 
-class OnNode(Frozen, tag=True):
+class OnNode(_Tagged):
     """`cluster node N /pause`, `Suspend-ClusterNode`; START and STOP: the Cluster service, `net start|stop clussvc`.
 
     `node` None: the local node (with STATUS: all nodes). `columns`: the properties to show, if not the default.
@@ -400,13 +404,13 @@ class ClusterVerb(StrEnum):
     QUORUM = "quorum"
 
 
-class OnCluster(Frozen, tag=True):
+class OnCluster(_Tagged):
     """`cluster /version`, `cluster /list`, `Get-ClusterQuorum`: nothing changes."""
 
     verb: ClusterVerb
 
 
-class ReadEventLog(Frozen, tag=True):
+class ReadEventLog(_Tagged):
     """`Get-EventLog System` on these nodes, or on the local node if there are none.
 
     `newest`: the maximum entries per node. `by_time`: merge all nodes' entries by timestamp, oldest first.
@@ -417,14 +421,14 @@ class ReadEventLog(Frozen, tag=True):
     by_time: bool = False
 
 
-class ReadProperty(Frozen, tag=True):
+class ReadProperty(_Tagged):
     """`(Get-ClusterNode N).DynamicWeight`, `(Get-Cluster).DynamicQuorum`: one property; `node` None: the cluster's."""
 
     node: str | None
     name: str
 
 
-class Reconfigure(Frozen, tag=True):
+class Reconfigure(_Tagged):
     """A change of the cluster's setup: owners, dependencies, `/create`, `/delete`, `node /evict`."""
 
     change: AnyChange
@@ -437,7 +441,7 @@ class ServiceVerb(StrEnum):
     STATUS = "status"
 
 
-class OnService(Frozen, tag=True):
+class OnService(_Tagged):
     r"""`net start|stop SERVICE`, `Restart-Service`: acts on the service directly, bypassing the cluster (fact 140).
 
     `node` None: the local node. `sc \\NODE2 stop SERVICE` names another.

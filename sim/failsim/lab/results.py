@@ -9,13 +9,14 @@ import msgspec
 from failsim.cluster.profile import GENERATIONS, Profile
 from failsim.files.text import read_text
 from failsim.inventory.model import ClusterError
+from failsim.json_types import Frozen
 from failsim.syntax.yaml_document import FileKind, ScenarioError, read_bytes
 
 HINT = "pass the file that lab.ps1 wrote"
 Count = Annotated[int, msgspec.Meta(ge=0, lt=1_000_000)]
 
 
-class Observation(msgspec.Struct, frozen=True):
+class Observation(Frozen):
     """The outcome of one experiment: the value that was read, or for a race, how many rounds lost their write."""
 
     finished: bool = False
@@ -26,7 +27,7 @@ class Observation(msgspec.Struct, frozen=True):
     skipped: bool = False  # it needs two nodes, and the cluster has one
 
 
-class SqlResource(msgspec.Struct, frozen=True):
+class SqlResource(Frozen):
     """A resource in a SQL Server role, and its checkpointed keys."""
 
     resource: str
@@ -34,7 +35,7 @@ class SqlResource(msgspec.Struct, frozen=True):
     keys: tuple[str, ...]
 
 
-class Results(msgspec.Struct, frozen=True):
+class Results(Frozen):
     """The file's content, without the node names."""
 
     release: str

@@ -10,12 +10,11 @@ from collections.abc import Callable
 from functools import lru_cache, partial
 from itertools import islice
 
-from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
 from failsim.history import events
-from failsim.json_types import JsonObject
+from failsim.json_types import Frozen, JsonObject
 from failsim.playground.actions import (
     INSTANT,
     TURN,
@@ -57,7 +56,7 @@ _QUIET_SENTENCES = {
 }
 
 
-class _Session(Struct, frozen=True):
+class _Session(Frozen):
     """The scenario so far. `now` is the moment shown, and `refusal` says why the last action was ignored."""
 
     steps: Steps = ()

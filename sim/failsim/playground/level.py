@@ -5,8 +5,8 @@ from pathlib import Path
 from typing import Literal
 
 import msgspec
-from msgspec import Struct
 
+from failsim.json_types import Frozen
 from failsim.playground.messages import Action, EventKind, Frame, Node, Port, Service, Verb
 from failsim.syntax.yaml_document import FileKind, ScenarioError, YamlNode, compose, read_bytes
 
@@ -14,7 +14,7 @@ BUNDLED = Path(__file__).with_name("levels")
 LEVEL_FILE = FileKind("a level is a YAML file", (".yaml", ".yml"))
 
 
-class Pattern(Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+class Pattern(Frozen, forbid_unknown_fields=True, omit_defaults=True):
     """A condition on one frame: every stated field must match. `service` and `running` refer to the owner."""
 
     event: EventKind | None = None
@@ -33,7 +33,7 @@ class Pattern(Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=Tru
         return all(str(wanted) == facts[name] for name, wanted in msgspec.to_builtins(self).items())
 
 
-class Goal(Struct, frozen=True, forbid_unknown_fields=True):
+class Goal(Frozen, forbid_unknown_fields=True):
     """`events` must happen in this order, `end` must match the last frame, and no frame may match `never`.
 
     `advice` follows a frame that matches `never`.
@@ -52,7 +52,7 @@ class Goal(Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError("a goal needs 'events' or 'end'")
 
 
-class Prediction(Struct, frozen=True, forbid_unknown_fields=True):
+class Prediction(Frozen, forbid_unknown_fields=True):
     """`answer` is an index into `choices`, revealed at the first frame that matches `reveal`.
 
     For tests: after the actions in `experiment`, only the answer's entry in `outcomes` matches the last frame.
@@ -71,7 +71,7 @@ class Prediction(Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError("'answer' must be the position of a choice, counted from 0")
 
 
-class Level(Struct, frozen=True, forbid_unknown_fields=True, kw_only=True):
+class Level(Frozen, forbid_unknown_fields=True, kw_only=True):
     """`id` is the file's name without its number. `value` is what Change writes. Only `nodes` can be acted on.
 
     `preset`: the actions that have already happened. `solution` and `wrong` are for tests.

@@ -2,9 +2,9 @@
 
 from typing import Annotated, Literal
 
-from msgspec import Meta, Struct
+from msgspec import Meta
 
-from failsim.json_types import JsonObject
+from failsim.json_types import Frozen, JsonObject
 from failsim.report.picture.model import Picture
 
 MAX_ACTIONS, MAX_COMMAND_LENGTH = 60, 400
@@ -25,7 +25,7 @@ EventKind = (
 )
 
 
-class Action(Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+class Action(Frozen, forbid_unknown_fields=True, omit_defaults=True):
     """One thing that the student does. `set` needs `node` and `value`, `command` needs `node` and `text`, and `crash`
     and `boot` need `node`. `at`: the time of the frame on the screen, if the previous action was still playing.
     """
@@ -43,14 +43,14 @@ class Action(Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
             raise ValueError("'set' needs a 'value'")
 
 
-class PlayRequest(Struct, frozen=True):
+class PlayRequest(Frozen):
     """All of the student's actions in a level, oldest first."""
 
     level: str
     actions: Annotated[tuple[Action, ...], Meta(max_length=MAX_ACTIONS)] = ()
 
 
-class Server(Struct, frozen=True):
+class Server(Frozen):
     """`value`: Port in this server's registry. `running`: the Port that the service read when it started here.
 
     `member`: the server is in the cluster; false while it boots. `owner`: it owns the role, even if that is offline.
@@ -68,7 +68,7 @@ class Server(Struct, frozen=True):
     split: bool = False
 
 
-class Quorum(Struct, frozen=True):
+class Quorum(Frozen):
     """`witness`: whether it is online; None without one. `copies`: each server's checkpoint. `downtime`: seconds."""
 
     voters: tuple[str, ...]
@@ -77,7 +77,7 @@ class Quorum(Struct, frozen=True):
     downtime: float
 
 
-class Frame(Struct, frozen=True, kw_only=True):
+class Frame(Frozen, kw_only=True):
     """The picture right after one visible event. `time` is in seconds.
 
     The page needs only `picture`, `time`, `event`, `sentence`, `value`, `output` and `aside`, so it can play any
@@ -105,7 +105,7 @@ class Frame(Struct, frozen=True, kw_only=True):
     aside: str = ""
 
 
-class Button(Struct, frozen=True):
+class Button(Frozen):
     """`command` is the PowerShell equivalent; empty for the time controls. The page may change a `set` value."""
 
     label: str
@@ -114,7 +114,7 @@ class Button(Struct, frozen=True):
     enabled: bool
 
 
-class GoalState(Struct, frozen=True):
+class GoalState(Frozen):
     """`message`: the lesson if the goal is met, or else why it is not; may be empty.
 
     `counterexample`: the frames of a run in which a crash defeats the student's actions, or which they survive if the
@@ -128,7 +128,7 @@ class GoalState(Struct, frozen=True):
     document: JsonObject | None = None
 
 
-class PlayResponse(Struct, frozen=True, kw_only=True):
+class PlayResponse(Frozen, kw_only=True):
     """`frames`: what followed the last action, or without actions the level's start. The last is the current picture.
 
     `can_type`: the level has a command line. `revealed`: the student has seen the answer to the prediction.

@@ -6,7 +6,7 @@ Units:    microseconds.
 from collections.abc import Iterator, Sequence
 from typing import Annotated, Literal
 
-from msgspec import Meta, Struct
+from msgspec import Meta
 
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.json_types import Frozen, JsonObject
@@ -50,7 +50,7 @@ class Setting(Frozen):
     data: str
 
 
-class OwnAction(Struct, frozen=True, forbid_unknown_fields=True):
+class OwnAction(Frozen, forbid_unknown_fields=True):
     """`crash` and `boot` take a node or a site. `unplug` and `reconnect` take a node, a site, a network or storage.
 
     `fail` ends the process of a resource.
@@ -75,7 +75,7 @@ class OwnAction(Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError("'set' needs a 'setting'")
 
 
-class OwnRequest(Struct, frozen=True):
+class OwnRequest(Frozen):
     """All of the user's actions, oldest first."""
 
     kind: Literal["own", "download"]
