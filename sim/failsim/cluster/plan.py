@@ -90,7 +90,7 @@ class ResourcePlan(Frozen, kw_only=True, dict=True):
             return self.detects_hang
         return self.spec.check in (Check.RESPONDING, Check.SQL_HEALTH)
 
-    expression: tuple[tuple[str, ...], ...] = ()
+    expression: Requirements = ()
     off_subnet: tuple[str, ...] = ()
     timing: dict[str, Span] = {}
     stated_type: str = ""
@@ -540,7 +540,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         is_group = resource.name in self.availability_groups
         return ResourceLimits(resource.possible_owners, resource.requirements, resource.off_subnet, is_group)
 
-    def list_or_groups(self, resource: str) -> tuple[tuple[str, ...], ...]:
+    def list_or_groups(self, resource: str) -> Requirements:
         """Return the resource's OR dependencies, as the history records them.
 
         What it needs, but another resource has as a mere alternative, is a group of one: the role is down without it.

@@ -27,9 +27,11 @@ from failsim.cluster.state import (
     with_votes,
 )
 from failsim.cluster.votes import Model, configured_votes
+from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.settings import SETTINGS, has_setting
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
+from failsim.registry.values import NamedValues
 
 T = TypeVar("T")
 
@@ -206,7 +208,7 @@ class SetDependencies(ConfigChange):
 
     resource: str
     on: tuple[str, ...]
-    expression: tuple[tuple[str, ...], ...] = ()
+    expression: Requirements = ()
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         plan = cluster.plan
@@ -382,7 +384,7 @@ class SetGroupProperties(ConfigChange):
     """`group /prop NAME=VALUE`: common properties of a group."""
 
     group: str
-    values: tuple[tuple[str, Value], ...]
+    values: NamedValues
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         return _lacks_property(cluster, self.values) if self.group in cluster.plan.groups else Win32.GROUP_NOT_FOUND
@@ -394,7 +396,7 @@ class SetGroupProperties(ConfigChange):
         return with_group_plan(cluster, self.group, properties=properties)
 
 
-def _lacks_property(cluster: ClusterState, values: tuple[tuple[str, Value], ...]) -> Win32 | None:
+def _lacks_property(cluster: ClusterState, values: NamedValues) -> Win32 | None:
     """Refuse a property that came with a later release (the error number is assumed)."""
     return None if all(has_setting(cluster.plan, name) for name, _ in values) else Win32.NOT_SUPPORTED
 
@@ -518,7 +520,7 @@ class SetLowerPriority(ConfigChange):
 class SetClusterProperties(ConfigChange):
     """`(Get-Cluster).PreferredSite = 'East'`: properties in `failsim.cluster.database.CLUSTER_COMMON`."""
 
-    values: tuple[tuple[str, Value], ...]
+    values: NamedValues
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         if refused := _lacks_property(cluster, self.values):

@@ -54,6 +54,7 @@ from failsim.commands.requests import (
 )
 from failsim.declarations.settings import SETTINGS, SWITCH, ObjectKind, Setting
 from failsim.registry import Value
+from failsim.registry.values import NamedValues
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression
 from failsim.syntax.reason import refused
@@ -383,7 +384,7 @@ _ASSIGNMENT = re.compile(r"(?P<name>[^=:]+)=(?P<value>.*)\Z", re.DOTALL)
 
 def _parse_assignments(
     switch: ParsedSwitch, operands: Sequence[Word], known: dict[str, str], *, others: bool
-) -> tuple[tuple[tuple[str, Value], ...], str | None]:
+) -> tuple[NamedValues, str | None]:
     """Return the values that `/prop NAME=VALUE ...` sets, and the name that `/prop[:NAME]` lists.
 
     `others`: allow unknown names, as for private properties.

@@ -19,6 +19,7 @@ from failsim.api import ScenarioOrPath
 from failsim.cluster.effects import Lapse
 from failsim.driver.execution.scripts import RunScript
 from failsim.harness.applications import Application
+from failsim.harness.callbacks import Callback, Condition
 from failsim.harness.findings import JOURNAL_MODE
 from failsim.harness.garbage import clean_up
 from failsim.harness.keywords import SimulationKeywords
@@ -142,7 +143,7 @@ class CrashSimulation(Simulation):
     """A simulation from `crashes`. `crash_point` describes the write and the fault, and how to repeat them."""
 
     crash_point = ""
-    cancel_notice: Callable[[], object]  # for pytest, if its report names the point
+    cancel_notice: Callback  # for pytest, if its report names the point
     _inherited: tuple[ScenarioNote, ...] = ()  # the findings without a crash, which may come after the last write
     _judged_at: tuple[int, int] | None = None
 
@@ -280,7 +281,7 @@ class CrashSimulation(Simulation):
                     "'applications' that resets files and other state, and returns the dictionary"
                 )
 
-    def _wait(self, condition: Callable[[], object], time: Time, name: str = "within") -> bool:
+    def _wait(self, condition: Condition, time: Time, name: str = "within") -> bool:
         return self._session.advance(self._deadline(time, name), condition)
 
     def _crash(self, point: _Point, title: str) -> None:

@@ -8,9 +8,11 @@ import gc
 from _thread import get_ident
 from collections.abc import Callable
 
+from failsim.harness.callbacks import Callback
+
 _collecting: list[int] = []
 """The thread that is collecting garbage, if any."""
-_deferred: list[Callable[[], object]] = []
+_deferred: list[Callback] = []
 
 
 def _note_phase(
@@ -20,7 +22,7 @@ def _note_phase(
     threads[:] = [identify()] if phase == "start" else []
 
 
-def clean_up(function: Callable[[], object]) -> None:
+def clean_up(function: Callback) -> None:
     """Call the function now, unless the caller is a part of a collection."""
     if get_ident() in _collecting:
         _deferred.append(function)

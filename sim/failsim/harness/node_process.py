@@ -1,7 +1,6 @@
 """The process in which user code runs on a node: the link between `failsim.winreg` and a simulation."""
 
 import sys
-from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from threading import current_thread
@@ -14,6 +13,7 @@ from failsim.commands.requests import DeleteKey, DeleteValue, SetValue
 from failsim.driver.execution.name_resolution import network_name_owners
 from failsim.driver.handlers.authors import read_cell
 from failsim.driver.handlers.node_registries import select_registry
+from failsim.harness.callbacks import Condition
 from failsim.harness.programs.termination import Killed
 from failsim.harness.session import Session, SimulationError
 from failsim.history import events
@@ -101,7 +101,7 @@ class NodeProcess:
             raise to_error(Win32.TIMEOUT)
         return world.visible(select_registry(world, node, key).root).at(key)
 
-    def wait(self, has_ended: Callable[[], object], timeout_seconds: float | None) -> bool:
+    def wait(self, has_ended: Condition, timeout_seconds: float | None) -> bool:
         """Wait for a child process, by default for a day. Return whether it has ended."""
         seconds = 86400 if timeout_seconds is None else timeout_seconds
         return self.session.wait_for_child(self.session.world.now + round(seconds * 1e6), has_ended)

@@ -22,6 +22,7 @@ from failsim.driver.execution.steps import RunStep
 from failsim.driver.handlers.forced_quorum import list_lost_images
 from failsim.driver.run import RunError, list_unfinished
 from failsim.explore.runs.rerun import get_run_monitor
+from failsim.harness.callbacks import Condition
 from failsim.harness.findings import Findings
 from failsim.harness.storage.folders import Storage
 from failsim.history import events
@@ -92,7 +93,7 @@ class Session:
         self.guest: Thread | None = None  # the thread of a program, while it runs in place of the test
         self.is_closed = False
         self._thread = current_thread()
-        self._problems: dict[tuple[str, Callable[[], object] | None], None] = {}
+        self._problems: dict[tuple[str, Condition | None], None] = {}
         self._is_in_driver = False
         self._is_advancing = False
         self._settle()
@@ -101,7 +102,7 @@ class Session:
         """For new processes, put the clocks that are ahead of this node's behind it, and the others ahead."""
         self.uptimes = {each: self.uptimes[node] ** 2 // seconds for each, seconds in self.uptimes.items()}
 
-    def prevent_pass(self, message: str, unless: Callable[[], object] | None = None) -> None:
+    def prevent_pass(self, message: str, unless: Condition | None = None) -> None:
         """Make later results and exports fail with this message, except while `unless()`. Any thread may call this."""
         self._problems[message, unless] = None
 
@@ -221,7 +222,7 @@ class Session:
             self._settle()
         return index
 
-    def advance(self, deadline: int, is_reached: Callable[[], object]) -> bool:
+    def advance(self, deadline: int, is_reached: Condition) -> bool:
         """Run until the condition holds at the end of an instant, or else to the deadline. Return whether it holds."""
         self.check_idle()
         self.on_progress()
@@ -239,7 +240,7 @@ class Session:
         finally:
             self._is_advancing = False
 
-    def wait_for_child(self, deadline: int, has_ended: Callable[[], object]) -> bool:
+    def wait_for_child(self, deadline: int, has_ended: Condition) -> bool:
         """Like `advance`, but a generator may call it. No application can run until that generator yields."""
         if not self._is_advancing:
             return self.advance(deadline, has_ended)

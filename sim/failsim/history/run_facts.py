@@ -25,6 +25,9 @@ from failsim.history.temporary import TemporaryChange
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath
 
+InitialVotes = tuple[frozenset[str], bool]
+"""The nodes that have a vote at the start, and whether the witness has one."""
+
 
 class RunSetup(Frozen, kw_only=True):
     """The parts of a scenario that the judge and the reports need, and that the `begin` event lacks."""
@@ -62,7 +65,7 @@ class RunSetup(Frozen, kw_only=True):
     property_defaults: Mapping[str, int] | None = None
     """The scenario's `cluster.defaults`."""
 
-    initial_votes: tuple[frozenset[str], bool] | None = None
+    initial_votes: InitialVotes | None = None
     """The nodes that have a vote at the start, and whether the witness has one."""
 
     networks_without_witness: tuple[str, ...] = ()

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
+from failsim.declarations.possible_owners import Requirements, ResourceLimits, RoleLimits, combine_requirements
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, ROLE
 from failsim.json_types import Frozen
@@ -99,7 +99,7 @@ class Resource(Frozen):
     checkpoints: tuple[KeyPath, ...] = ()
     properties: dict[str, object] = {}
     parameters: dict[str, object] = {}
-    requires: tuple[tuple[str, ...], ...] | None = None
+    requires: Requirements | None = None
 
 
 class Network(Frozen):

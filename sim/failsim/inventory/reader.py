@@ -15,6 +15,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.resource_types import find_type_name
 from failsim.files.text import TextError, read_text
 from failsim.inventory import json_values, loose_files, model
@@ -249,7 +250,7 @@ def _resources(manifest: JsonObject) -> Iterator[Resource]:
             )
 
 
-def _requirements(expression: object) -> tuple[tuple[str, ...], ...] | None:
+def _requirements(expression: object) -> Requirements | None:
     if not isinstance(expression, str) or is_truncated(expression):
         return None
     return parse_dependency_expression(expression)

@@ -36,7 +36,7 @@ from weakref import WeakSet
 
 from failsim.json_types import Frozen
 from failsim.registry import Filter, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error
-from failsim.registry.values import encode_utf16
+from failsim.registry.values import NamedValues, encode_utf16
 
 with contextlib.suppress(ImportError):  # Windows has none, and must be able to import this module
     import fcntl
@@ -161,7 +161,7 @@ class Agent:
         """RegEnumKeyEx until there are no more, in Wine's order."""
         return tuple(map(_decode_text, self._ask("keys", _encode_key(key))))
 
-    def enumerate_values(self, key: KeyPath | int) -> tuple[tuple[str, Value], ...]:
+    def enumerate_values(self, key: KeyPath | int) -> NamedValues:
         """RegEnumValue until there are no more, in Wine's order."""
         words = self._ask("values", _encode_key(key))
         triples = zip(words[::3], words[1::3], words[2::3], strict=True)

@@ -6,7 +6,6 @@ Units:    a session's times are microseconds. Those of frames and of `Action.at`
 """
 
 import re
-from collections.abc import Callable
 from functools import lru_cache, partial
 from itertools import islice
 
@@ -27,7 +26,7 @@ from failsim.playground.actions import (
 from failsim.playground.frames import to_frames
 from failsim.playground.goals import judge_goal
 from failsim.playground.level import Level
-from failsim.playground.messages import Action, Frame, PlayResponse
+from failsim.playground.messages import Action, Frame, PlayResponse, ReportProgress
 from failsim.playground.pictures import draw
 from failsim.playground.votes import add_wait
 from failsim.scenario.loader import of_document
@@ -75,7 +74,7 @@ class _Session(Frozen):
         return max(self.now, self.last_step + TURN)
 
 
-def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], None]) -> PlayResponse:
+def play(level: Level, actions: tuple[Action, ...], progress: ReportProgress) -> PlayResponse:
     """Return the response to the last action. Raises RunError and ScenarioError."""
     start = _apply_preset(level)
     previous = session = start

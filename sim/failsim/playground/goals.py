@@ -1,6 +1,5 @@
 """Decides whether the student has reached a level's goal."""
 
-from collections.abc import Callable
 from itertools import permutations, product, takewhile
 
 from msgspec.structs import replace
@@ -8,7 +7,7 @@ from msgspec.structs import replace
 from failsim.playground.actions import INSTANT, KEY, NODES, RESOURCE, TURN, VALUE_NAME, Steps, build_document
 from failsim.playground.frames import to_frames
 from failsim.playground.level import Level
-from failsim.playground.messages import Frame, GoalState
+from failsim.playground.messages import Frame, GoalState, ReportProgress
 from failsim.scenario.loader import of_document
 from failsim.scenario.times import format_time
 from failsim.simulated.run import start_run
@@ -19,7 +18,7 @@ MAX_STEPS, MAX_TIMINGS = 8, 400
 
 
 def judge_goal(
-    level: Level, frames: tuple[Frame, ...], steps: Steps, now: int, progress: Callable[[str], None]
+    level: Level, frames: tuple[Frame, ...], steps: Steps, now: int, progress: ReportProgress
 ) -> GoalState | None:
     """`frames`: those that followed the level's preset actions."""
     goal = level.goal
@@ -51,7 +50,7 @@ def _cut_off_first_save(frames: tuple[Frame, ...], steps: Steps, now: int) -> tu
     return ()
 
 
-def _try_crashes(port: int, steps: Steps, now: int, progress: Callable[[str], None]) -> GoalState:
+def _try_crashes(port: int, steps: Steps, now: int, progress: ReportProgress) -> GoalState:
     """Try a crash of each server at every moment. The other server must end up with `port`."""
     from failsim.explore.check import check  # noqa: PLC0415 - slow to load, and only this goal needs it
     from failsim.explore.runs.rerun import replay_recipe  # noqa: PLC0415 - as above

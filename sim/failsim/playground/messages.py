@@ -1,5 +1,6 @@
 """The `play` request and its response. They are sent as JSON, with these field names."""
 
+from collections.abc import Callable
 from typing import Annotated, Literal
 
 from msgspec import Meta
@@ -23,6 +24,9 @@ EventKind = (
     | Literal["offline", "online", "failed", "move", "checkpoint-removed", "refused", "note"]
     | Literal["quorum", "quorum-lost", "witness", "outdated", "forced", "copied", "cable", "split"]
 )
+
+ReportProgress = Callable[[str], None]
+"""Shows a line to the player while a request is being answered."""
 
 
 class Action(Frozen, forbid_unknown_fields=True, omit_defaults=True):

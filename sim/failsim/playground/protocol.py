@@ -1,6 +1,6 @@
 """The one function that the page calls, through the server or in Pyodide. `messages` has the types of `play`."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from functools import cache
 from typing import TYPE_CHECKING, Literal
 
@@ -11,7 +11,7 @@ from failsim.files.supplied import without_files
 from failsim.json_types import encode_text
 from failsim.playground.game import play
 from failsim.playground.level import Level, load_levels
-from failsim.playground.messages import MAX_ACTIONS, PlayRequest
+from failsim.playground.messages import MAX_ACTIONS, PlayRequest, ReportProgress
 from failsim.syntax.yaml_document import ScenarioError, escape_to_one_line
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ class _Envelope(msgspec.Struct):
 
 def answer(
     request: str,
-    progress: Callable[[str], None],
+    progress: ReportProgress,
     levels: Mapping[str, Level] | None = None,
     game: "OwnGame | None" = None,
 ) -> str:

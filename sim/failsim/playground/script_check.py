@@ -2,7 +2,7 @@
 
 import re
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from difflib import unified_diff
 from typing import Annotated, Literal
 
@@ -16,6 +16,7 @@ from failsim.explore.runs.deadline import use_deadline
 from failsim.files.supplied import without_files
 from failsim.json_types import JsonObject
 from failsim.judge.wording import RESULT_WORDS
+from failsim.playground.messages import ReportProgress
 from failsim.report.account import describe_entry
 from failsim.rules import CLUSTERS, RULES
 from failsim.scenario.loader import loads
@@ -48,7 +49,7 @@ class CheckRequest(Struct, tag_field="kind", tag="check", forbid_unknown_fields=
     cluster_file: PastedText = ""
 
 
-def check_script(request: CheckRequest, progress: Callable[[str], None]) -> JsonObject:
+def check_script(request: CheckRequest, progress: ReportProgress) -> JsonObject:
     """Return the result. For invalid input, `result` is INVALID, and `source` names the text that has the mistake.
 
     `cluster_file` is the cluster that was used, also if it was guessed.

@@ -22,7 +22,7 @@ from zlib import crc32
 
 from failsim.json_types import Frozen
 from failsim.registry.names import KeyPath, upcase
-from failsim.registry.values import Value, encode_utf16
+from failsim.registry.values import NamedValues, Value, encode_utf16
 
 T = TypeVar("T")
 
@@ -482,7 +482,7 @@ class KeyTree:
 
 EMPTY = KeyTree()
 
-_Row = tuple[int, str, tuple[tuple[str, Value], ...], str | None, bool]
+_Row = tuple[int, str, NamedValues, str | None, bool]
 """One key, flat: the row of its parent, its name, its values, class name and volatility."""
 
 

@@ -199,6 +199,9 @@ def _integer(kind: Type, number: int) -> Value:
     return Value(kind.value, struct.pack(layout, number))
 
 
+NamedValues = tuple[tuple[str, Value], ...]
+
+
 def plain_data(value: Value | None) -> int | str | list[str] | None:
     """Like `Value.plain`, for a value that may be missing."""
     return None if value is None else value.plain()

@@ -8,7 +8,7 @@ from failsim.declarations.faults import TARGETS, Impact, kinds_with
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.ledger import get_context
-from failsim.history.run_facts import RunContext
+from failsim.history.run_facts import InitialVotes, RunContext
 from failsim.history.service_state import ServiceState
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -174,9 +174,7 @@ class VoteCount(NamedTuple):
         return f"{len(self.available)} of {format_count(len(self.voters), 'vote')}{names}"
 
 
-def count_votes(
-    history: Sequence[events.AnyEvent], initial: tuple[frozenset[str], bool] | None = None
-) -> Iterator[VoteCount]:
+def count_votes(history: Sequence[events.AnyEvent], initial: InitialVotes | None = None) -> Iterator[VoteCount]:
     """Yield the votes after each event: those of the running members or, without any, of the nodes that wait.
 
     If the network is split, they are the votes of the strongest side.

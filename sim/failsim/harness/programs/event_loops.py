@@ -8,12 +8,12 @@ import select
 import selectors
 import signal
 import sys
-from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from select import select as real_select
 from typing import Any
 
+from failsim.harness.callbacks import Condition
 from failsim.harness.programs.aliases import replace_everywhere
 from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, format_traceback
@@ -25,7 +25,7 @@ _initialize = asyncio.BaseEventLoop.__init__
 _gather, _wrap, _log_error = asyncio.gather, asyncio.wrap_future, asyncio.BaseEventLoop.default_exception_handler
 
 
-def _wait(process: ProgramProcess, poll: Callable[[], object], timeout: float | None) -> None:
+def _wait(process: ProgramProcess, poll: Condition, timeout: float | None) -> None:
     def is_ready() -> object:
         try:
             return poll()

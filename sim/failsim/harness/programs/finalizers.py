@@ -22,6 +22,7 @@ from logging import Logger, LogRecord
 from types import FunctionType, GeneratorType, ModuleType
 from typing import Any
 
+from failsim.harness.callbacks import Callback
 from failsim.harness.programs.aliases import get_globals
 from failsim.harness.programs.ownership import Objects
 from failsim.harness.programs.patches import replaces
@@ -44,7 +45,7 @@ def check_change() -> None:
         raise OSError("the simulated process has ended")
 
 
-def _call_without_effects(function: Callable[[], object]) -> None:
+def _call_without_effects(function: Callback) -> None:
     def write(original: Callable[..., int], *arguments: Any) -> int:
         check_change()  # these functions have no audit event
         return original(*arguments)

@@ -22,6 +22,7 @@ from threading import Thread
 from time import monotonic
 from typing import Any, NoReturn, TypeVar, cast
 
+from failsim.harness.callbacks import Callback, Condition
 from failsim.harness.node_process import Mark, NodeProcess
 from failsim.harness.programs.ownership import Objects
 from failsim.harness.programs.program import Program
@@ -112,9 +113,9 @@ class Task:
     def __init__(self, thread: Thread, number: int) -> None:
         self.thread, self.number = thread, number
         self.ident = self.due = self.polls = 0
-        self.is_ready: Callable[[], object] | None = None
+        self.is_ready: Condition | None = None
         self.awaited: Callable[[], int | None] = lambda: None
-        self.interrupts: list[Callable[[], object]] = []
+        self.interrupts: list[Callback] = []
         self.is_running = self.is_done = False
         self.resumed, self.paused = allocate_lock(), allocate_lock()
         self.resumed.acquire()
@@ -136,7 +137,7 @@ class ProgramProcess:
         self.system = _System(session, node, application=resource, is_program=True)
         self.initial_uptime = session.uptimes[node]
         self.random = Random(seed)
-        self.on_stop: Callable[[], object] = lambda: None
+        self.on_stop: Callback = lambda: None
         self.objects = Objects()
         self.output: list[str] = []
         self.outcome: BaseException | None = None
@@ -166,7 +167,7 @@ class ProgramProcess:
             self._locals.setdefault(factory, factory())
         return cast("State", self._locals[factory])
 
-    def at_exit(self, cleanup: Callable[[], object]) -> None:
+    def at_exit(self, cleanup: Callback) -> None:
         """Call this after the threads have ended, also after a crash."""
         self._cleanups.callback(cleanup)
 
@@ -190,11 +191,11 @@ class ProgramProcess:
         self._pause(self.tasks[get_ident()])
         raise Killed
 
-    def interrupt(self, handler: Callable[[], object]) -> None:
+    def interrupt(self, handler: Callback) -> None:
         """Run a signal handler in the main thread, where that waits."""
         self.main.interrupts.append(handler)
 
-    def wait(self, is_ready: Callable[[], object] | None, timeout_seconds: float | None) -> bool:
+    def wait(self, is_ready: Condition | None, timeout_seconds: float | None) -> bool:
         """Block until `is_ready()`, which the test's thread also calls. Return False after a timeout."""
         self.check_alive()
         report_foreign_code()
@@ -228,7 +229,7 @@ class ProgramProcess:
         if self.outcome is None:
             self.objects.release()
 
-    def spawn(self, function: Callable[[], object], thread: Thread | None = None) -> Thread:
+    def spawn(self, function: Callback, thread: Thread | None = None) -> Thread:
         """Add a thread, by default a daemon. It first runs when the caller waits."""
         self.check_alive()
         self._started += 1
@@ -245,7 +246,7 @@ class ProgramProcess:
         vars(thread).update(failsim_main=self.main.ident)
         return thread
 
-    def _run_task(self, task: Task, function: Callable[[], object]) -> None:
+    def _run_task(self, task: Task, function: Callback) -> None:
         task.resumed.acquire()
         _processes[task.ident] = self
         self._take_turn()

@@ -9,10 +9,11 @@ import sys
 import sysconfig
 import threading
 import traceback
-from collections.abc import Callable
 from pathlib import Path
 from types import FrameType
 from typing import Any
+
+from failsim.harness.callbacks import Callback
 
 FAILSIM = str(Path(__file__).parents[2])
 
@@ -66,7 +67,7 @@ class Barrier(Tracer):
     """Also stops the user's functions and generators that have yet to be called."""
 
     @classmethod
-    def call(cls, function: Callable[[], object]) -> None:
+    def call(cls, function: Callback) -> None:
         """The caller must restore its trace function."""
         sys.settrace(cls.trace_call)
         function()

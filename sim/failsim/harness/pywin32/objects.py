@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable, Sequence
 from weakref import WeakSet
 
+from failsim.harness.callbacks import Callback
 from failsim.harness.node_process import find_caller
 from failsim.harness.programs.process import Task
 from failsim.harness.pywin32.errors import make_error
@@ -36,7 +37,7 @@ class Waitable:
         self.kind, self.is_manual, self.is_set, self.depth = kind, is_manual, is_set, 0
         self.owner: Task | None = None
         self.triggers: list[Callable[[], bool]] = []
-        self.waiters: list[Callable[[], object]] = []
+        self.waiters: list[Callback] = []
 
     def is_signaled(self, task: Task) -> bool:
         for trigger in [each for each in self.triggers if each()]:

@@ -10,6 +10,7 @@ from collections.abc import Container, Iterable, Mapping, Sequence
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
+from failsim.history.run_facts import InitialVotes
 from failsim.history.service_state import ServiceState
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages import Outage, Quarantine
@@ -105,7 +106,7 @@ class Availability(Frozen):
 def derive_availability(
     history: Sequence[AnyEvent],
     commands: Container[int],
-    votes: tuple[frozenset[str], bool] | None = None,
+    votes: InitialVotes | None = None,
     defaults: Mapping[str, int] | None = None,
 ) -> Availability:
     """Find the outages in a history. `commands` has the IDs of its `Command` events.

@@ -7,6 +7,7 @@ from operator import attrgetter
 
 from failsim.declarations.faults import CUTTING, FAULT_SPECS
 from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLog, Fault, NodeState, View, Votes
+from failsim.history.run_facts import InitialVotes
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.syntax.sequences import group_by
@@ -82,7 +83,7 @@ def _list_repaired(event: Fault | NodeState) -> Collection[str]:
 class Stops:
     """Answers questions about the stops in one history, in which an event's index is its ID minus 1."""
 
-    def __init__(self, history: Sequence[AnyEvent], votes: tuple[frozenset[str], bool] | None = None) -> None:
+    def __init__(self, history: Sequence[AnyEvent], votes: InitialVotes | None = None) -> None:
         begin = history[0]
         assert isinstance(begin, Begin)
         self.history, self.begin = history, begin

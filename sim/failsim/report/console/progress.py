@@ -22,6 +22,8 @@ from failsim.judge.wording import format_count
 from failsim.log_text import make_log_safe
 from failsim.report.console.terminal import console
 
+ProgressCallback = Callable[[int, int], None]
+
 
 class _Rate(ProgressColumn):
     """A column that shows items per second."""
@@ -35,7 +37,7 @@ class _Rate(ProgressColumn):
 
 
 @contextmanager
-def progress_bar(what: str, *, logs: bool = False) -> Iterator[Callable[[int, int], None]]:
+def progress_bar(what: str, *, logs: bool = False) -> Iterator[ProgressCallback]:
     """Yield a callback (done, total) that updates a progress bar. Without a terminal, it is silent unless `logs`."""
     started = last = time.monotonic()
 
@@ -59,7 +61,7 @@ LOG_INTERVAL = 30.0
 """Seconds between progress lines when standard error is not a terminal."""
 
 
-def log_long_check(name: str) -> Callable[[int, int], None]:
+def log_long_check(name: str) -> ProgressCallback:
     """Return a callback for the search of one test in a suite. It writes whole lines, because workers share the log."""
     started, lines, steps = time.monotonic(), 0, 0
 
@@ -77,7 +79,7 @@ def log_long_check(name: str) -> Callable[[int, int], None]:
 @contextmanager
 def search_progress(
     describe_position: Callable[[], str] = str,
-) -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
+) -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], ProgressCallback]]:
     """Yield two callbacks for a search: one for the (label, fate) pairs found, one for (schedules done, remaining).
 
     A terminal gets one updating line. A log gets a line every 30 seconds, so a quick search prints nothing.

@@ -12,7 +12,7 @@ Units:     events are positions in the history, from 0 for `begin`.
 from collections.abc import Iterator, Sequence
 
 from failsim.history import events
-from failsim.history.events import AnyEvent, cell
+from failsim.history.events import AnyEvent, Cell, cell
 from failsim.history.ledger import DATABASE, Image, Ledger, Place
 from failsim.json_types import JsonObject
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -50,7 +50,7 @@ class _Recorder:
         self.images: list[ImageName] = list(reading.checkpoints)
         self.roots = relevant_roots(reading)
         self.keys: InternTable[str] = InternTable()
-        self.cells: dict[tuple[tuple[str, ...], str | None], int] = {}  # each cell's index in `rows`
+        self.cells: dict[Cell, int] = {}  # each cell's index in `rows`
         self.rows: list[tuple[int, str | None, int]] = []  # key, value name, section
         self.values: InternTable[Value | int] = InternTable(ABSENT, PRESENT)
         self.standings: InternTable[Standing] = InternTable(())
