@@ -308,9 +308,9 @@ def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
     fates = {label: list(each.fates) for label, each in result.writes.items() if label not in labels}
     tokens = [each.replay for label in result.writes if label in labels for each in result.writes[label].fates.values()]
     tokens += [each.replay for each in result.unlabeled.values()]
-    for token in dict.fromkeys(filter(None, tokens)):
+    for token in distinct(filter(None, tokens)):
         for name, own in collect_fates(_replay(token, result.scenario)).items():
-            fates[name] = list(dict.fromkeys((*fates.get(name, ()), *own)))
+            fates[name] = list(distinct((*fates.get(name, ()), *own)))
     return fates
 
 
@@ -340,7 +340,7 @@ def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
 def list_example_tokens(result: check.Check | sweep.Sweep) -> list[str]:
     """Return a run for each failure. If there is none, return one for each loss, and then for each other fate."""
     if result.failing:
-        return list(dict.fromkeys(each.replay for each in result.failing.values() if each.replay))
+        return list(distinct(each.replay for each in result.failing.values() if each.replay))
 
     tokens = [each.replay for each in result.unlabeled.values()]
     fates = [each for writes in result.writes.values() for each in writes.fates.items()]
@@ -350,7 +350,7 @@ def list_example_tokens(result: check.Check | sweep.Sweep) -> list[str]:
         tokens += (share.replay for role in result.availability.roles.values() for share in role.ends_down.values())
     elif isinstance(result, check.Check) and result.availability and not result.scenario.expect.stated:
         tokens += (each.replay or "" for each in result.availability.comes_back.values() if each.always is False)
-    return list(dict.fromkeys(filter(None, tokens)))
+    return list(distinct(filter(None, tokens)))
 
 
 def _replay(token: str, scenario: Scenario) -> Run:

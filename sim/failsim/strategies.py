@@ -28,6 +28,7 @@ from failsim.explore.runs.rerun import make_token, run_scenario
 from failsim.harness.machine import ClusterMachine, OperatorMachine
 from failsim.results import Run
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_writer import write
 
 __all__ = ["ClusterMachine", "OperatorMachine", "Schedule", "documents", "runs", "scenarios", "schedules"]
@@ -135,7 +136,7 @@ def _documents(draw: st.DrawFn, most: int) -> JsonObject:
 
 def _checkpoints(name: str) -> st.SearchStrategy[list[str]]:
     own = KEYS[RESOURCES.index(name)]
-    return st.lists(st.sampled_from(KEYS), max_size=1, unique=True).map(lambda more: list(dict.fromkeys([own, *more])))
+    return st.lists(st.sampled_from(KEYS), max_size=1, unique=True).map(lambda more: list(distinct([own, *more])))
 
 
 def _step(nodes: tuple[str, ...], names: tuple[str, ...]) -> st.SearchStrategy[JsonObject]:

@@ -54,6 +54,7 @@ from failsim.report.result_summary import add_summary, get_summary
 from failsim.results import replay_failures, to_document
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Fault, Scenario
+from failsim.syntax.sequences import distinct
 
 Result = TypeVar("Result", Check, LossMap)
 
@@ -479,5 +480,5 @@ def _write_page(name: str, document: Document, scenario: Scenario, loss_map: Doc
     tokens.append(document.get("counterexample"))
     tokens += [line.replay for line in describe_explored(document)]
 
-    runs = {token: api.replay(token, scenario) for token in dict.fromkeys(tokens) if token}
+    runs = {token: api.replay(token, scenario) for token in distinct(tokens) if token}
     write(name, exploration(document, runs, loss_map=loss_map).encode("ascii"))

@@ -22,6 +22,7 @@ from failsim.scripts.runbook.procedure import LINE_REFERENCE, Procedure
 from failsim.scripts.runbook.result import Correction, to_checked_timings
 from failsim.syntax import lazy_re as re
 from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import escape_to_one_line
 
 _COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "prose": "//", "tsql": "--"}
@@ -95,7 +96,7 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     if is_changed:
         # Making a change survive on the wrong cluster may be worse than losing it.
         keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values())
-        for doubt in dict.fromkeys(warn_of_wrong_cluster(verdict.begin, key) for key in keys):
+        for doubt in distinct(warn_of_wrong_cluster(verdict.begin, key) for key in keys):
             if doubt is not None:
                 print_stderr(f"{file}: {doubt}")
         summary = f"with the fix, {summary}"

@@ -12,6 +12,7 @@ from failsim.report.console.progress import progress_bar
 from failsim.report.console.terminal import console
 from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.many_files import reports_as_json, show_reports, show_total
+from failsim.syntax.sequences import distinct
 
 
 def check_many(selection: Selection, *, form: str | None, as_json: bool, timeline: bool, verbose: bool) -> int:
@@ -43,7 +44,7 @@ def check_many(selection: Selection, *, form: str | None, as_json: bool, timelin
     if reports and all(report.loaded_by for report in reports):
         fail("failsim: nothing to check, because these files only define functions; check one with --call")
 
-    for line in dict.fromkeys(line for report in reports for line in report.remarks):
+    for line in distinct(line for report in reports for line in report.remarks):
         print_stderr(line)
     if in_terminal:
         show_reports(reports, out, full=timeline or verbose)

@@ -445,8 +445,8 @@ def _compare(
 def _load_designs(clusters: Sequence[str], classes: Sequence[str]) -> list[Design]:
     """Load the designs. A required class that a design lacks is an error, because it would pass without a search."""
     with exit_on(ScenarioError, ClusterError):
-        designs = [each.with_classes(classes) for cluster in dict.fromkeys(clusters) for each in load_designs(cluster)]
-    for line in dict.fromkeys(line for design in designs for line in design.scenario.remarks):
+        designs = [each.with_classes(classes) for cluster in distinct(clusters) for each in load_designs(cluster)]
+    for line in distinct(line for design in designs for line in design.scenario.remarks):
         print_stderr(line)
     for design in designs:
         components = {failure.kind for failure in list_components(design.scenario.cluster)}  # even if redundant

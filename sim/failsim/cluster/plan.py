@@ -515,7 +515,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         """For each resource that others depend on directly, those others in plan order."""
         dependents: dict[str, tuple[str, ...]] = {}
         for name, planned in self.resources.items():
-            for need in dict.fromkeys(planned.depends_on):
+            for need in distinct(planned.depends_on):
                 dependents[need] = (*dependents.get(need, ()), name)
         return dependents
 

@@ -27,6 +27,7 @@ from failsim.history.account import ON_EACH_NODE, Entry, Location, Status
 from failsim.syntax import lazy_re as re
 from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import HarmlessOffer, with_arguments
+from failsim.syntax.sequences import distinct
 
 Arguments = Sequence["str | None"]
 
@@ -124,7 +125,7 @@ def find_local_setting(
         for query in list_queries(arguments):
             found.update(list_query_settings(query, has_replicas=has_replicas))
 
-    why = with_arguments("; ".join(dict.fromkeys(found.values())), per_replica=ON_EACH_REPLICA in found.values())
+    why = with_arguments("; ".join(distinct(found.values())), per_replica=ON_EACH_REPLICA in found.values())
     return Entry(Status.ASSUMED, location, ", ".join(found), why) if found else None
 
 

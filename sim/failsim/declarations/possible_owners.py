@@ -14,6 +14,7 @@ from functools import cached_property
 from itertools import chain
 
 from failsim.json_types import Frozen
+from failsim.syntax.sequences import distinct
 
 Requirements = tuple[tuple[str, ...], ...]
 """A resource's dependencies as an AND of ORs: it needs one resource of each entry (CMRP 3.1.4.2.109)."""
@@ -74,7 +75,7 @@ class RoleLimits(Frozen, dict=True):
         """Return the resources whose limits keep the role, or only this resource of it, from starting on the node."""
         causes: dict[str, list[str]] = {}
         needed = self.required if resource is None else (resource,)
-        return list(dict.fromkeys(cause for name in needed for cause in self._find_causes(name, node, owner, causes)))
+        return list(distinct(cause for name in needed for cause in self._find_causes(name, node, owner, causes)))
 
     def list_off_subnet(self, node: str) -> list[str]:
         """Return the addresses that keep the role off this node, because it is in another subnet."""
@@ -87,7 +88,7 @@ class RoleLimits(Frozen, dict=True):
             for alternatives in self.resources[name].requirements:
                 blocked = [self._find_causes(each, node, owner, causes) for each in alternatives]
                 if all(blocked):
-                    causes[name] = list(dict.fromkeys(chain(causes[name], *blocked)))
+                    causes[name] = list(distinct(chain(causes[name], *blocked)))
             if not self.resources[name].admits(node, owner):
                 causes[name].append(name)
         return causes[name]

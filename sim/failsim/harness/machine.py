@@ -30,6 +30,7 @@ from failsim.history.notes import RISKY_SETTING
 from failsim.judge.fates.application_writes import is_unavoidable_loss
 from failsim.results import Run
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import did_you_mean
 
 MAX_SAVE_TIME = 60_000_000
@@ -120,7 +121,7 @@ class ClusterMachine(RuleBasedStateMachine):
         if self._is_example:
             cleanup(self.__close)  # after `teardown`, which subclasses override
         self._is_partitioned = False
-        names = list(dict.fromkeys(name for *_, name in self._list_values()))
+        names = list(distinct(name for *_, name in self._list_values()))
         self._editable = names if self.editable is None else list(self.editable)
         for name in self._editable:
             if name not in names:

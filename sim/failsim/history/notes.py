@@ -11,6 +11,7 @@ from failsim.history.events import AnyEvent, Command, DataMovement, ForcedFailov
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import Win32
 from failsim.syntax.note_wording import Label, NoteParts, read_stored_note
+from failsim.syntax.sequences import distinct
 
 MAX_LISTED = 10
 """Lists longer than this are summarized."""
@@ -178,7 +179,7 @@ def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
 
 def merge_notes(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
     """Return each of the notes once, with the assumptions last."""
-    return *dict.fromkeys(note for note in notes if not note.is_assumption), *select_assumptions(*notes)
+    return *distinct(note for note in notes if not note.is_assumption), *select_assumptions(*notes)
 
 
 def select_copy_warnings(notes: Iterable[ScenarioNote]) -> list[ScenarioNote]:

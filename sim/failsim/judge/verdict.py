@@ -265,7 +265,7 @@ class WriteGroup:
     @property
     def advice(self) -> tuple[str, ...]:
         """The commands of the suggested fixes, with each fix listed once."""
-        return tuple(line for lines in dict.fromkeys(write.advice for write in self._writes) for line in lines)
+        return tuple(line for lines in distinct(write.advice for write in self._writes) for line in lines)
 
     @property
     def advised(self) -> Advice:
@@ -700,7 +700,7 @@ class Verdict:
                 recorded.append(SECOND_CLUSTER_REMAINS)
             else:
                 recorded.append(make_unnoticed_entry(event.why))
-        return *self.monitor.entries(Status.UNRESOLVED), *dict.fromkeys(recorded), *self.uncertainty.unresolved
+        return *self.monitor.entries(Status.UNRESOLVED), *distinct(recorded), *self.uncertainty.unresolved
 
     @property
     def not_reached(self) -> tuple[Entry, ...]:

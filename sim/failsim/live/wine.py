@@ -37,6 +37,7 @@ from weakref import WeakSet
 from failsim.json_types import Frozen
 from failsim.registry import Filter, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error
 from failsim.registry.values import NamedValues, encode_utf16
+from failsim.syntax.sequences import distinct
 
 with contextlib.suppress(ImportError):  # Windows has none, and must be able to import this module
     import fcntl
@@ -80,7 +81,7 @@ def describe_missing_tools() -> str | None:
     absent = [program for program in PACKAGES if shutil.which(program) is None]
     if not absent:
         return None
-    packages = " ".join(dict.fromkeys(PACKAGES[program] for program in absent))
+    packages = " ".join(distinct(PACKAGES[program] for program in absent))
     return f"{', '.join(absent)} not found; on Debian: apt-get install --no-install-recommends {packages}"
 
 

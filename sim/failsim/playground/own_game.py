@@ -30,6 +30,7 @@ from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.suite.subjects import OF_ROLE, list_roles
 from failsim.scenario.times import parse_time
 from failsim.syntax import yaml_writer
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import to_yaml_node
 
 Actions = tuple[OwnAction, ...]
@@ -75,7 +76,7 @@ class OwnGame:
             "storage": list(plan.all_storage),
             "services": [each["resource"] for role in list_roles(plan) for each in OF_ROLE["service"](plan, role)],
             "cluster_file": yaml_writer.write(self._document),
-            "settings": list(dict.fromkeys(list_settings(self._scenario))),
+            "settings": list(distinct(list_settings(self._scenario))),
             "drains": plan.since("2012"),
             "has_witness": plan.quorum.has_witness or plan.is_nt4,
         }

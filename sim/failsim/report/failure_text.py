@@ -18,6 +18,7 @@ from failsim.report.account import distinguish_write, name_write
 from failsim.report.availability.run import describe_availability
 from failsim.report.headline import build_headline
 from failsim.report.next_step import list_causes
+from failsim.syntax.sequences import distinct
 
 MAX_SUMMARIZED = 12
 """The most label and fate pairs in a one-line summary."""
@@ -46,7 +47,7 @@ def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[st
 
 def summarize_writes(verdict: Verdict) -> str:
     """Summarize the writes in one line, with each label and fate once."""
-    outcomes = list(dict.fromkeys(f"{write.source or write.name} {write.fate}" for write in verdict.writes))
+    outcomes = list(distinct(f"{write.source or write.name} {write.fate}" for write in verdict.writes))
     if len(outcomes) > MAX_SUMMARIZED:
         outcomes[MAX_SUMMARIZED:] = [f"and {len(outcomes) - MAX_SUMMARIZED} more"]
     return ", ".join(outcomes) or "no registry changes"

@@ -42,6 +42,7 @@ from failsim.report.availability.run import summarize_availability
 from failsim.report.expected_failure import MarkedResult, count_results
 from failsim.report.headline import build_headline
 from failsim.report.picture.opening import describe_trigger
+from failsim.syntax.sequences import distinct
 
 _COUNTED_APART = (
     UNKNOWN_CHECKPOINTS,
@@ -208,7 +209,7 @@ def describe_unresolved(entries: Iterable[Entry]) -> Iterator[str]:
     if count := len(locate_entries(entries, CONDITIONAL)):
         yield f"{format_count(count, 'line')} {inflect(count, 'fails', 'fail')} in some cases"
 
-    for has_line in dict.fromkeys(bool(entry.location.line) for entry in entries if entry.code == NOTHING_CHECKED):
+    for has_line in distinct(bool(entry.location.line) for entry in entries if entry.code == NOTHING_CHECKED):
         yield "none of the script's registry changes ran" if has_line else "the script never finishes successfully"
     codes = {entry.code for entry in entries}
     if UNNOTICED_FAULT in codes:

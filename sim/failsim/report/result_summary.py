@@ -200,7 +200,7 @@ def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[
 
 def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
     """Say how to accept the warnings that fail `--strict`. Empty if there are none."""
-    codes = ", ".join(dict.fromkeys(note.code for note in failing))
+    codes = ", ".join(distinct(note.code for note in failing))
     return codes and f"If a warning is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
 
 
@@ -480,6 +480,6 @@ def _list_unresolved(document: Document) -> Iterator[str]:
     """Yield why a result is incomplete, and how to resolve each command that was not analyzed."""
     left = merge_skipped(document.get("left", ()), document.get("passed_over", ()))
     yield from (f"Inconclusive: {line}" for line in left)
-    for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
+    for remedy in distinct(entry.get("remedy") for entry in document.get("passed_over", ())):
         if remedy and not any(remedy in line for line in left):
             yield f"To resolve: {use_step_keys(remedy)}"

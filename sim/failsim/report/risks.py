@@ -7,6 +7,7 @@ from rich.console import Console
 from failsim.declarations.risks import Risk, Urgency
 from failsim.report.console.terminal import print_paragraph
 from failsim.report.page.escaping import escape_html
+from failsim.syntax.sequences import distinct
 
 LABELS = {Urgency.NOW: "Now", Urgency.ONE_FAULT: "Risk", Urgency.MARGIN: "Margin"}
 STYLES = {Urgency.NOW: "red", Urgency.ONE_FAULT: "yellow", Urgency.MARGIN: ""}
@@ -24,7 +25,7 @@ def name_open_risk(risks: Iterable[Risk]) -> str:
 def _describe_rest(risks: Sequence[Risk]) -> str:
     """Say where to read about the findings that have no remedy, and name the accepted ones."""
     rule = next((risk.rule for risk in risks if risk.fails_strict and risk.lacks_remedy and not risk.brief), "")
-    accepted = ", ".join(dict.fromkeys(risk.rule for risk in risks if risk.accepted))
+    accepted = ", ".join(distinct(risk.rule for risk in risks if risk.accepted))
     without = rule and f"For a finding without a remedy, see 'failsim explain {rule}'."
     return " ".join(filter(None, (without, accepted and f"Accepted findings: {accepted}.")))
 

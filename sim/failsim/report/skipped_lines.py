@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count, format_line_ranges
-from failsim.syntax.sequences import group_pairs
+from failsim.syntax.sequences import distinct, group_pairs
 
 
 def _list_stops(entries: Iterable[JsonObject]) -> Iterator[tuple[JsonObject, str]]:
@@ -39,4 +39,4 @@ def merge_skipped(messages: Iterable[str], entries: Iterable[JsonObject]) -> lis
         short = f"the error on line {lines[0]} skips {count}" if len(lines) == 1 else ""
         parts = [message.partition(f"({entry['why']})") for message in messages]
         messages = [(short or _describe(entry, count) + hint) if found else start for start, found, hint in parts]
-    return list(dict.fromkeys(messages))
+    return list(distinct(messages))

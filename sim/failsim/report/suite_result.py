@@ -181,7 +181,7 @@ def build_block(
 
 
 def _list(heading: str, lines: Iterable[str], most: int = _MAX_LINES) -> Section:
-    shown = list(dict.fromkeys(map(convert_long_times, lines)))
+    shown = list(distinct(map(convert_long_times, lines)))
     if len(shown) > most + 1:
         shown[most:] = [f"There are {len(shown) - most:,} more."]
     return Section(heading, shown)
@@ -238,7 +238,7 @@ def _advise(outcomes: Collection[Outcome], failed: Collection[Outcome]) -> Itera
         yield "Only one timing was tried. Add --check to test every timing.", ""
     if sampled := [each.file for each in outcomes if each.result.timings == SAMPLED]:
         yield f"Sampled, because a proof needs a larger --budget: {summarize_names(sampled)}.", ""
-    for command in dict.fromkeys(each.accept for each in failed if each.accept):
+    for command in distinct(each.accept for each in failed if each.accept):
         yield "If this is intended:", command
     improved = [each for each in outcomes if each.is_improved]
     if improved and not failed:  # --accept would also accept the new failures

@@ -9,6 +9,7 @@ from failsim.registry.placeholders import CURRENT_VALUE, unknown_value
 from failsim.registry.unlisted import entry_identity
 from failsim.scenario.model import Scenario
 from failsim.sql_server.example_values import list_example_values
+from failsim.syntax.sequences import distinct
 
 _GUESSED = (Value.sz(""), Value.dword(0))
 """The data of the values that a guessed cluster lists only so that they exist."""
@@ -36,7 +37,7 @@ def _hide(tree: KeyTree, examples: KeyTree, is_guessed: bool) -> KeyTree:
         for names, below in tree.walk():
             places += [(KeyPath(names), name) for name, value in below.values if value in _GUESSED]
 
-    for key, name in dict.fromkeys(places):
+    for key, name in distinct(places):
         if (value := tree.value_at(key, name)) is not None:
             tree = tree.with_value(key, name, unknown_value(value.type, entry_identity(key, name), CURRENT_VALUE))
     return tree

@@ -8,6 +8,7 @@ from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType, names_
 from failsim.declarations.replica_modes import Failover
 from failsim.history.notes import ScenarioNote, summarize_names, warn_of_setting
 from failsim.json_types import JsonObject
+from failsim.syntax.sequences import distinct
 
 
 def list_address_warnings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
@@ -102,7 +103,7 @@ def list_owner_warnings(plan: ClusterPlan, cluster: JsonObject) -> Iterator[Scen
     for role, group in plan.groups.items():
         is_started = any(each.online for each in plan.list_members(role))
         names = names_in(group.properties, "AntiAffinityClassNames") if is_started else ()
-        for name in dict.fromkeys(map(str.casefold, names)):
+        for name in distinct(map(str.casefold, names)):
             classes.setdefault(name, []).append(role)
 
     for roles in classes.values():

@@ -13,6 +13,7 @@ from functools import lru_cache
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.sql_server.instance import INSTANCE_NAMES, PRODUCT_KEY, SERVICES_KEY
 from failsim.sql_server.template import ALWAYS_ON_SINCE, Installation
+from failsim.syntax.sequences import distinct
 
 Keys = dict[str, dict[str, int | str | Value]]
 
@@ -36,7 +37,7 @@ def standard_registry(installations: Sequence[Installation]) -> KeyTree:
 def _build_registry(installations: Sequence[Installation]) -> KeyTree:
     # Several availability groups can share an instance, which the first of them describes.
     instances = [sql.identity for sql in installations]
-    installations = [installations[instances.index(name)] for name in dict.fromkeys(instances)]
+    installations = [installations[instances.index(name)] for name in distinct(instances)]
 
     parts = [(KeyPath(()), _shared_keys(installations))] if installations else []
     for sql in installations:

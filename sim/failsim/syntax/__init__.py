@@ -1,4 +1,4 @@
-"""Parsers and writers for YAML, PowerShell, batch files and mail, and the parts of reasons and notes.
+"""Parsers and writers for YAML, PowerShell, batch files and mail, the parts of reasons and notes, and grouping.
 
 They know nothing about clusters.
 """

@@ -286,7 +286,7 @@ def _compose_pasted(text: str, file: str) -> YamlNode:
         return _compose_text(text, file)
     except ScenarioError:
         readings = []
-        for spaced in dict.fromkeys(_indent_with_spaces(text, width) for width in (2, 4, 8)):
+        for spaced in distinct(_indent_with_spaces(text, width) for width in (2, 4, 8)):
             with suppress(ScenarioError):
                 readings.append(_compose_text(repair_printed_lines(spaced, _is_valid), file))
         if len({repr(each.data()) for each in readings}) != 1 or ("\n\t" in text and "\n " in text):

@@ -26,6 +26,7 @@ from failsim.harness.garbage import clean_up
 from failsim.harness.storage.cache import Boot, WriteCache
 from failsim.harness.storage.file_times import START_NS, FileTimes
 from failsim.harness.storage.journal import Journal, list_database_files, overwrite, remove_logs
+from failsim.syntax.sequences import distinct
 
 WINDOWS_PATH = re.compile(r"[A-Za-z]:([\\/]|$)|[\\/]{2}[^\\/]")
 """The start of a path with a drive or a server."""
@@ -193,7 +194,7 @@ class Storage:
         name = spell(given)
         is_elsewhere = WINDOWS_PATH.match(given) and not _is_on_this_computer(Path(given))
         root = self._find_temporary(name) if is_elsewhere or folder.files is not None else os.path.realpath(given)
-        self._mounts += [Mount(each, root, folder.disk) for each in dict.fromkeys((name, spell(root)))]
+        self._mounts += [Mount(each, root, folder.disk) for each in distinct((name, spell(root)))]
         self._drives[root] = _parse_volume(name)
 
         if isinstance(folder.files, str | PathLike):

@@ -20,6 +20,7 @@ from failsim.judge.tracking.anomaly_state import Anomaly, write_group_key
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.wording import format_target, summarize_names
 from failsim.registry import physical
+from failsim.syntax.sequences import distinct
 
 
 def anomalies(monitor: Monitor, ended_at: int) -> tuple[Anomaly, ...]:
@@ -51,7 +52,7 @@ def _find_torn_saves(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
 def find_torn_steps(monitor: Monitor, save: events.Saved) -> Iterator[tuple[int, list[int]]]:
     """Yield each step that the image contains in part, with the missing writes that were not yet replaced."""
     amiss, root, saved = monitor.amiss, physical(save.key), frozenset(save.writes)
-    for group in dict.fromkeys(write_group_key(monitor, write) for write in save.writes):
+    for group in distinct(write_group_key(monitor, write) for write in save.writes):
         current = (write for write in amiss.groups[group] if amiss.replaced.get(write, save.id) >= save.id)
         missing = [write for write in current if write not in saved and root.covers(monitor.records[write].event.key)]
         if missing:

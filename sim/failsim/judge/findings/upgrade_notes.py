@@ -13,6 +13,7 @@ from failsim.history.notes import (
     make_note,
 )
 from failsim.syntax.note_wording import Label, NoteParts
+from failsim.syntax.sequences import distinct
 
 UPGRADE = "upgrade"
 STATED_OBJECTIVE = "limits.objective"
@@ -28,7 +29,7 @@ def explain_new_warnings(warnings: Collection[ScenarioNote]) -> Iterator[Scenari
     ]
     if not (warnings and all(each.code in _NEW_RULES or each.key == NO_DISK.key for each in others)):
         return
-    if codes := ", ".join(dict.fromkeys(each.code for each in others)):
+    if codes := ", ".join(distinct(each.code for each in others)):
         yield make_upgrade_note("", ["this is a warning"], [f"add 'accept_warnings: [{codes}]'"])
     if len(others) < len(warnings):
         change = "a limit must also hold if unmeasured times are slow, so measure them"

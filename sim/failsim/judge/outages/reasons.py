@@ -173,7 +173,7 @@ class OutageExplainer:
         if last is not None:
             parts += ((None, part) for part in self._explain_recovery(during, [part for _, part in parts]))
         obstacles += self._find_failure_obstacles(during)
-        return self._build(began, last, parts, *dict.fromkeys(obstacles))
+        return self._build(began, last, parts, *distinct(obstacles))
 
     def _find_instance_stop(self, role: str, first: int) -> AnyEvent:
         """The event that stopped the failover cluster instance with which a group has stopped; else the first one."""

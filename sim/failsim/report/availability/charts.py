@@ -10,6 +10,7 @@ from failsim.json_types import Document
 from failsim.judge.wording import format_count, summarize_names
 from failsim.report.availability.document import get_roles
 from failsim.report.availability.uptime import format_statistic
+from failsim.syntax.sequences import distinct
 
 MAX_ROLES = 3
 """The number of roles that get charts: those with the most downtime. Roles with equal results count as one."""
@@ -62,7 +63,7 @@ def _compare_groups(groups: Sequence[Document]) -> Iterator[Bar]:
     for group in groups:
         label = " and ".join(f"{count} {cause}" for cause, count in group["outages"].items()) or "no outage"
         label += ", witness taken over" if group["witness_takeover"] else ""
-        span = " to ".join(dict.fromkeys(map(format_statistic, group["downtime"])))
+        span = " to ".join(distinct(map(format_statistic, group["downtime"])))
         yield Bar(label, group["runs"] / total, f"{span}, {100 * group['runs'] / total:.3g}% of runs")
 
 

@@ -9,6 +9,7 @@ from failsim.registry import Value, as_typed
 from failsim.report.console.summary import show_last_line
 from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph, show_command
 from failsim.report.risks import show_risks
+from failsim.syntax.sequences import distinct
 
 KIND_DESCRIPTIONS = {
     Kind.EDITED: "changed on a passive node; reverted when the resource comes online there",
@@ -86,7 +87,7 @@ def list_remarks(audit: Audit) -> dict[str, list[str]]:
     remarks = {
         "Fixed since the baseline (--update-baseline removes these entries)": list(audit.fixed),
         "Simulated edits": list(audit.edits),
-        "Not checked": list(dict.fromkeys([*list_unchecked_items(audit), *audit.unreviewed])),
+        "Not checked": list(distinct([*list_unchecked_items(audit), *audit.unreviewed])),
     }
     return {heading: items for heading, items in remarks.items() if items}
 

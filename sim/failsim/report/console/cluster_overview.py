@@ -39,6 +39,7 @@ from failsim.report.console.fact_lists import (
 )
 from failsim.report.console.terminal import print_paragraph
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 DEFAULT, ASSUMED, GENERATED = "*?+"
 LEGEND = "Values are set in the file, unless marked: * default, ? assumed, + generated."
@@ -375,4 +376,4 @@ def _mark(is_set: object, *, is_assumed: bool = False) -> str:
 
 
 def _format_span(span: Span) -> str:
-    return " to ".join(format_duration(end, exact=True) for end in dict.fromkeys((shortest(span), longest(span))))
+    return " to ".join(format_duration(end, exact=True) for end in distinct((shortest(span), longest(span))))

@@ -13,6 +13,7 @@ from failsim.cluster.generation import NEVER
 from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, resolve_release
 from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph
 from failsim.scenario.times import format_time
+from failsim.syntax.sequences import distinct
 
 
 def show_profile(profile: Profile, release: str | None, out: Console) -> None:
@@ -45,7 +46,7 @@ def show_differences(out: Console) -> None:
 
     groups = [dict(setting_groups(generation)) for generation in generations]  # all have the same titles
     for title in groups[0]:
-        for name in dict.fromkeys(name for group in groups for name in group[title]):
+        for name in distinct(name for group in groups for name in group[title]):
             cells = [
                 _format_default(title, name, generation, group[title].get(name))
                 for generation, group in zip(generations, groups, strict=True)

@@ -40,6 +40,7 @@ from failsim.report.availability.run import describe_availability
 from failsim.report.console.story import Row, condense, find_missed_writes, reword_events
 from failsim.scenario.model import DEFAULT_TITLE
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 STYLES = {
     Fate.KEPT: "green",
@@ -320,7 +321,7 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
 
     # A computer outside the cluster gets a lane only if it has a row.
     computers = (row.lane for row in rows if row.lane in verdict.begin.registry)
-    lanes = [*dict.fromkeys((*verdict.begin.nodes, *computers)), shared]
+    lanes = [*distinct((*verdict.begin.nodes, *computers)), shared]
     if verbose and out.width >= max(NARROW, 12 + 16 * len(lanes)):
         _show_lanes(rows, lanes, out)
     else:

@@ -17,6 +17,7 @@ from failsim.judge.loss_picture import Cell, LossPicture, format_cell
 from failsim.judge.wording import format_elapsed
 from failsim.report.colors import COLOURS, GREY, PALE, SKY, YELLOW
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
+from failsim.syntax.sequences import distinct
 
 
 class Region(Frozen):
@@ -41,7 +42,7 @@ def loss_map(
 
     With two axes, regions are translucent so that overlaps show. With one, each fate has its own row.
     """
-    names = list(dict.fromkeys(region.name for region in sorted(regions, key=lambda region: rank(region.fate))))
+    names = list(distinct(region.name for region in sorted(regions, key=lambda region: rank(region.fate))))
     size = MAP_SIZE if y else (STRIP_WIDTH, 0.8 + 0.3 * len(names))
 
     def draw(ax: Axes) -> Axes:

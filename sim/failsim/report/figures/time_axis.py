@@ -10,6 +10,7 @@ from matplotlib.ticker import NullLocator
 from failsim.judge.wording import format_elapsed
 from failsim.report.figures.labels import measure, to_pixels
 from failsim.report.timeline import VOTES, Timeline
+from failsim.syntax.sequences import distinct
 
 LONG_SECONDS = 30
 """A period without events is marked as compressed from this length on."""
@@ -64,7 +65,7 @@ def draw_ticks(data: Timeline, ax: Axes) -> None:
 
     ticks: dict[str, float] = {}
     taken: list[tuple[float, float]] = []  # the middle and half the width of each label, in pixels
-    for at in dict.fromkeys((*ranked, *data.moments)):
+    for at in distinct((*ranked, *data.moments)):
         text = format_elapsed(at if at < 120_000_000 else round(at, -6))  # fractions only lengthen a time in minutes
         x, _ = ax.transData.transform((at / 1e6, 0))
         if text in ticks or any(abs(x - other) < half for other, half in taken):

@@ -32,6 +32,7 @@ from failsim.report.figures.time_axis import draw_ticks, mark_compression, scale
 from failsim.report.quorum import NO_QUORUM, OFFLINE
 from failsim.report.timeline import CLUSTER_ROW, CUT_OFF, DAMAGED, Arrow, Mark, Timeline, TimelineSpan, WriteLifetime
 from failsim.report.timeline import timeline as data_of
+from failsim.syntax.sequences import distinct
 
 EDIT, CRASH = symbol("edit"), symbol("crash")
 
@@ -149,7 +150,7 @@ class _Layout:
                     for write in group.writes:
                         self.lines[write, node, group.lifetime.start] = y
                     y += 0.25
-            for resource in dict.fromkeys(span.row[1] for span in data.states if span.row[0] == node):
+            for resource in distinct(span.row[1] for span in data.states if span.row[0] == node):
                 self.rows[node, resource] = y + 0.5
                 y += 1.05
             y = max(y, top + 1.1) + 0.15
@@ -159,7 +160,7 @@ class _Layout:
 
         self.height = y - 0.35
         self._add_band(data.store, [(resource, str(key)) for resource, key in data.checkpoints])
-        for row in dict.fromkeys(span.row for span in data.splits + data.quorum):
+        for row in distinct(span.row for span in data.splits + data.quorum):
             self._add_band(row[0], [row])
         # Each bar has a row for its words, and one for its phases.
         self._add_band("", [row for bar in data.bars for row in ((bar.label, bar.text), ("", bar.label))])
@@ -417,7 +418,7 @@ def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes, labels: Labels) -> None
 
     # The arrow connects the image with the line of each write, or else with the row of the resource.
     below_row = None if row is None else row + 0.38
-    for end in dict.fromkeys(lines or [below_row]):
+    for end in distinct(lines or [below_row]):
         if end is None:
             continue
         start, stop = (arrow.start / 1e6, end), (arrow.end / 1e6, image)

@@ -45,6 +45,7 @@ from failsim.report.result_summary import Summary, summarize_run
 from failsim.report.search_reason import fates_by_label
 from failsim.report.timeline import CLUSTER_ROW, find_computer, list_outages, shows_outages
 from failsim.syntax.quoting import quote_path
+from failsim.syntax.sequences import distinct
 
 SCRIPTS = (
     "words",
@@ -209,7 +210,7 @@ def _events(verdict: Verdict) -> JsonObject:
     """The events by column; `carried` are the writes that a save or a restore brought along."""
     texts: InternTable[str] = InternTable()
     kinds: InternTable[str] = InternTable()
-    nodes = ["", *verdict.begin.nodes, *dict.fromkeys(verdict.monitor.run_setup.outside_hosts.values())]
+    nodes = ["", *verdict.begin.nodes, *distinct(verdict.monitor.run_setup.outside_hosts.values())]
     groups = list(EventGroup)
     history, witness = verdict.history, name_witness(verdict.begin)
     computers = (find_computer(event, verdict.reading) for event in history)

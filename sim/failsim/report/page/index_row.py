@@ -20,6 +20,7 @@ from failsim.report.picture import find_opening, picture_at
 from failsim.report.picture.model import Picture
 from failsim.report.picture.opening import includes
 from failsim.report.result_summary import is_specific, summarize_run
+from failsim.syntax.sequences import distinct
 
 MAX_ROLES = 3
 """The most roles that one test's row names."""
@@ -150,7 +151,7 @@ def _describe_caveat(verdict: Verdict, down: Sequence[str]) -> str:
     if losses := [write for write in verdict.writes if write.fate in LOSSES]:
         expect = verdict.begin.expect
         is_expected = all(write.label in expect.writes for write in losses)
-        fates = " and ".join(dict.fromkeys(str(write.fate) for write in losses))
+        fates = " and ".join(distinct(str(write.fate) for write in losses))
         caveats.append(f"{fates}, as expected" if is_expected else f"a change is {fates}")
     if down:
         caveats.append(f"{summarize_names(down)} {inflect(len(down), 'is', 'are')} down at the end")

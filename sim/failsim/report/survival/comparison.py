@@ -11,6 +11,7 @@ from failsim.judge.wording import RESULT_WORDS, format_count, summarize_names
 from failsim.report.console.summary import STYLES
 from failsim.report.console.terminal import print_item, print_paragraph
 from failsim.report.markdown import escape_markdown
+from failsim.syntax.sequences import distinct
 
 
 class Change(StrEnum):
@@ -76,7 +77,7 @@ class Comparison(Frozen):
         return f"{self.design} compared with {self.baseline}"
 
     def list_failures(self, change: Change) -> list[str]:
-        return list(dict.fromkeys(name for each in self.differences if each.change is change for name in each.failures))
+        return list(distinct(name for each in self.differences if each.change is change for name in each.failures))
 
     def list_unmet(self) -> list[tuple[bool | None, str]]:
         """Return False for each regression, or None if that is unknown, with its description."""

@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from failsim.declarations.risks import Risk
 from failsim.report.result_summary import Summary
+from failsim.syntax.sequences import distinct
 
 BEST_CHANGE, OTHER_CHANGES, WHY_NOT = "Best change", "Other changes", "Why not"
 WEAK_POINTS = "Single points of failure"
@@ -47,7 +48,7 @@ class SurvivalTable(NamedTuple):
             "Reasons": self.sections.get(WHY_NOT, []),
             "Scope": [self.caption],
             "Warnings": [note.short_text for note in self.notes.warnings],
-            "Assumed": list(dict.fromkeys(assumed)),
+            "Assumed": list(distinct(assumed)),
             "Client wait": self.sections.get("Client wait", []),
             LEFT_OUT: self.sections.get(LEFT_OUT, []),
         }

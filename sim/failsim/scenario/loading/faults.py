@@ -18,6 +18,7 @@ from failsim.scenario.loading.source import Source, as_item_list, get_value
 from failsim.scenario.loading.storage import find_by_path
 from failsim.scenario.model import Fault, FaultKind, means_any_node
 from failsim.scenario.schema import STEP
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
@@ -27,7 +28,7 @@ NEEDS = {kind: spec.required for kind, spec in FAULT_SPECS.items()}
 ALLOWS = {kind: spec.allowed for kind, spec in FAULT_SPECS.items()}
 """The required parameters of each fault, and all of its parameters."""
 
-PARAMETERS = ("site", *dict.fromkeys(name for names in ALLOWS.values() for name in names))
+PARAMETERS = ("site", *distinct(name for names in ALLOWS.values() for name in names))
 
 LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 """The faults that may have `for:`."""

@@ -19,6 +19,7 @@ from failsim.scenario.loading.source import (
     parse_value_name,
 )
 from failsim.sql_server.instance import INSTANCE_NAMES, PRODUCT_KEY
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 Layers = Sequence[tuple[Source, YamlNode | None]]
@@ -76,7 +77,7 @@ def add_section(
 ) -> dict[str, KeyTree]:
     """Add a `registry:` section to `trees`, and return them."""
     item = item or NO_SETTINGS
-    checkpoints = list(dict.fromkeys(plan.list_checkpointed_keys()))
+    checkpoints = list(distinct(plan.list_checkpointed_keys()))
     node_sections = {}
     for name, section in get_mapping_items(item):
         if name == "all" or means_all(name, plan.nodes):

@@ -14,6 +14,7 @@ from failsim.scenario.loading.role_builder import DISK_TYPES, MAIN_KEYS, RoleBui
 from failsim.scenario.loading.source import Source, alike, as_item_list, entries, get_mapping_items, get_value
 from failsim.scenario.loading.storage import find_by_path
 from failsim.scenario.loading.unsimulated import VOLUMES
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, join_with_or, merge_nodes, quoted, to_yaml_node
 
 _MAIN_NAMES: dict[str, str] = {
@@ -169,7 +170,7 @@ def with_held(cluster: YamlNode, storage: str, resources: list[str], place: Yaml
     """Return the `cluster:` section with these resources in the `holds` of a storage, which is added if it is new."""
     holds = entries(get_section(cluster, "storage", storage).get("holds"))
     listed = [entry.value for entry in holds]
-    holds += (to_yaml_node(name, place) for name in dict.fromkeys(resources) if not find_name(name, listed))
+    holds += (to_yaml_node(name, place) for name in distinct(resources) if not find_name(name, listed))
     merged = merge_nodes(cluster, to_yaml_node({"storage": {storage: {"holds": holds}}}, place))
     merged.value["storage"].keys |= get_section(cluster, "storage").keys  # errors about an entry point at its name
     return merged

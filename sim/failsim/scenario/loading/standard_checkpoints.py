@@ -72,7 +72,7 @@ class StandardCheckpoints(Struct):
         if any(
             resource.type is ResourceType.SQL_SERVER_AVAILABILITY_GROUP for resource in self.plan.resources.values()
         ):
-            for name in dict.fromkeys(self._list_clustered_replicas()):
+            for name in distinct(self._list_clustered_replicas()):
                 remedy = "check each replica with its own cluster file"
                 self.unknown.append(UnknownCheckpoints(name, CLUSTERED_REPLICA, remedy))
 

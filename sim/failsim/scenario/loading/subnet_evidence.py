@@ -156,5 +156,5 @@ def _describe_doubt(plan: ClusterPlan, subnet: str, near: Nodes, names: list[str
         f"{others} may be outside the subnet of {summarize_names(names)}, and an address comes online only in its "
         "subnet.",
         f"If so, {edit}. If the subnet is stretched, list all nodes in its network's 'nodes'.",
-        *dict.fromkeys(plan.resources[name].group for name in names),
+        *distinct(plan.resources[name].group for name in names),
     )

@@ -84,7 +84,7 @@ def with_subnets(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Cluste
 
 
 def _load_networks(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Iterator[tuple[str, Subnet]]:
-    known = (*plan.nodes, *dict.fromkeys(plan.sites.values()))
+    known = (*plan.nodes, *distinct(plan.sites.values()))
     for name, item in get_mapping_items(cluster.get("networks")):
         listed = [source.known(each, known, "node or site") for each in entries(item.get("nodes"))]
         nodes = tuple(node for node in plan.nodes if node in listed or plan.sites.get(node) in listed)

@@ -147,7 +147,7 @@ class Expansion:
         own.value = {key: item for key, item in own.items() if key not in (*INCLUDED_KEYS, TABLE, FOR_EACH)}
         added: JsonObject = {"role": names["role"]} if "role" in names else {}
         if self._warnings:
-            added["accept_warnings"] = list(dict.fromkeys(each.code for each in self._warnings))
+            added["accept_warnings"] = list(distinct(each.code for each in self._warnings))
         document = self._finish(template.expand(own, names), added)
 
         uses = template.uses
@@ -166,7 +166,7 @@ class Expansion:
 
     def _list_records(self) -> Iterator[tuple[str, str, Names]]:
         recorded = (row.role for row in self._table if row.role not in self._skipped)
-        for role in dict.fromkeys((CLUSTER, *recorded)):
+        for role in distinct((CLUSTER, *recorded)):
             losses = list(list_losses(self.plan, role, self._table))
             if role == CLUSTER and not self._is_new:
                 losses += list_unread_rows(self._source.folder, self._table, self.plan)

@@ -13,6 +13,7 @@ from failsim.scenario.loading.source import Source
 from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, LIMITS, OF_TESTS, Kind, Row, TestName, fold
 from failsim.scenario.suite.table import Table
 from failsim.scenario.times import format_time
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, merge_nodes, to_yaml_node
 
 PLACEHOLDERS = {"limit": Kind.TEST, "outage-limit": Kind.OUTAGE, "outage-count": Kind.OUTAGES}
@@ -48,7 +49,7 @@ class TestRows:
 
     def select(self, role: str, *kinds: Kind) -> list[Row]:
         if role not in self._rows:
-            rows = (row for each in dict.fromkeys((CLUSTER, role)) for row in self._table.list_rows(each))
+            rows = (row for each in distinct((CLUSTER, role)) for row in self._table.list_rows(each))
             covering = (row for row in rows if row.kind in OF_TESTS and row.covers(self._test))
             self._rows[role] = sorted(covering, key=lambda row: row.line)
         return [row for row in self._rows[role] if row.kind in kinds]
