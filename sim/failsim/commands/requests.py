@@ -44,7 +44,7 @@ class Shell(StrEnum):
 
 
 class _Tagged(Frozen, tag=True):
-    """The base of the requests. An encoded request has the name of its class."""
+    """The base of the requests. msgspec tags each with the name of its class."""
 
 
 class Target(Frozen):

@@ -11,7 +11,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from failsim.history import events
-from failsim.history.events import Checkpoint
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff, overlap, physical, upcase
 
@@ -175,7 +174,7 @@ class CurrentCopies:
     def __init__(self, begin: events.Begin) -> None:
         self._roles = {name: resource.group for name, resource in begin.resources.items()}
         self._roles_of_deleted: frozenset[str] = frozenset()
-        self._nodes: Mapping[Checkpoint, frozenset[str | None]] = {  # by role and key
+        self._nodes: Mapping[tuple[str, KeyPath], frozenset[str | None]] = {  # by role and key
             (self._roles[each.resource], physical(each.key)): frozenset([begin.resources[each.resource].node])
             for each in begin.checkpoints
         }

@@ -632,7 +632,7 @@ def _apply_write(place: Place, event: events.Write) -> tuple[int, ...]:
     at = event.cell
     tree = place.tree.at(event.key)
     if event.value is None:  # deleting a key that is missing, or creating one that exists, changes nothing
-        is_unchanged = (tree is None) == (event.is_deletion)
+        is_unchanged = (tree is None) == event.is_deletion
     else:
         is_unchanged = event.data == (None if tree is None else tree.value(event.value))
 
