@@ -25,7 +25,7 @@ from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import needs_slow_end
 from failsim.history.context_json import Deferred
-from failsim.history.fates import Fate, join_fates
+from failsim.history.fates import Fate, all_survive, join_fates
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
@@ -38,6 +38,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count, name_result
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
+from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -147,7 +148,7 @@ class Check(check.Check, kw_only=True):
         failures = [line for line in self.failing if get_failure(line).heading == (Subject.WRITES, label)]
         rows: list[tuple[str, bool | None, str]] = []
         for fate, shown in self.writes[label].fates.items():
-            if not all(Fate(part).survives for part in fate.split("+")):
+            if not all_survive(fate):
                 # A failure with this fate may know more than the example does.
                 own = [line for line in failures if get_failure(line).fate == fate]
                 when = self.describe_when(own[0]) if len(own) == 1 else describe_example(shown.departures)
@@ -257,7 +258,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         return shown(add_summary(self._named(), self.scenario, self.deciding, warnings=self.all_warnings))
 
     def _shown(self, write: str | None) -> str:
-        labels = list(dict.fromkeys(label for part in self.parts for label, _ in part.fates))
+        labels = distinct(label for part in self.parts for label, _ in part.fates)
         if not labels:
             raise ValueError("the map has no labeled write; add a label to a step with 'as:'")
         if write is None and len(labels) == 1:
@@ -307,15 +308,15 @@ def collect_fates(result: Run | Check | Sweep) -> dict[str, list[str]]:
     fates = {label: list(each.fates) for label, each in result.writes.items() if label not in labels}
     tokens = [each.replay for label in result.writes if label in labels for each in result.writes[label].fates.values()]
     tokens += [each.replay for each in result.unlabeled.values()]
-    for token in dict.fromkeys(filter(None, tokens)):
+    for token in distinct(filter(None, tokens)):
         for name, own in collect_fates(_replay(token, result.scenario)).items():
-            fates[name] = list(dict.fromkeys((*fates.get(name, ()), *own)))
+            fates[name] = list(distinct((*fates.get(name, ()), *own)))
     return fates
 
 
 def _first_few(items: Iterable[str], limit: int = 3) -> str:
-    distinct = list(dict.fromkeys(items))
-    return ", ".join(distinct[:limit]) + (f" and {len(distinct) - limit:,} more" if len(distinct) > limit else "")
+    names = distinct(items)
+    return ", ".join(names[:limit]) + (f" and {len(names) - limit:,} more" if len(names) > limit else "")
 
 
 def to_document(result: check.Check | sweep.Sweep | lossmap.LossMap) -> JsonObject:
@@ -339,17 +340,17 @@ def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
 def list_example_tokens(result: check.Check | sweep.Sweep) -> list[str]:
     """Return a run for each failure. If there is none, return one for each loss, and then for each other fate."""
     if result.failing:
-        return list(dict.fromkeys(each.replay for each in result.failing.values() if each.replay))
+        return list(distinct(each.replay for each in result.failing.values() if each.replay))
 
     tokens = [each.replay for each in result.unlabeled.values()]
     fates = [each for writes in result.writes.values() for each in writes.fates.items()]
-    fates.sort(key=lambda each: all(Fate(part).survives for part in each[0].split("+")))
+    fates.sort(key=lambda each: all_survive(each[0]))
     tokens += (example.replay for _, example in fates)
     if isinstance(result, sweep.Sweep) and not result.scenario.expect.stated:
         tokens += (share.replay for role in result.availability.roles.values() for share in role.ends_down.values())
     elif isinstance(result, check.Check) and result.availability and not result.scenario.expect.stated:
         tokens += (each.replay or "" for each in result.availability.comes_back.values() if each.always is False)
-    return list(dict.fromkeys(filter(None, tokens)))
+    return list(distinct(filter(None, tokens)))
 
 
 def _replay(token: str, scenario: Scenario) -> Run:

@@ -1,6 +1,5 @@
 """`failsim sweep`, `check` and `blame`: many runs of one scenario."""
 
-from collections.abc import Mapping
 from functools import partial
 from typing import Any, TypeVar
 
@@ -33,8 +32,8 @@ from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.files.csv_text import to_csv
 from failsim.gate.known_failures import doubt_excuse, find_excuse
-from failsim.history.fates import Fate
-from failsim.json_types import JsonObject
+from failsim.history.fates import all_survive
+from failsim.json_types import Document, JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.result import decide, exit_code
@@ -55,6 +54,7 @@ from failsim.report.result_summary import add_summary, get_summary
 from failsim.results import replay_failures, to_document
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Fault, Scenario
+from failsim.syntax.sequences import distinct
 
 Result = TypeVar("Result", Check, LossMap)
 
@@ -69,7 +69,7 @@ verbose_option = options.flag("--verbose", help="Show every assumption, and long
     ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
 )
 @options.scenarios
-@click.option("--seeds", type=click.IntRange(min=1), required=True, metavar="N", help="Run seeds 0 to N-1.")
+@options.number("--seeds", required=True, help="Run seeds 0 to N-1.")
 @options.policy
 @options.profile
 @options.until_each
@@ -152,7 +152,7 @@ def sweep(
 @options.policy
 @options.profile
 @options.until_each
-@click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Verify with up to N timings (default: 1000).")
+@options.number("--at-most", help="Verify with up to N timings (default: 1000).")
 @options.flag("--verbose", help="Also show the commands of each fix, and the smallest change.")
 @options.as_json
 def blame(
@@ -192,11 +192,8 @@ def blame(
 @options.max_memory
 @options.jobs_searching
 @options.search_algorithm
-@click.option(
-    "--tolerate",
-    metavar="TIME",
-    callback=options.parse_time_option,
-    help="Accept a loss that needs a fault within TIME, such as 1s, between a change and its save.",
+@options.duration(
+    "--tolerate", help="Accept a loss that needs a fault within TIME, such as 1s, between a change and its save."
 )
 @options.strict
 @options.policy
@@ -421,7 +418,7 @@ def _write_map_figure(name: str, drawing: LossMap) -> None:
     fates = [each for part in drawing.parts for each in part.fates]
     if not fates:
         fail(f"{name}: not written, because no step with a label changes the registry; add one, such as 'as: edit'")
-    label, _ = min(fates, key=lambda each: all(Fate(fate).survives for fate in each[1].split("+")))
+    label, _ = min(fates, key=lambda each: all_survive(each[1]))
     write, size = (None, loss_picture_size(drawing.picture)) if drawing.picture else (label, MAP_SIZE)
     write_figure(name, partial(results.LossMap(**asdict(drawing)).plot, write=write), size)
 
@@ -473,9 +470,7 @@ def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, 
     )
 
 
-def _write_page(
-    name: str, document: Mapping[str, Any], scenario: Scenario, loss_map: Mapping[str, Any] | None = None
-) -> None:
+def _write_page(name: str, document: Document, scenario: Scenario, loss_map: Document | None = None) -> None:
     """Write the web page for a sweep or check from its JSON document, with a replayed run for each outcome."""
     shares = [*document["writes"].values(), {"anomalies": document["anomalies"]}]
     tokens = []
@@ -485,5 +480,5 @@ def _write_page(
     tokens.append(document.get("counterexample"))
     tokens += [line.replay for line in describe_explored(document)]
 
-    runs = {token: api.replay(token, scenario) for token in dict.fromkeys(tokens) if token}
+    runs = {token: api.replay(token, scenario) for token in distinct(tokens) if token}
     write(name, exploration(document, runs, loss_map=loss_map).encode("ascii"))

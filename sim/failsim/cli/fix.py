@@ -4,9 +4,8 @@ import difflib
 import os
 from collections.abc import Callable, Iterator, Sequence
 
-import click
-
 from failsim.cli.exit_codes import fail, print_stderr
+from failsim.cli.options import flag
 from failsim.cli.output import print_file, write
 from failsim.cli.output_paths import PROCEDURES, output_file
 from failsim.judge.result import exit_code
@@ -23,6 +22,7 @@ from failsim.scripts.runbook.procedure import LINE_REFERENCE, Procedure
 from failsim.scripts.runbook.result import Correction, to_checked_timings
 from failsim.syntax import lazy_re as re
 from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import escape_to_one_line
 
 _COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "prose": "//", "tsql": "--"}
@@ -34,11 +34,9 @@ _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 
 def fix_options(command: Callable[..., int]) -> Callable[..., int]:
     """Add --fix, --out and --diff to a command, which receives them as `fixes`, `fix_out` and `diff`."""
-    diff = click.option(
-        "--diff", is_flag=True, help="With --fix: print a unified diff instead of the corrected script."
-    )
+    diff = flag("--diff", help="With --fix: print a unified diff instead of the corrected script.")
     out = output_file("--out", "fix_out", replaces=PROCEDURES, help="With --fix: write the corrected script to FILE.")
-    fixes = click.option("--fix", "fixes", is_flag=True, help="Verify and print a corrected script.")
+    fixes = flag("--fix", "fixes", help="Verify and print a corrected script.")
     return fixes(out(diff(command)))
 
 
@@ -98,7 +96,7 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     if is_changed:
         # Making a change survive on the wrong cluster may be worse than losing it.
         keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values())
-        for doubt in dict.fromkeys(warn_of_wrong_cluster(verdict.begin, key) for key in keys):
+        for doubt in distinct(warn_of_wrong_cluster(verdict.begin, key) for key in keys):
             if doubt is not None:
                 print_stderr(f"{file}: {doubt}")
         summary = f"with the fix, {summary}"

@@ -64,6 +64,7 @@ from failsim.report.survival.console import show_changes, show_findings, show_su
 from failsim.report.survival.page import render_survival_page
 from failsim.report.survival.table import SurvivalTable
 from failsim.scenario.loading.sharing import sharing
+from failsim.syntax.sequences import distinct, group_pairs
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 
 BUDGET, LEAST_FOR_PAIRS = 110_000, 15_000
@@ -105,9 +106,7 @@ class _SingleChoice(click.Choice[str]):
     metavar="CLASS",
     help=f"Fail unless every role survives these failures: {', '.join(CLASSES)}. Can be repeated.",
 )
-@click.option(
-    "--max-downtime", metavar="TIME", callback=options.parse_time_option, help="With --require: the longest downtime."
-)
+@options.duration("--max-downtime", help="With --require: the longest downtime.")
 @click.option(
     "--redundant",
     multiple=True,
@@ -392,8 +391,8 @@ class _Reviews:
 
     def run_with_baselines(self, designs: list[Design], baselines: list[Design]) -> list[tuple[Survival, Survival]]:
         """Review each design and its baseline. A baseline that several designs share is reviewed once."""
-        distinct = list({design.name: design for design in designs + baselines}.values())
-        by_name = {result.design.name: result for result in self.run_all(distinct, select_classes(()))}
+        reviewed = list({design.name: design for design in designs + baselines}.values())
+        by_name = {result.design.name: result for result in self.run_all(reviewed, select_classes(()))}
         return [(by_name[new.name], by_name[old.name]) for new, old in zip(designs, baselines, strict=True)]
 
 
@@ -448,8 +447,8 @@ def _compare(
 def _load_designs(clusters: Sequence[str], classes: Sequence[str]) -> list[Design]:
     """Load the designs. A required class that a design lacks is an error, because it would pass without a search."""
     with exit_on(ScenarioError, ClusterError):
-        designs = [each.with_classes(classes) for cluster in dict.fromkeys(clusters) for each in load_designs(cluster)]
-    for line in dict.fromkeys(line for design in designs for line in design.scenario.remarks):
+        designs = [each.with_classes(classes) for cluster in distinct(clusters) for each in load_designs(cluster)]
+    for line in distinct(line for design in designs for line in design.scenario.remarks):
         print_stderr(line)
     for design in designs:
         components = {failure.kind for failure in list_components(design.scenario.cluster)}  # even if redundant
@@ -463,10 +462,12 @@ def _load_designs(clusters: Sequence[str], classes: Sequence[str]) -> list[Desig
 
 def _conclude(results: Sequence[Survival], classes: Sequence[str], limit: int | None) -> _Verdict | None:
     """Return the result and the last line; None if nothing is required and every search is complete."""
-    unmet: dict[bool | None, list[str]] = {}  # the reasons, by whether they fail or are inconclusive
-    for result in results:
-        for passed, why in list_unmet(result, classes, limit):
-            unmet.setdefault(passed, []).append(f"{result.design.name}: {why}")
+    # The reasons, by whether they fail or are inconclusive.
+    unmet = group_pairs(
+        (passed, f"{result.design.name}: {why}")
+        for result in results
+        for passed, why in list_unmet(result, classes, limit)
+    )
     if unmet:
         worst = combine_results(*unmet)
         first, *others = unmet[worst]
@@ -474,7 +475,7 @@ def _conclude(results: Sequence[Survival], classes: Sequence[str], limit: int | 
 
     if classes:
         within = "" if limit is None else f" within {format_clock(limit)}"
-        accepted = summarize_names(list(dict.fromkeys(name for result in results for name in result.accepted)))
+        accepted = summarize_names(distinct(name for result in results for name in result.accepted))
         risks = accepted and f" Accepted as redundant: {accepted}."
         if any(result.design.excluded_roles for result in results):
             risks += " Only the roles chosen with --role were reviewed."

@@ -31,6 +31,8 @@ from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS, Check, Move
 from failsim.history.layout import Layout
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import KeyPath, Value, physical
+from failsim.registry.values import plain_data
+from failsim.syntax.sequences import distinct
 
 __all__ = ["ClusterPlan", "GroupPlan", "Obligations", "Policy", "ResourcePlan", "ResourceType", "guid"]
 
@@ -88,7 +90,7 @@ class ResourcePlan(Frozen, kw_only=True, dict=True):
             return self.detects_hang
         return self.spec.check in (Check.RESPONDING, Check.SQL_HEALTH)
 
-    expression: tuple[tuple[str, ...], ...] = ()
+    expression: Requirements = ()
     off_subnet: tuple[str, ...] = ()
     timing: dict[str, Span] = {}
     stated_type: str = ""
@@ -473,7 +475,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         """With `since` and the next two methods, this makes a plan a `failsim.declarations.settings.Configuration`."""
         is_of_role = SETTINGS[name].holder is ObjectKind.ROLE
         stated = ((self.groups if is_of_role else self.resources)[holder] if holder else self).properties.get(name)
-        return None if stated is None else stated.plain()
+        return plain_data(stated)
 
     @property
     def has_hyper_v_defaults(self) -> bool:
@@ -513,7 +515,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         """For each resource that others depend on directly, those others in plan order."""
         dependents: dict[str, tuple[str, ...]] = {}
         for name, planned in self.resources.items():
-            for need in dict.fromkeys(planned.depends_on):
+            for need in distinct(planned.depends_on):
                 dependents[need] = (*dependents.get(need, ()), name)
         return dependents
 
@@ -538,7 +540,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         is_group = resource.name in self.availability_groups
         return ResourceLimits(resource.possible_owners, resource.requirements, resource.off_subnet, is_group)
 
-    def list_or_groups(self, resource: str) -> tuple[tuple[str, ...], ...]:
+    def list_or_groups(self, resource: str) -> Requirements:
         """Return the resource's OR dependencies, as the history records them.
 
         What it needs, but another resource has as a mere alternative, is a group of one: the role is down without it.
@@ -548,7 +550,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         if planned.auxiliary or resource in self.alternatives:
             return planned.expression
         needed = (group for group in planned.requirements if len(group) == 1 and group[0] in self.alternatives)
-        return tuple(dict.fromkeys((*planned.expression, *needed)))
+        return distinct((*planned.expression, *needed))
 
     def timer_of(self, resource: str, timer: str) -> Span:
         """Return the resource's own start or stop time, or else the one stated for the cluster, or else its type's."""
@@ -724,9 +726,14 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         return plan.owner or (plan.preferred_owners or self.nodes)[0]
 
     @property
+    def is_nt4(self) -> bool:
+        """Whether the release is Server 2003 or earlier."""
+        return self.profile is Profile.NT4
+
+    @property
     def reports_networks(self) -> bool:
         """Whether events 1122 and 1123 are logged: up to Server 2003 (fact 210), for the networks that are listed."""
-        return self.profile is Profile.NT4 and UNNAMED not in self.networks
+        return self.is_nt4 and UNNAMED not in self.networks
 
     @property
     def declared_networks(self) -> tuple[str, ...]:
@@ -776,7 +783,7 @@ def per_plan(compute: Callable[[ClusterPlan], T]) -> Callable[[ClusterPlan], T]:
 
 def dependency_fields(groups: Sequence[tuple[str, ...]]) -> dict[str, Any]:
     """Return a resource's `depends_on` and `expression` for an AND of OR groups."""
-    names = tuple(dict.fromkeys(name for group in groups for name in group))
+    names = distinct(name for group in groups for name in group)
     has_alternatives = any(len(group) > 1 for group in groups)
     return {"depends_on": names, "expression": tuple(groups) if has_alternatives else ()}
 

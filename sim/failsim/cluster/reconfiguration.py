@@ -13,7 +13,6 @@ from msgspec.structs import replace
 from failsim.cluster.addresses import follow_address
 from failsim.cluster.database import select_private
 from failsim.cluster.plan import GroupPlan, ResourcePlan, ResourceType, dependency_fields
-from failsim.cluster.profile import Profile
 from failsim.cluster.properties import HEARTBEAT_RANGES, with_cluster_properties
 from failsim.cluster.state import (
     OFFLINE,
@@ -28,9 +27,11 @@ from failsim.cluster.state import (
     with_votes,
 )
 from failsim.cluster.votes import Model, configured_votes
+from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.settings import SETTINGS, has_setting
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
+from failsim.registry.values import NamedValues
 
 T = TypeVar("T")
 
@@ -48,7 +49,7 @@ class ConfigChange(Frozen, tag=True):
 # --- owners -------------------------------------------------------------------------------------------------
 
 
-class AddOwner(ConfigChange, tag=True):
+class AddOwner(ConfigChange):
     """`/addowner`: add a possible owner of the resource (3.1.4.1.24)."""
 
     resource: str
@@ -65,7 +66,7 @@ class AddOwner(ConfigChange, tag=True):
         return _with_owners(cluster, self.resource, {*possible_owners(cluster, self.resource), self.node})
 
 
-class RemoveOwner(ConfigChange, tag=True):
+class RemoveOwner(ConfigChange):
     """`/removeowner`: remove a possible owner of the resource (3.1.4.1.25, 3.1.4.2.25)."""
 
     resource: str
@@ -82,7 +83,7 @@ class RemoveOwner(ConfigChange, tag=True):
         return _with_owners(cluster, self.resource, {*possible_owners(cluster, self.resource)} - {self.node})
 
 
-class SetPossibleOwners(ConfigChange, tag=True):
+class SetPossibleOwners(ConfigChange):
     """`Set-ClusterOwnerNode -Resource`: replace the resource's possible owners."""
 
     resource: str
@@ -101,7 +102,7 @@ class SetPossibleOwners(ConfigChange, tag=True):
         return _with_owners(cluster, self.resource, set(self.nodes))
 
 
-class SetPreferredOwners(ConfigChange, tag=True):
+class SetPreferredOwners(ConfigChange):
     """`/setowners`, `Set-ClusterOwnerNode -Group`: replace the ordered list of preferred owners."""
 
     group: str
@@ -139,7 +140,7 @@ def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
     if cluster.owner(resource) != node:
         return False
     names = cluster.plan.groups[cluster.plan.resources[resource].group].resources
-    if cluster.plan.profile is not Profile.NT4:
+    if not cluster.plan.is_nt4:
         names = (resource,)
     return any(cluster.state_of(name) not in STOPPED for name in names)
 
@@ -147,7 +148,7 @@ def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
 # --- dependencies -------------------------------------------------------------------------------------------
 
 
-class AddDependency(ConfigChange, tag=True):
+class AddDependency(ConfigChange):
     """`/adddependency`: the resource needs another one of its group.
 
     From 2008 on, the resource may be online (MSDN addclusterresourcedependency), if the other one is too (assumed).
@@ -169,7 +170,7 @@ class AddDependency(ConfigChange, tag=True):
         return with_resource_plan(cluster, self.resource, depends_on=(*others, self.on))
 
 
-class RemoveDependency(ConfigChange, tag=True):
+class RemoveDependency(ConfigChange):
     """`/removedependency`: remove a dependency.
 
     Before 2008, both resources must be Offline or Failed (3.1.4.1.21). Later releases refuse only to take an online
@@ -184,7 +185,7 @@ class RemoveDependency(ConfigChange, tag=True):
             return Win32.RESOURCE_NOT_FOUND
         if self.on not in _needs(cluster, self.resource):
             return Win32.DEPENDENCY_NOT_FOUND
-        if cluster.plan.profile is not Profile.NT4:
+        if not cluster.plan.is_nt4:
             groups = cluster.plan.resources[self.resource].requirements
             in_use = cluster.state_of(self.resource) not in STOPPED and cluster.state_of(self.on) is State.ONLINE
             return Win32.RESOURCE_ONLINE if in_use and (self.on,) not in groups else None
@@ -198,7 +199,7 @@ class RemoveDependency(ConfigChange, tag=True):
         return with_resource_plan(cluster, self.resource, **dependency_fields(remaining))
 
 
-class SetDependencies(ConfigChange, tag=True):
+class SetDependencies(ConfigChange):
     """`Set-ClusterResourceDependency`: replace the resource's dependencies. `expression`: as in `ResourcePlan`.
 
     OR dependencies came with 2008 (fact 219; the error number is assumed). From then on, the resource may be online
@@ -207,13 +208,13 @@ class SetDependencies(ConfigChange, tag=True):
 
     resource: str
     on: tuple[str, ...]
-    expression: tuple[tuple[str, ...], ...] = ()
+    expression: Requirements = ()
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         plan = cluster.plan
         if any(name not in plan.resources for name in (self.resource, *self.on)):
             return Win32.RESOURCE_NOT_FOUND
-        if self.expression and plan.profile is Profile.NT4:
+        if self.expression and plan.is_nt4:
             return Win32.NOT_SUPPORTED
         for need in self.on:
             if refused := _dependency_refusal(cluster, self.resource, need):
@@ -238,7 +239,7 @@ def _dependency_refusal(cluster: ClusterState, resource: str, on: str) -> Win32 
 
 def _while_online(cluster: ClusterState, change: AddDependency | SetDependencies) -> Win32 | None:
     state = cluster.state_of(change.resource)
-    may_change = state is State.ONLINE and cluster.plan.profile is not Profile.NT4
+    may_change = state is State.ONLINE and not cluster.plan.is_nt4
     if may_change and change.applied(cluster, "").is_supported(change.resource):
         return None
     return None if state in STOPPED else Win32.RESOURCE_ONLINE
@@ -247,7 +248,7 @@ def _while_online(cluster: ClusterState, change: AddDependency | SetDependencies
 # --- resources, groups and nodes ----------------------------------------------------------------------------
 
 
-class CreateResource(ConfigChange, tag=True):
+class CreateResource(ConfigChange):
     """`/create /group: /type:`: create a resource, which stays Offline until it is brought online."""
 
     resource: str
@@ -270,7 +271,7 @@ class CreateResource(ConfigChange, tag=True):
         return with_group_plan(replace(cluster, resources=resources), self.group, resources=members)
 
 
-class DeleteResource(ConfigChange, tag=True):
+class DeleteResource(ConfigChange):
     """`/delete`: delete the resource and its checkpoints (fact 8; 3.1.4.2.11).
 
     An online resource is refused with ERROR_IO_PENDING (KB 258629; fact 72).
@@ -298,7 +299,7 @@ class DeleteResource(ConfigChange, tag=True):
         return replace(cluster, plan=plan, resources=_without(cluster.resources, self.resource))
 
 
-class ChangeGroup(ConfigChange, tag=True):
+class ChangeGroup(ConfigChange):
     """`resource /moveto:GROUP`: move the resource and its whole dependency tree to another group.
 
     Both groups must be hosted by the same node (MSDN clusresource-changeresourcegroup; the error number is assumed).
@@ -345,7 +346,7 @@ class ChangeGroup(ConfigChange, tag=True):
         return cluster
 
 
-class CreateGroup(ConfigChange, tag=True):
+class CreateGroup(ConfigChange):
     """`group /create`: a new group without resources, owned by the node where the command was typed (assumed)."""
 
     group: str
@@ -360,7 +361,7 @@ class CreateGroup(ConfigChange, tag=True):
         return replace(cluster, plan=plan, groups={**cluster.groups, self.group: Group(here)})
 
 
-class DeleteGroup(ConfigChange, tag=True):
+class DeleteGroup(ConfigChange):
     """`group /delete`: refused as long as it has resources (3.1.4.1.44)."""
 
     group: str
@@ -379,11 +380,11 @@ class DeleteGroup(ConfigChange, tag=True):
         return replace(cluster, plan=plan, groups=_without(cluster.groups, self.group))
 
 
-class SetGroupProperties(ConfigChange, tag=True):
+class SetGroupProperties(ConfigChange):
     """`group /prop NAME=VALUE`: common properties of a group."""
 
     group: str
-    values: tuple[tuple[str, Value], ...]
+    values: NamedValues
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         return _lacks_property(cluster, self.values) if self.group in cluster.plan.groups else Win32.GROUP_NOT_FOUND
@@ -395,12 +396,12 @@ class SetGroupProperties(ConfigChange, tag=True):
         return with_group_plan(cluster, self.group, properties=properties)
 
 
-def _lacks_property(cluster: ClusterState, values: tuple[tuple[str, Value], ...]) -> Win32 | None:
+def _lacks_property(cluster: ClusterState, values: NamedValues) -> Win32 | None:
     """Refuse a property that came with a later release (the error number is assumed)."""
     return None if all(has_setting(cluster.plan, name) for name, _ in values) else Win32.NOT_SUPPORTED
 
 
-class EvictNode(ConfigChange, tag=True):
+class EvictNode(ConfigChange):
     """`node /evict`: remove the node from the configuration and from every owner list (3.1.4.1.72).
 
     A running node leaves gracefully (fact 165). Before Server 2008, the members must know that it is down (per the text
@@ -438,7 +439,7 @@ class EvictNode(ConfigChange, tag=True):
 # --- quorum -------------------------------------------------------------------------------------------------
 
 
-class SetQuorum(ConfigChange, tag=True):
+class SetQuorum(ConfigChange):
     """`Set-ClusterQuorum`: set the quorum model. `witness` None means a disk with the default name.
 
     `nt4` supports only the shared disk, and a listed resource must be a disk to serve as one (the error numbers are
@@ -453,7 +454,7 @@ class SetQuorum(ConfigChange, tag=True):
             for name, resource in cluster.plan.resources.items():
                 if name.lower() == self.witness.lower() and resource.type != ResourceType.PHYSICAL_DISK:
                     return Win32.NOT_QUORUM_CAPABLE
-        if cluster.plan.profile is Profile.NT4:
+        if cluster.plan.is_nt4:
             return None if self.model is Model.DISK_ONLY else Win32.NOT_SUPPORTED
         if self.model is Model.CLOUD and not cluster.plan.since("2016"):
             return Win32.NOT_SUPPORTED
@@ -463,7 +464,7 @@ class SetQuorum(ConfigChange, tag=True):
         return _with_quorum(cluster, model=self.model, witness=self.witness)
 
 
-class SetNodeWeight(ConfigChange, tag=True):
+class SetNodeWeight(ConfigChange):
     """`(Get-ClusterNode N).NodeWeight = 0`: whether the node has a vote (MSDN nodes-nodeweight).
 
     Refused where it is the last that has one (assumed, with its number).
@@ -473,7 +474,7 @@ class SetNodeWeight(ConfigChange, tag=True):
     votes: bool
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
-        if cluster.plan.profile is Profile.NT4:
+        if cluster.plan.is_nt4:
             return Win32.NOT_SUPPORTED
         if cluster.nodes[self.node].evicted:
             return Win32.CLUSTER_NODE_NOT_FOUND
@@ -492,7 +493,7 @@ class SetNodeWeight(ConfigChange, tag=True):
         return tuple(node for node in cluster.plan.nodes if node in without)
 
 
-class SetDynamicQuorum(ConfigChange, tag=True):
+class SetDynamicQuorum(ConfigChange):
     """`(Get-Cluster).DynamicQuorum = 0`: whether votes follow the members (MSDN clusters-dynamicquorum)."""
 
     dynamic: bool
@@ -504,7 +505,7 @@ class SetDynamicQuorum(ConfigChange, tag=True):
         return _with_quorum(cluster, dynamic=self.dynamic)
 
 
-class SetLowerPriority(ConfigChange, tag=True):
+class SetLowerPriority(ConfigChange):
     """`(Get-Cluster).LowerQuorumPriorityNodeID = 1`: the node that loses its vote first; None (0): unset."""
 
     node: str | None
@@ -516,10 +517,10 @@ class SetLowerPriority(ConfigChange, tag=True):
         return _with_quorum(cluster, lower_priority=self.node)
 
 
-class SetClusterProperties(ConfigChange, tag=True):
+class SetClusterProperties(ConfigChange):
     """`(Get-Cluster).PreferredSite = 'East'`: properties in `failsim.cluster.database.CLUSTER_COMMON`."""
 
-    values: tuple[tuple[str, Value], ...]
+    values: NamedValues
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         if refused := _lacks_property(cluster, self.values):

@@ -54,9 +54,11 @@ from failsim.commands.requests import (
 )
 from failsim.declarations.settings import SETTINGS, SWITCH, ObjectKind, Setting
 from failsim.registry import Value
+from failsim.registry.values import NamedValues
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression
 from failsim.syntax.reason import refused
+from failsim.syntax.sequences import distinct
 
 
 class SwitchArity(Enum):
@@ -382,7 +384,7 @@ _ASSIGNMENT = re.compile(r"(?P<name>[^=:]+)=(?P<value>.*)\Z", re.DOTALL)
 
 def _parse_assignments(
     switch: ParsedSwitch, operands: Sequence[Word], known: dict[str, str], *, others: bool
-) -> tuple[tuple[tuple[str, Value], ...], str | None]:
+) -> tuple[NamedValues, str | None]:
     """Return the values that `/prop NAME=VALUE ...` sets, and the name that `/prop[:NAME]` lists.
 
     `others`: allow unknown names, as for private properties.
@@ -533,7 +535,7 @@ def parse_dependencies(resource: str, word: Word, names: ClusterNames) -> Reques
         raise word.error(f"expected a dependency expression such as {EXAMPLE}, found {show(word.text)}")
 
     providers = ((names.resolve_resource(Word(name, word.offset)) for name in group) for group in requirements)
-    fields = dependency_fields([tuple(dict.fromkeys(group)) for group in providers])
+    fields = dependency_fields([distinct(group) for group in providers])
     return Reconfigure(reconfiguration.SetDependencies(resource, fields["depends_on"], fields["expression"]))
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
+from failsim.declarations.possible_owners import Requirements, ResourceLimits, RoleLimits, combine_requirements
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, ROLE
 from failsim.json_types import Frozen
@@ -19,6 +19,7 @@ from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, phy
 from failsim.registry.files import with_end
 from failsim.registry.placeholders import MASKED
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import group_pairs
 
 MANIFEST = "cluster.json"
 
@@ -98,7 +99,7 @@ class Resource(Frozen):
     checkpoints: tuple[KeyPath, ...] = ()
     properties: dict[str, object] = {}
     parameters: dict[str, object] = {}
-    requires: tuple[tuple[str, ...], ...] | None = None
+    requires: Requirements | None = None
 
 
 class Network(Frozen):
@@ -199,10 +200,11 @@ class Cluster(Frozen):
 
     def conflicts(self) -> list[str]:
         """Return one line for each file that contradicts another export of the same node."""
-        values_by_file: dict[tuple[str, str], list[str]] = {}
-        for node, local in self.registry.items():
-            for (key, name), file in local.disputed.items():
-                values_by_file.setdefault((node, file), []).append(format_value_path(key, name))
+        values_by_file = group_pairs(
+            ((node, file), format_value_path(key, name))
+            for node, local in self.registry.items()
+            for (key, name), file in local.disputed.items()
+        )
         return [
             f"{file} and another export of {node} disagree on {first}" + (f" and {len(more):,} more" if more else "")
             for (node, file), (first, *more) in values_by_file.items()

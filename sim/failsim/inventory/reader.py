@@ -15,6 +15,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.resource_types import find_type_name
 from failsim.files.text import TextError, read_text
 from failsim.inventory import json_values, loose_files, model
@@ -37,6 +38,7 @@ from failsim.registry.files import without_classes
 from failsim.registry.hive import SIGNATURE
 from failsim.registry.reg_text import RegDeleteKey, apply_reg, import_reg, in_view
 from failsim.syntax.dependency_expression import parse_dependency_expression
+from failsim.syntax.sequences import distinct
 
 DATABASES = ("cluster.reg", "cluster.hiv")
 
@@ -248,7 +250,7 @@ def _resources(manifest: JsonObject) -> Iterator[Resource]:
             )
 
 
-def _requirements(expression: object) -> tuple[tuple[str, ...], ...] | None:
+def _requirements(expression: object) -> Requirements | None:
     if not isinstance(expression, str) or is_truncated(expression):
         return None
     return parse_dependency_expression(expression)
@@ -268,7 +270,7 @@ def _resolve_32_bit_keys(resource: Resource, host: CollectedRegistry) -> Resourc
 
 def _parse_keys(given: object) -> tuple[KeyPath, ...]:
     keys = (parse_key(text) for text in as_texts(given))
-    return tuple(dict.fromkeys(key for key in keys if key is not None))
+    return distinct(key for key in keys if key is not None)
 
 
 def _add_registry_file(local: CollectedRegistry, name: str, data: bytes, key: str) -> None:
@@ -288,7 +290,7 @@ def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple
     """Yield the values in or below a key that differ between two exports of it."""
     for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
         if change.name is not None and model.values_differ(change.before, change.after, same_node=True):
-            yield KeyPath((*key.names, *change.path)), change.name
+            yield key.descend(change.path), change.name
 
 
 def _add_reg_file(local: CollectedRegistry, data: bytes) -> Callable[[], KeyTree]:
@@ -331,7 +333,7 @@ def _add_hive(local: CollectedRegistry, data: bytes, key: str) -> Callable[[], K
     for names, written in times.items():
         moment = json_values.from_filetime(written)
         if moment is not None:
-            local.written[KeyPath((*top.names, *names))] = moment
+            local.written[top.descend(names)] = moment
     tree = local.tree
     return lambda: tree
 

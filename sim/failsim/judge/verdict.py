@@ -68,8 +68,9 @@ from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.judge.wording import MAX_LISTED, name_change
-from failsim.registry import KeyPath, KeyTree, as_typed
+from failsim.registry import KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
+from failsim.syntax.sequences import distinct
 
 Adviser = Callable[["Verdict", int], Advice]
 """A callback that suggests a fix for a write and tests it by repeating the run."""
@@ -264,7 +265,7 @@ class WriteGroup:
     @property
     def advice(self) -> tuple[str, ...]:
         """The commands of the suggested fixes, with each fix listed once."""
-        return tuple(line for lines in dict.fromkeys(write.advice for write in self._writes) for line in lines)
+        return tuple(line for lines in distinct(write.advice for write in self._writes) for line in lines)
 
     @property
     def advised(self) -> Advice:
@@ -491,7 +492,7 @@ class Verdict:
         """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
         cases = self.uncertainty.cases
         more = cases.more_failures if cases else ()
-        return tuple(dict.fromkeys((*map(str, self.failed), *more, *self.strict_failures)))
+        return distinct((*map(str, self.failed), *more, *self.strict_failures))
 
     @cached_property
     def failed(self) -> tuple[Failure, ...]:
@@ -642,7 +643,7 @@ class Verdict:
         warnings += [(commands[command].label, text) for command, text in find_removal_warnings(self.history).items()]
         warnings += [(commands[command].label, text) for command, text in self.unverified_copies.items()]
         warnings += [(note.key, note.message) for note in self.application_warnings]
-        return tuple(dict.fromkeys(warnings))
+        return distinct(warnings)
 
     def judged(self, write: int) -> Judgment:
         """The fate and cause of a write, without the explanation."""
@@ -699,7 +700,7 @@ class Verdict:
                 recorded.append(SECOND_CLUSTER_REMAINS)
             else:
                 recorded.append(make_unnoticed_entry(event.why))
-        return *self.monitor.entries(Status.UNRESOLVED), *dict.fromkeys(recorded), *self.uncertainty.unresolved
+        return *self.monitor.entries(Status.UNRESOLVED), *distinct(recorded), *self.uncertainty.unresolved
 
     @property
     def not_reached(self) -> tuple[Entry, ...]:
@@ -725,7 +726,7 @@ class Verdict:
         if any(note.key == OUTSIDE_SUBNET.key for note in self.monitor.facts.scenario_notes):
             roles = set()  # that note already says why a move is rejected
         notes = list_replica_notes(self.history, {role: role in roles for role in self.begin.groups})
-        return tuple(dict.fromkeys((*self.monitor.facts.scenario_notes, *notes)))
+        return distinct((*self.monitor.facts.scenario_notes, *notes))
 
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:
@@ -794,7 +795,7 @@ class Verdict:
         by_resource: JsonObject = {}
         saved_at = {(save.resource, save.key, save.version): save.at for save in self.reading.saves}
         for span in self.reading.spans:
-            image = self.monitor.newest.get((span.resource, span.key))
+            image = self.monitor.newest.get(span.checkpoint)
             if span.last is not None or image is None:
                 continue
             at = saved_at.get((span.resource, span.key, image.version), 0)
@@ -816,7 +817,7 @@ class Verdict:
                 place = self.monitor.place_of(node, root)
                 tree = place.tree.at(root)
                 for names, key in () if tree is None else tree.walk():
-                    path = KeyPath((*root.names, *names))
+                    path = root.descend(names)
                     keys[as_typed(path)] = {name or "(default)": value.to_json() for name, value in key.values.items()}
             by_node[node] = keys
         return by_node

@@ -8,6 +8,7 @@ from failsim.history.notes import MAX_LISTED as MAX_LISTED  # noqa: PLC0414 - re
 from failsim.history.notes import summarize_names as summarize_names  # noqa: PLC0414 - released under this name
 from failsim.registry import as_typed
 from failsim.registry.unknown_text import show_unknown
+from failsim.syntax.sequences import distinct
 
 MOVES = "somebody moves "
 """The start of the JSON key of a disturbance that moves a role."""
@@ -84,9 +85,9 @@ def format_seconds(time: float) -> str:
 
 def summarize_departures(departures: Sequence[str], limit: int = 2) -> str:
     """Name a timing by the first ways in which it differs from the default timing."""
-    distinct = list(dict.fromkeys(departures))
-    rest = f", with {format_count(len(distinct) - limit, 'more difference')}" if len(distinct) > limit else ""
-    return " and ".join(distinct[:limit]) + rest or "the default timing"
+    ways = distinct(departures)
+    rest = f", with {format_count(len(ways) - limit, 'more difference')}" if len(ways) > limit else ""
+    return " and ".join(ways[:limit]) + rest or "the default timing"
 
 
 def describe_example(departures: Sequence[str]) -> str:
@@ -147,7 +148,7 @@ def format_target(event: events.Write) -> str:
 def name_change(event: events.Write) -> str:
     """Such as `Port = 8080`, or `the deletion of Port`. A long value is left out."""
     name = as_typed(event.key) if event.value is None else show_unknown(event.value) or "(default)"
-    if event.change is events.Change.DELETE:
+    if event.is_deletion:
         return f"the deletion of {name}"
     data = "" if event.data is None else show_unknown(event.data.show())
     return f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"the change to {name}"

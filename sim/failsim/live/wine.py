@@ -36,6 +36,8 @@ from weakref import WeakSet
 
 from failsim.json_types import Frozen
 from failsim.registry import Filter, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error
+from failsim.registry.values import NamedValues, encode_utf16
+from failsim.syntax.sequences import distinct
 
 with contextlib.suppress(ImportError):  # Windows has none, and must be able to import this module
     import fcntl
@@ -79,7 +81,7 @@ def describe_missing_tools() -> str | None:
     absent = [program for program in PACKAGES if shutil.which(program) is None]
     if not absent:
         return None
-    packages = " ".join(dict.fromkeys(PACKAGES[program] for program in absent))
+    packages = " ".join(distinct(PACKAGES[program] for program in absent))
     return f"{', '.join(absent)} not found; on Debian: apt-get install --no-install-recommends {packages}"
 
 
@@ -160,7 +162,7 @@ class Agent:
         """RegEnumKeyEx until there are no more, in Wine's order."""
         return tuple(map(_decode_text, self._ask("keys", _encode_key(key))))
 
-    def enumerate_values(self, key: KeyPath | int) -> tuple[tuple[str, Value], ...]:
+    def enumerate_values(self, key: KeyPath | int) -> NamedValues:
         """RegEnumValue until there are no more, in Wine's order."""
         words = self._ask("values", _encode_key(key))
         triples = zip(words[::3], words[1::3], words[2::3], strict=True)
@@ -344,7 +346,7 @@ def _encode_bytes(data: bytes) -> str:
 
 
 def _encode_text(name: str) -> str:
-    return _encode_bytes(name.encode("utf-16-le", "surrogatepass"))
+    return _encode_bytes(encode_utf16(name))
 
 
 def _decode_bytes(word: str) -> bytes:

@@ -6,16 +6,14 @@ Units:    a session's times are microseconds. Those of frames and of `Action.at`
 """
 
 import re
-from collections.abc import Callable
 from functools import lru_cache, partial
 from itertools import islice
-from typing import Any
 
-from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
 from failsim.history import events
+from failsim.json_types import Frozen, JsonObject
 from failsim.playground.actions import (
     INSTANT,
     TURN,
@@ -28,7 +26,7 @@ from failsim.playground.actions import (
 from failsim.playground.frames import to_frames
 from failsim.playground.goals import judge_goal
 from failsim.playground.level import Level
-from failsim.playground.messages import Action, Frame, PlayResponse
+from failsim.playground.messages import Action, Frame, PlayResponse, ReportProgress
 from failsim.playground.pictures import draw
 from failsim.playground.votes import add_wait
 from failsim.scenario.loader import of_document
@@ -57,7 +55,7 @@ _QUIET_SENTENCES = {
 }
 
 
-class _Session(Struct, frozen=True):
+class _Session(Frozen):
     """The scenario so far. `now` is the moment shown, and `refusal` says why the last action was ignored."""
 
     steps: Steps = ()
@@ -76,7 +74,7 @@ class _Session(Struct, frozen=True):
         return max(self.now, self.last_step + TURN)
 
 
-def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], None]) -> PlayResponse:
+def play(level: Level, actions: tuple[Action, ...], progress: ReportProgress) -> PlayResponse:
     """Return the response to the last action. Raises RunError and ScenarioError."""
     start = _apply_preset(level)
     previous = session = start
@@ -97,7 +95,7 @@ def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], No
     last = all_frames[-1]
 
     # If the last action has no frames of its own, repeat the last picture with a sentence.
-    state: dict[str, Any] = {"servers": last.servers, "checkpoint": last.checkpoint, "quorum": last.quorum}
+    state: JsonObject = {"servers": last.servers, "checkpoint": last.checkpoint, "quorum": last.quorum}
     still = partial(Frame, time=seconds, picture=replace(last.picture, transfer=None), **state)
     shown = _frames_after(all_frames, previous.now)
     if not actions:
@@ -133,7 +131,7 @@ def _apply_preset(level: Level) -> _Session:
     return session
 
 
-def _write_scenario(document: dict[str, Any]) -> str:
+def _write_scenario(document: JsonObject) -> str:
     """Label the edits and expect the last to be kept, so that `failsim check` reports what the student saw."""
     edits = [step for step in document.get("steps", ()) if "Set-ItemProperty" in step.get("do", "")]
     for number, step in enumerate(edits, 1):

@@ -6,12 +6,12 @@ Units:    microseconds.
 from collections.abc import Iterator, Sequence
 from typing import Annotated, Literal
 
-from msgspec import Meta, Struct
+from msgspec import Meta
 
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.json_types import Frozen, JsonObject
 from failsim.playground.messages import MAX_ACTIONS, MAX_COMMAND_LENGTH
-from failsim.registry import KeyPath, Type, physical
+from failsim.registry import Type, physical
 from failsim.scenario.model import Scenario
 from failsim.scenario.suite.subjects import read_certain_plan
 from failsim.scenario.times import format_time
@@ -50,7 +50,7 @@ class Setting(Frozen):
     data: str
 
 
-class OwnAction(Struct, frozen=True, forbid_unknown_fields=True):
+class OwnAction(Frozen, forbid_unknown_fields=True):
     """`crash` and `boot` take a node or a site. `unplug` and `reconnect` take a node, a site, a network or storage.
 
     `fail` ends the process of a resource.
@@ -75,7 +75,7 @@ class OwnAction(Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError("'set' needs a 'setting'")
 
 
-class OwnRequest(Struct, frozen=True):
+class OwnRequest(Frozen):
     """All of the user's actions, oldest first."""
 
     kind: Literal["own", "download"]
@@ -89,7 +89,7 @@ def list_settings(scenario: Scenario) -> Iterator[Setting]:
         for root in map(physical, resource.checkpoints):
             tree = scenario.machines[plan.first_owner(resource.group)].at(root)
             found = [
-                Setting(str(KeyPath((*root.names, *names))), name, _VALUE_TYPES[value.type], str(value.plain()))
+                Setting(str(root.descend(names)), name, _VALUE_TYPES[value.type], str(value.plain()))
                 for names, key in (tree.walk() if tree else ())
                 for name, value in key.values.items()
                 if name and value.type in _VALUE_TYPES and value.plain() is not None

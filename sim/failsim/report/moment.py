@@ -19,6 +19,7 @@ from failsim.registry import KeyPath, KeyTree, as_typed, overlap, physical
 from failsim.registry.lookup import NameDict
 from failsim.report.notebook_html import escape_text, render_table
 from failsim.report.page.registries import relevant_roots
+from failsim.syntax.sequences import distinct
 
 ABSENT, UNCOVERED = "absent", ""
 """The cell text for a missing value, and for a value that the checkpoint does not cover."""
@@ -105,7 +106,7 @@ class Moment:
 def _build_table(reading: HistoryIndex, root: KeyPath) -> Table:
     """The table of one key, with a column for each node and each current checkpoint that overlaps the key."""
     spans = [span for span in reading.spans if span.last is None and overlap(root, span.physical)]
-    images = [reading.ledger.newest.get((span.resource, span.key)) for span in spans]
+    images = [reading.ledger.newest.get(span.checkpoint) for span in spans]
     nodes = reading.begin.nodes
     places = [_Column(reading.ledger.place_of(node, root), TOP) for node in nodes]
     places += [_Column(image, physical(span.key)) for span, image in zip(spans, images, strict=True)]
@@ -143,7 +144,7 @@ class _Column(msgspec.Struct):
             return
         for below, tree in subtree.walk():
             for name, _ in tree.values:
-                yield KeyPath((*start.names, *below)), name
+                yield start.descend(below), name
 
 
 def _build_entry(reading: HistoryIndex, column: _Column, key: KeyPath, name: str) -> Entry:
@@ -159,7 +160,7 @@ def _build_entry(reading: HistoryIndex, column: _Column, key: KeyPath, name: str
         _, event = reading.writes[write]
         command = reading.commands[event.command]
         labels.append(command.label or f"step {command.step}")
-    return Entry(ABSENT if value is None else value.show(), tuple(dict.fromkeys(labels)))
+    return Entry(ABSENT if value is None else value.show(), distinct(labels))
 
 
 def _format_node_heading(reading: HistoryIndex, node: str) -> str:

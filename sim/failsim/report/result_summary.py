@@ -25,7 +25,7 @@ from failsim.history.notes import (
     select_assumptions,
     select_warnings,
 )
-from failsim.json_types import Frozen, JsonObject, encode_text
+from failsim.json_types import Document, Frozen, JsonObject, encode_text
 from failsim.judge.failures.failure import Failure, fail_warnings
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
@@ -80,8 +80,7 @@ from failsim.scenario.model import Scenario
 from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.reason import get_kind
 from failsim.syntax.reason_wording import WORDINGS
-
-Document = Mapping[str, Any]
+from failsim.syntax.sequences import distinct
 
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
 _TIMERS = "durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
@@ -125,7 +124,8 @@ class Summary(Frozen):
 
     def with_notes(self, notes: Iterable[ScenarioNote], deciding: Collection[ScenarioNote] = ()) -> Self:
         """Sort the notes into warnings, shown and counted. A deciding one replaces the others on its setting."""
-        notes, decided = list(dict.fromkeys(notes)), {note.key for note in deciding}
+        notes = distinct(notes)
+        decided = {note.key for note in deciding}
         others = [note for note in notes if not (note.is_warning or note.client_wait or note.key in decided)]
         assumed = select_assumptions(*others, *deciding)
         hints = [note for note in (*others, *deciding) if not note.is_assumption]
@@ -200,7 +200,7 @@ def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[
 
 def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
     """Say how to accept the warnings that fail `--strict`. Empty if there are none."""
-    codes = ", ".join(dict.fromkeys(note.code for note in failing))
+    codes = ", ".join(distinct(note.code for note in failing))
     return codes and f"If a warning is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
 
 
@@ -480,6 +480,6 @@ def _list_unresolved(document: Document) -> Iterator[str]:
     """Yield why a result is incomplete, and how to resolve each command that was not analyzed."""
     left = merge_skipped(document.get("left", ()), document.get("passed_over", ()))
     yield from (f"Inconclusive: {line}" for line in left)
-    for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
+    for remedy in distinct(entry.get("remedy") for entry in document.get("passed_over", ())):
         if remedy and not any(remedy in line for line in left):
             yield f"To resolve: {use_step_keys(remedy)}"

@@ -1,7 +1,6 @@
 """The text after PASS, WARNING or INCONCLUSIVE in the last line of a check, a sweep or a map."""
 
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
 
 from failsim.history.account import (
     CONDITIONAL,
@@ -15,6 +14,7 @@ from failsim.history.account import (
 from failsim.history.expect import Expect
 from failsim.history.fates import LOSSES
 from failsim.history.notes import SCRIPT_ERROR, SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote
+from failsim.json_types import Document
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages.estimate_wording import DEFAULT_COVERAGE, describe_coverage
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -27,8 +27,7 @@ from failsim.report.last_line import (
     find_worst_write,
     join_clauses,
 )
-
-Document = Mapping[str, Any]
+from failsim.syntax.sequences import distinct
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:
@@ -88,7 +87,7 @@ def _describe_scope(document: Document, expect: Expect | None) -> str:
 def explain_pass(document: Document, expect: Expect | None) -> str:
     """A pass can include losses: those that `expect:` asks for, and those that it does not mention."""
     scope = _describe_scope(document, expect)
-    tolerated = list(dict.fromkeys(each["label"] for each in document.get("loss_windows", ()) if each["tolerated"]))
+    tolerated = distinct(each["label"] for each in document.get("loss_windows", ()) if each["tolerated"])
     if tolerated:
         scope += f", except for the tolerated loss of {summarize_names(tolerated)}"
     if expect is None:

@@ -7,14 +7,12 @@ from collections.abc import Iterable, Iterator
 
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count, format_line_ranges
+from failsim.syntax.sequences import distinct, group_pairs
 
 
 def _list_stops(entries: Iterable[JsonObject]) -> Iterator[tuple[JsonObject, str]]:
     """Yield the first entry and the count of each reason that skips several lines."""
-    skipped: dict[str, list[JsonObject]] = {}
-    for entry in entries:
-        if "skipped_by" in entry:
-            skipped.setdefault(entry["why"], []).append(entry)
+    skipped = group_pairs((entry["why"], entry) for entry in entries if "skipped_by" in entry)
 
     for group in skipped.values():
         lines = {entry["line"] for entry in group}
@@ -41,4 +39,4 @@ def merge_skipped(messages: Iterable[str], entries: Iterable[JsonObject]) -> lis
         short = f"the error on line {lines[0]} skips {count}" if len(lines) == 1 else ""
         parts = [message.partition(f"({entry['why']})") for message in messages]
         messages = [(short or _describe(entry, count) + hint) if found else start for start, found, hint in parts]
-    return list(dict.fromkeys(messages))
+    return list(distinct(messages))

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from failsim.declarations.faults import CUTTING, TARGETS
 from failsim.history import events
-from failsim.history.events import AnyEvent
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.ledger import Ledger, Place
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import find_settled_end
@@ -27,9 +27,7 @@ from failsim.report.outage_bars import OutageBar, list_outage_bars
 from failsim.report.picture.follower import Follower
 from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 from failsim.report.write_values import describe_values
-
-Checkpoint = tuple[str, KeyPath]
-"""A resource and the key that it checkpoints."""
+from failsim.syntax.sequences import distinct, group_pairs
 
 Stored = dict[tuple[int, str, KeyPath], str]
 """The stored values in words, by position in the history, resource and key."""
@@ -131,14 +129,12 @@ def timeline(verdict: Verdict) -> Timeline:
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
     quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
-    split_rows: dict[tuple[str, str], list[RowChange]] = {}
-    for row, change in _list_splits(verdict):
-        split_rows.setdefault(row, []).append(change)
+    split_rows = group_pairs(_list_splits(verdict))
     splits = {(NETWORK, ""): split_rows.pop(("", NETWORK), [])}
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
-        nodes=tuple(dict.fromkeys((*verdict.begin.nodes, *(write.node for write in verdict.writes)))),
+        nodes=distinct((*verdict.begin.nodes, *(write.node for write in verdict.writes))),
         writes=tuple(verdict.writes),
         states=_build_spans(list_resource_states(reading), history, end),
         node_states=_build_spans(node_rows, history, end),
@@ -266,7 +262,7 @@ def stored_values(reading: HistoryIndex) -> Stored:
             covered = (write for cell, write in edited.items() if root.covers(write.key) and image.is_known(cell))
             values = []
             for write in islice(covered, 2):
-                data = place.value_at(write.key, write.value)
+                data = place.value_for(write)
                 shown = data.show() if isinstance(data, Value) else "absent"
                 values.append(f"{write.value or '(default)'} = {shown}")
             stored[index, resource, key] = ", ".join(values)

@@ -1,6 +1,6 @@
 """The old and the new value of a registry change in words, for figures and the reports on procedures."""
 
-from failsim.history.events import Change, Write
+from failsim.history.events import Write
 from failsim.history.ledger import Ledger
 from failsim.judge.verdict import Verdict
 from failsim.registry import Value
@@ -26,7 +26,7 @@ def _describe_old_value(verdict: Verdict, ledger: Ledger, event: Write) -> str:
     """`ledger` must not have taken the write yet."""
     if event.node in verdict.begin.nodes:
         place = ledger.place_of(str(event.node), event.key)
-        data = place.value_at(event.key, event.value) if place.is_known(event.cell) else None
+        data = place.value_for(event) if place.is_known(event.cell) else None
         if isinstance(data, Value) and not (is_stand_in(data) or contains_unknown(data)):
             return format_value(event, data)
         if not data and not may_have_existed(verdict, event):
@@ -36,7 +36,7 @@ def _describe_old_value(verdict: Verdict, ledger: Ledger, event: Write) -> str:
 
 def _describe_new_value(event: Write) -> str:
     if event.data is None:
-        return "deleted" if event.change is Change.DELETE else "created"
+        return "deleted" if event.is_deletion else "created"
     return "not known" if is_stand_in(event.data) else show_unknown(format_value(event, event.data))
 
 

@@ -23,6 +23,7 @@ from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_missing, is_pattern
 from failsim.files.text import WESTERN_CODE_PAGE, TextError, read_text
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_errors import NO_BREAK, explain_no_break, explain_yaml_error
 from failsim.syntax.yaml_pasted import repair_printed_lines, straighten_quotes
 
@@ -129,6 +130,18 @@ class YamlNode:
         self.keys: dict[str, YamlNode] = {}
         self.warnings: tuple[InputWarning, ...] = ()
 
+    @property
+    def is_mapping(self) -> bool:
+        return isinstance(self.value, dict)
+
+    @property
+    def is_list(self) -> bool:
+        return isinstance(self.value, list)
+
+    @property
+    def is_text(self) -> bool:
+        return isinstance(self.value, str)
+
     def stand_in(self, value: object) -> YamlNode:
         """Return a new node with this value, at the same position."""
         return YamlNode(value, self.line, self.column)
@@ -161,9 +174,9 @@ class YamlNode:
 
     def data(self) -> Any:
         """Return the value as plain data, without positions."""
-        if isinstance(self.value, dict):
+        if self.is_mapping:
             return {key: item.data() for key, item in self.value.items()}
-        if isinstance(self.value, list):
+        if self.is_list:
             return [item.data() for item in self.value]
         return self.value
 
@@ -189,7 +202,7 @@ def merge_nodes(base: YamlNode, over: YamlNode) -> YamlNode:
     """
     if over.value is None:
         return base
-    if not isinstance(base.value, dict) or not isinstance(over.value, dict):
+    if not base.is_mapping or not over.is_mapping:
         return over
 
     merged = YamlNode({}, over.line, over.column)
@@ -273,7 +286,7 @@ def _compose_pasted(text: str, file: str) -> YamlNode:
         return _compose_text(text, file)
     except ScenarioError:
         readings = []
-        for spaced in dict.fromkeys(_indent_with_spaces(text, width) for width in (2, 4, 8)):
+        for spaced in distinct(_indent_with_spaces(text, width) for width in (2, 4, 8)):
             with suppress(ScenarioError):
                 readings.append(_compose_text(repair_printed_lines(spaced, _is_valid), file))
         if len({repr(each.data()) for each in readings}) != 1 or ("\n\t" in text and "\n " in text):
@@ -409,7 +422,7 @@ def _convert_node(node: yaml.Node, text: str, file: str) -> YamlNode:
         key = _convert_node(key_node, text, file)
         if isinstance(key_node, yaml.ScalarNode):
             key.value = key_node.value  # a key is text, whatever it looks like: on, 1, null
-        if not isinstance(key.value, str):
+        if not key.is_text:
             raise ScenarioError(file, key.line, key.column, "a key cannot be a list or a mapping; put it in quotes")
         if key.value in entries:
             raise ScenarioError(file, key.line, key.column, f"duplicate key {quoted(key.value)}; remove one of them")
@@ -466,7 +479,7 @@ def suggest_closest(word: str, known: Iterable[str]) -> str:
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
     """Return the end of an error message: the closest known word, if any, and all of them, as a guess can be wrong."""
-    names = list(dict.fromkeys(known))
+    names = distinct(known)
     if not names:
         return "; none are defined"
     guess, listed = suggest_closest(word, names), ", ".join(f"'{name}'" for name in names)

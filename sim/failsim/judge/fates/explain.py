@@ -35,6 +35,7 @@ from failsim.judge.tracking.write_record import LocalState, WriteRecord
 from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.wording import format_clock, format_required_value, format_target
 from failsim.registry import as_typed, physical
+from failsim.syntax.sequences import group_pairs
 
 _STATES = {
     "Offline": "offline",
@@ -134,7 +135,7 @@ def _who(monitor: Monitor, event: Write) -> str:
 def _describe_replacement(monitor: Monitor, record: WriteRecord) -> str:
     later = record.replaced
     assert later is not None
-    if later.change is Change.DELETE:
+    if later.is_deletion:
         action = "deleted it"
     elif later.data is None or record.event.value is None:  # setting a value also creates its key
         action = "created the key again"
@@ -190,10 +191,8 @@ def _list_crashes(reading: HistoryIndex, event: Write) -> list[str]:
     """Describe the crashes that the value caused: how many, when, and on which nodes."""
     if event.value is None:
         return []
-    deaths: dict[str, list[ProcessEnded]] = {}
-    for crash in reading.deaths.get((physical(event.key), event.value, event.data), ()):
-        if crash.id > event.id:
-            deaths.setdefault(crash.resource, []).append(crash)
+    caused = reading.deaths.get((physical(event.key), event.value, event.data), ())
+    deaths = group_pairs((crash.resource, crash) for crash in caused if crash.id > event.id)
     return [_describe_crashes(resource, crashes) for resource, crashes in deaths.items()]
 
 
@@ -278,7 +277,7 @@ def _describe_resource_state(reading: HistoryIndex, record: WriteRecord, resourc
         return f"{resource} was online, but this cluster does not save changes as they happen (saves_on_change: false)."
     if local_state is LocalState.ONLINE and resource in record.unwatched:
         ended = record.unwatched[resource]
-        if event.change is Change.DELETE and event.command in ended.because:
+        if event.is_deletion and event.command in ended.because:
             return (
                 f"{resource} was online, but deleting {ended.key} stopped the cluster from monitoring it. "
                 "The checkpoint still contains the key."

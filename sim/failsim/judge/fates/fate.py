@@ -9,7 +9,7 @@ Terms: a checkpoint *covers* a write if the write is in or below its key, is *li
 
 from collections.abc import Callable
 
-from failsim.history.events import HiveReverted, Restored, Write
+from failsim.history.events import Checkpoint, HiveReverted, Restored, Write
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen
@@ -20,7 +20,6 @@ from failsim.judge.fates.replica_settings import find_lacking_replicas
 from failsim.judge.fates.uniform_values import find_nodes_lacking_write, is_on_all_owners
 from failsim.judge.fates.write_judgment import Judgment
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.tracking.monitor_state import Checkpoint
 from failsim.judge.tracking.write_record import (
     ONLINE,
     PENDING,
@@ -193,7 +192,7 @@ def _agrees(monitor: Monitor, ledger: Ledger, event: Write, checkpoint: Checkpoi
         return False
 
     state, host = monitor.around[resource]
-    return state != ONLINE or ledger.nodes[host].value_at(event.key, event.value) == get_written_data(event)
+    return state != ONLINE or ledger.nodes[host].value_for(event) == get_written_data(event)
 
 
 def has_write(monitor: Monitor, ledger: Ledger, event: Write, place: Checkpoint) -> bool:
@@ -220,7 +219,7 @@ def has_write(monitor: Monitor, ledger: Ledger, event: Write, place: Checkpoint)
     if state != ONLINE:
         return True
     registry = ledger.nodes[host]
-    host_is_equal = is_in_effect and registry.value_at(event.key, event.value) == get_written_data(event)
+    host_is_equal = is_in_effect and registry.value_for(event) == get_written_data(event)
     return host_is_equal or event.write in registry.standing.get(cell, ())
 
 

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from failsim.history import events
 from failsim.history.account import Entry, find_suppression
-from failsim.history.events import AnyEvent, Begin, Command
+from failsim.history.events import AnyEvent, Begin, Checkpoint, Command
 from failsim.history.expect import Expect, Invariant
-from failsim.history.fates import Fate
+from failsim.history.fates import Fate, all_survive
 from failsim.history.ledger import Ledger
 from failsim.history.notes import (
     IGNORED_SETTING,
@@ -75,18 +75,18 @@ def list_permanent_removals(history: Sequence[AnyEvent]) -> list[Removal]:
 
     One is not missing if the run adds another that covers its key, whether before or after the removal.
     """
-    added: set[tuple[str, KeyPath]] = set()
-    removed: dict[tuple[str, KeyPath], int] = {}  # the command that removed each checkpoint
+    added: set[Checkpoint] = set()
+    removed: dict[Checkpoint, int] = {}  # the command that removed each checkpoint
     written: list[KeyPath] = []
     for event in history:
         match event:
             case events.CheckpointRemoved():
-                added.discard((event.resource, event.key))
+                added.discard(event.checkpoint)
                 is_replaced = any(key.covers(event.key) for _, key in added)
                 if not (event.loaded or is_replaced) and (command := find_causing_command(history, event)):
-                    removed[event.resource, event.key] = command
+                    removed[event.checkpoint] = command
             case events.CheckpointAdded():
-                added.add((event.resource, event.key))
+                added.add(event.checkpoint)
                 removed = {(resource, key): by for (resource, key), by in removed.items() if not event.key.covers(key)}
             case events.ResourceDeleted():
                 removed = {(resource, key): by for (resource, key), by in removed.items() if resource != event.resource}
@@ -253,7 +253,7 @@ def describe_losses(fates: Mapping[str, Collection[str]]) -> dict[str, str]:
     """Describe each label that has a fate which does not survive, such as `lost` or `kept+lost`."""
     described = {}
     for label, found in fates.items():
-        if losses := [fate for fate in found if not all(Fate(part).survives for part in fate.split("+"))]:
+        if losses := [fate for fate in found if not all_survive(fate)]:
             described[label] = f"{label} {'is' if len(found) == 1 else 'can be'} {' or '.join(losses)}"
     return described
 

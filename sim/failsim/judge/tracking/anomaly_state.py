@@ -6,7 +6,7 @@ import msgspec
 
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.history import events
-from failsim.history.events import Cell, Change
+from failsim.history.events import Cell
 from failsim.history.fates import AnomalyKind
 from failsim.json_types import Frozen
 from failsim.judge.tracking.monitor_state import MonitorState
@@ -71,7 +71,7 @@ class AnomalyState(msgspec.Struct):
     def undone(self, monitor: MonitorState, event: events.Restored | events.HiveReverted) -> None:
         """Record the deleted items that a restore or a power loss brought back."""
         reverted = (monitor.records[write].event for write in event.undone if not monitor.records[write].replaced)
-        deleted = [format_target(write) for write in reverted if write.change is Change.DELETE]
+        deleted = [format_target(write) for write in reverted if write.is_deletion]
         if deleted:
             places = summarize_names(deleted)
             self._report(AnomalyKind.RESURRECTED, event, f"{places} reappeared after being deleted")
@@ -132,4 +132,4 @@ def write_group_key(monitor: MonitorState, write: int) -> WriteGroupKey:
 
 
 def _has_written_data(monitor: MonitorState, node: str, write: events.Write) -> bool:
-    return monitor.place_of(node, write.key).value_at(write.key, write.value) == get_written_data(write)
+    return monitor.place_of(node, write.key).value_for(write) == get_written_data(write)

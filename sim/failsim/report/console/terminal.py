@@ -18,7 +18,7 @@ from rich.text import Text
 
 from failsim.declarations.faults import describe_fault
 from failsim.history import events
-from failsim.history.events import AnyEvent, Change
+from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
@@ -34,13 +34,13 @@ from failsim.judge.wording import (
     summarize_names,
 )
 from failsim.log_text import find_command_breaks, make_log_safe
-from failsim.registry import KeyPath
 from failsim.registry.unknown_text import show_unknown
 from failsim.report import account
 from failsim.report.availability.run import describe_availability
 from failsim.report.console.story import Row, condense, find_missed_writes, reword_events
 from failsim.scenario.model import DEFAULT_TITLE
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 STYLES = {
     Fate.KEPT: "green",
@@ -321,7 +321,7 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
 
     # A computer outside the cluster gets a lane only if it has a row.
     computers = (row.lane for row in rows if row.lane in verdict.begin.registry)
-    lanes = [*dict.fromkeys((*verdict.begin.nodes, *computers)), shared]
+    lanes = [*distinct((*verdict.begin.nodes, *computers)), shared]
     if verbose and out.width >= max(NARROW, 12 + 16 * len(lanes)):
         _show_lanes(rows, lanes, out)
     else:
@@ -447,7 +447,7 @@ def _find_counters(writes: list[events.Write]) -> set[int]:
     return {event for write in writes if write.write in replaced for event in (write.id, write.command)}
 
 
-def _key_suffixes(checkpoints: Collection[tuple[str, KeyPath]]) -> dict[tuple[str, KeyPath], str]:
+def _key_suffixes(checkpoints: Collection[Checkpoint]) -> dict[Checkpoint, str]:
     """Return a suffix that distinguishes each checkpoint of a resource with several: the key's name or path."""
     keys = Counter(resource for resource, _ in checkpoints)
     names = Counter(resource for resource, _ in {(resource, key.name.lower()) for resource, key in checkpoints})
@@ -485,7 +485,7 @@ def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
             why = f": {last_line or event.error.name}" if event.error else ""
             return f"{who}> {text} (exit code {status}{why})", "magenta", None
         case events.Write(rejected=False):
-            effect = "deleted" if event.change is Change.DELETE else "created"
+            effect = "deleted" if event.is_deletion else "created"
             if event.data is not None:
                 effect = f"= {event.data.show()}"
             return f"{_name_target(event)} {effect}", STYLES[fates[event.write]], None
@@ -523,7 +523,7 @@ def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
 
 
 def _describe_checkpoint(
-    event: AnyEvent, suffixes: dict[tuple[str, KeyPath], str], by_id: dict[int, events.Write], *, verbose: bool
+    event: AnyEvent, suffixes: dict[Checkpoint, str], by_id: dict[int, events.Write], *, verbose: bool
 ) -> _Description | None:
     """As `_describe`, for the events of a checkpoint."""
     list_names = partial(_list_targets, by_id=by_id)

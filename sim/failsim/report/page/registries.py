@@ -12,7 +12,7 @@ Units:     events are positions in the history, from 0 for `begin`.
 from collections.abc import Iterator, Sequence
 
 from failsim.history import events
-from failsim.history.events import AnyEvent, cell
+from failsim.history.events import AnyEvent, Cell, cell
 from failsim.history.ledger import DATABASE, Image, Ledger, Place
 from failsim.json_types import JsonObject
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -50,7 +50,7 @@ class _Recorder:
         self.images: list[ImageName] = list(reading.checkpoints)
         self.roots = relevant_roots(reading)
         self.keys: InternTable[str] = InternTable()
-        self.cells: dict[tuple[tuple[str, ...], str | None], int] = {}  # each cell's index in `rows`
+        self.cells: dict[Cell, int] = {}  # each cell's index in `rows`
         self.rows: list[tuple[int, str | None, int]] = []  # key, value name, section
         self.values: InternTable[Value | int] = InternTable(ABSENT, PRESENT)
         self.standings: InternTable[Standing] = InternTable(())
@@ -78,7 +78,7 @@ class _Recorder:
             if isinstance(event, events.Write) and not event.rejected and len(self.deltas) == delta_count:
                 self._record_rewrite(index, event)
             if isinstance(event, events.Saved | events.ImageDamaged | events.CheckpointRemoved):
-                self._record_heading(index, (event.resource, event.key))
+                self._record_heading(index, event.checkpoint)
             before = after
 
         return {
@@ -134,7 +134,7 @@ class _Recorder:
             if subtree is None:
                 continue
             for names, key in subtree.walk():
-                path = KeyPath((*deeper.names, *names))
+                path = deeper.descend(names)
                 yield path, None, PRESENT
                 for name, value in key.values.items():
                     yield path, name, value
@@ -143,7 +143,7 @@ class _Recorder:
         if (old is None) != (new is None):
             self._record_delta(index, place, at, None, ABSENT if new is None else PRESENT)
         for change in diff(EMPTY if old is None else old, EMPTY if new is None else new):
-            path = KeyPath((*at.names, *change.path))
+            path = at.descend(change.path)
             value: Value | int | None = change.after
             if change.name is None:  # a key
                 value = ABSENT if change.kind == "deleted" else PRESENT
@@ -154,7 +154,7 @@ class _Recorder:
         if event.node is None or event.node not in self.nodes:
             return
         for node in event.nodes or (event.node,):
-            value = self.ledger.place_of(node, event.key).value_at(event.key, event.value)
+            value = self.ledger.place_of(node, event.key).value_for(event)
             if not isinstance(value, Value):
                 value = PRESENT if value is True else ABSENT
             self._record_delta(index, self.nodes.index(node), event.key, event.value, value)

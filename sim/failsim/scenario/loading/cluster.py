@@ -55,6 +55,7 @@ from failsim.scenario.loading.subnets import load_subnet, reject_and_across_subn
 from failsim.scenario.loading.unsimulated import GUESSED, VOLUMES, list_separate_monitors, list_unsimulated
 from failsim.scenario.schema import RELEASES, find_release
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, join_with_or, merge_nodes, quoted, to_yaml_node
 
 
@@ -183,7 +184,7 @@ def _load_resource(
         checkpoints.append(key)
 
     requirements = [
-        tuple(dict.fromkeys(_load_dependency(source, provider, name, siblings) for provider in alternatives))
+        distinct(_load_dependency(source, provider, name, siblings) for provider in alternatives)
         for entry in entries(item.get("depends_on"))
         for alternatives in split_dependency(entry, siblings)
     ]
@@ -267,7 +268,7 @@ def split_dependency(entry: YamlNode, siblings: Collection[str]) -> list[list[Ya
 
     The entry is one resource, a list of alternatives (an OR dependency), or an expression as Windows prints it.
     """
-    if isinstance(entry.value, list) or find_name(entry.value, siblings):
+    if entry.is_list or find_name(entry.value, siblings):
         return [as_item_list(entry)]
 
     # YAML takes the brackets of `[A or B]` for those of a list.
@@ -351,7 +352,7 @@ def _load_needs(source: Source, item: YamlNode) -> tuple[Need, ...]:
 
 
 def _load_allowed_values(source: Source, item: YamlNode) -> Between | OneOf:
-    if not isinstance(item.value, dict):
+    if not item.is_mapping:
         return OneOf(tuple(entry.value for entry in as_item_list(item)))
     low, high = (entry.value for entry in item.value["between"].value)
     if low > high:

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from failsim.cluster.components.volumes import find_named_volumes
 from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
-from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
 from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
 from failsim.scenario.fault_hints import CANNOT_START, NETWORK_CABLE, SHARED_DISK
@@ -19,6 +18,7 @@ from failsim.scenario.loading.source import Source, as_item_list, get_value
 from failsim.scenario.loading.storage import find_by_path
 from failsim.scenario.model import Fault, FaultKind, means_any_node
 from failsim.scenario.schema import STEP
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
@@ -28,7 +28,7 @@ NEEDS = {kind: spec.required for kind, spec in FAULT_SPECS.items()}
 ALLOWS = {kind: spec.allowed for kind, spec in FAULT_SPECS.items()}
 """The required parameters of each fault, and all of its parameters."""
 
-PARAMETERS = ("site", *dict.fromkeys(name for names in ALLOWS.values() for name in names))
+PARAMETERS = ("site", *distinct(name for names in ALLOWS.values() for name in names))
 
 LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 """The faults that may have `for:`."""
@@ -82,7 +82,7 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: 
     if kind is FaultKind.BLOCK_START and loaded.resource == plan.witness_resource:
         raise source.fail(item, "fault 'block-start' is not supported for the witness; use 'witness-offline'")
     loaded = _with_nodes(source, plan, sites, item, loaded)
-    if loaded.affects_witness and plan.profile is Profile.NT4:
+    if loaded.affects_witness and plan.is_nt4:
         raise source.fail(item, "a witness in a site needs Server 2008 or later; add 'release: 2022' to 'cluster'")
     return loaded
 
@@ -121,7 +121,7 @@ def _isolate_nodes(source: Source, plan: ClusterPlan, item: YamlNode) -> YamlNod
     item = copy(item)
     item.value = dict(item.value)
     node = item.value.pop("node")
-    if isinstance(node.value, dict) or "one_way" in item.value:
+    if node.is_mapping or "one_way" in item.value:
         raise source.fail(node, "this partition needs its sides by name; write 'between: [[NODE1], [NODE2]]'")
     sides = as_item_list(node)
     isolated = [source.known(side, plan.nodes, "node") for side in sides]
@@ -189,9 +189,9 @@ def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode,
         name = source.known(site, tuple(sites), "site")
         return replace(loaded, site=name, nodes=sites[name])
 
-    if node is None or isinstance(node.value, dict):  # the step resolves `owner_of`
+    if node is None or node.is_mapping:  # the step resolves `owner_of`
         return loaded
-    if isinstance(node.value, list):
+    if node.is_list:
         source.unique(node, "node")
     for entry in as_item_list(node):
         if "witness" in entry.value.lower() and find_name(entry.value, plan.nodes) is None:

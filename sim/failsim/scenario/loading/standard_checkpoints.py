@@ -22,6 +22,7 @@ from failsim.sql_server.instance import PRODUCT_KEY, SqlInstance, find_instances
 from failsim.sql_server.placement import list_installed
 from failsim.sql_server.template import CHECKPOINTS, Holder
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 # How the user can state the holder, and how to state the keys.
@@ -71,7 +72,7 @@ class StandardCheckpoints(Struct):
         if any(
             resource.type is ResourceType.SQL_SERVER_AVAILABILITY_GROUP for resource in self.plan.resources.values()
         ):
-            for name in dict.fromkeys(self._list_clustered_replicas()):
+            for name in distinct(self._list_clustered_replicas()):
                 remedy = "check each replica with its own cluster file"
                 self.unknown.append(UnknownCheckpoints(name, CLUSTERED_REPLICA, remedy))
 
@@ -155,7 +156,7 @@ class StandardCheckpoints(Struct):
             stated = checkpoint_key(self.source, entry, may_be_subkey=True)
             # A name such as `Cluster` always means the instance's subkey, even if HKLM has a key of that name.
             is_full_path = tree.at(physical(stated)) is not None and find_name(stated.names[0], CHECKPOINTS) is None
-            key = stated if is_full_path else KeyPath((*root.names, *stated.names))
+            key = stated if is_full_path else root.descend(stated.names)
             if tree.at(physical(key)) is None:
                 hint = did_you_mean(stated.names[-1], CHECKPOINTS) if len(stated.names) == 1 else ""
                 hint = hint or f"; the instance's keys are below '{root}', so check 'version' and 'instance_id'"
@@ -179,7 +180,7 @@ class StandardCheckpoints(Struct):
         `settle`: how the user can state the holder, and how to state the keys.
         """
         first = self.plan.resources[holders[0]]
-        first = replace(first, checkpoints=tuple(dict.fromkeys((*first.checkpoints, *keys))))
+        first = replace(first, checkpoints=distinct((*first.checkpoints, *keys)))
         self.plan = replace(self.plan, resources={**self.plan.resources, first.name: first})
         for key, certain in keys.items():
             for node, tree in self.registries.items():

@@ -34,6 +34,7 @@ from failsim.scenario.loading.subnet_evidence import (
     list_splits,
 )
 from failsim.scenario.loading.unsimulated import list_resources
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 UNPLACED = "unplaced"
@@ -75,7 +76,7 @@ def with_subnets(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Cluste
         placed = placed if any(_list_contradictions(inferred)) else inferred
 
     warnings += () if is_stretched(placed) else list_doubts(placed, splits)
-    plan = replace(placed, subnet_warnings=tuple(dict.fromkeys(warnings)))
+    plan = replace(placed, subnet_warnings=distinct(warnings))
     if any(subnet.nodes for subnet in plan.subnets.values()):
         return _stop_stranded(plan)
     addresses = {name: replace(plan.resources[name], subnet="") for name in plan.address_networks}
@@ -83,7 +84,7 @@ def with_subnets(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Cluste
 
 
 def _load_networks(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Iterator[tuple[str, Subnet]]:
-    known = (*plan.nodes, *dict.fromkeys(plan.sites.values()))
+    known = (*plan.nodes, *distinct(plan.sites.values()))
     for name, item in get_mapping_items(cluster.get("networks")):
         listed = [source.known(each, known, "node or site") for each in entries(item.get("nodes"))]
         nodes = tuple(node for node in plan.nodes if node in listed or plan.sites.get(node) in listed)

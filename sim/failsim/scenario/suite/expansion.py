@@ -8,9 +8,10 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from copy import copy
 from importlib.resources import files
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from failsim.history.notes import select_warnings
+from failsim.json_types import JsonObject
 from failsim.scenario.loading.cluster_file import INCLUDED_KEYS
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.loading.source import Source
@@ -24,6 +25,7 @@ from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, DEFAULT_LIMIT, LIMIT
 from failsim.scenario.suite.subjects import OF_CLUSTER, OF_ROLE, Names
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH, LISTS, Template, Unmet, read_word
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, quoted, to_yaml_node
 
 RECORD = "record"
@@ -60,7 +62,7 @@ class Test(NamedTuple):
     @property
     def limited(self) -> tuple[str, ...]:
         """The roles whose limits it uses."""
-        return tuple(dict.fromkeys(use.role for use in self.uses))
+        return distinct(use.role for use in self.uses)
 
     @property
     def objectives(self) -> dict[str, int]:
@@ -143,9 +145,9 @@ class Expansion:
 
         own = copy(self._document)  # the cluster's sections are the same for every subject, and have no placeholders
         own.value = {key: item for key, item in own.items() if key not in (*INCLUDED_KEYS, TABLE, FOR_EACH)}
-        added: dict[str, Any] = {"role": names["role"]} if "role" in names else {}
+        added: JsonObject = {"role": names["role"]} if "role" in names else {}
         if self._warnings:
-            added["accept_warnings"] = list(dict.fromkeys(each.code for each in self._warnings))
+            added["accept_warnings"] = list(distinct(each.code for each in self._warnings))
         document = self._finish(template.expand(own, names), added)
 
         uses = template.uses
@@ -164,7 +166,7 @@ class Expansion:
 
     def _list_records(self) -> Iterator[tuple[str, str, Names]]:
         recorded = (row.role for row in self._table if row.role not in self._skipped)
-        for role in dict.fromkeys((CLUSTER, *recorded)):
+        for role in distinct((CLUSTER, *recorded)):
             losses = list(list_losses(self.plan, role, self._table))
             if role == CLUSTER and not self._is_new:
                 losses += list_unread_rows(self._source.folder, self._table, self.plan)
@@ -257,7 +259,7 @@ class Expansion:
         ]
         return "each role has its own row for this test" if limits and all(row not in each for each in limits) else ""
 
-    def _finish(self, document: YamlNode, added: dict[str, Any]) -> YamlNode:
+    def _finish(self, document: YamlNode, added: JsonObject) -> YamlNode:
         sections = to_yaml_node(added, self._document.keys[FOR_EACH])
         document.value, document.keys = sections.value | document.value, sections.keys | document.keys
         return normalize(document)
