@@ -44,6 +44,7 @@ class Inquiry:
     `failed_query`: the command and error message of a program's query that has failed since the last request.
     `may_have_failed`: the current status may come from a command that is only assumed to work.
     `checks_result`: the first line that looks at such a status, or 0. The driver keeps it, so `copy` and `key` omit it.
+    `routine`: the lines of the unchanged routine of `--fix`, whose commands are not made to fail.
     `unknown_names`: see `report_unknown_name`. They are read only after a run, so `key` omits them.
     """
 
@@ -63,11 +64,13 @@ class Inquiry:
         "has_asked",
         "may_have_failed",
         "messages",
+        "routine",
         "unknown_names",
     )
 
-    def __init__(self, case: Mapping[str, str] | None) -> None:
+    def __init__(self, case: Mapping[str, str] | None, routine: frozenset[int] = frozenset()) -> None:
         self.case = case
+        self.routine = routine
         self.asked: list[Question] = []
         self.assumed: list[Entry] = []
         self.found: list[tuple[str, str]] = []
@@ -86,7 +89,7 @@ class Inquiry:
         self._identities = 0
 
     def copy(self) -> Inquiry:
-        other = Inquiry(self.case)
+        other = Inquiry(self.case, self.routine)
         other._answers, other._occurrences = dict(self._answers), dict(self._occurrences)
         other._identities, other.files = self._identities, dict(self.files)
         other.has_asked, other.may_have_failed = self.has_asked, self.may_have_failed
@@ -108,6 +111,8 @@ class Inquiry:
         self, kind: QuestionKind, location: Location, text: str, answers: tuple[str, ...], *, is_trial: bool = False
     ) -> str | None:
         """Return the case's answer to a new question, or None if there is no case or it was asked too often."""
+        if is_trial and location.main_line in self.routine:
+            return answers[0]
         text = shorten(text)
         occurrence = self.count(kind, text)
         if occurrence > MAX_OCCURRENCES and not is_trial:

@@ -102,3 +102,10 @@ def can_declare_writes(asked: Skipped) -> bool:
     from failsim.scripts.rewrites.declared_writes import can_declare
 
     return can_declare(asked)
+
+
+def find_routine_lines(text: str) -> frozenset[int]:
+    """Return the lines, from 1, of the routine that `--fix` has inserted; none if it was edited."""
+    from failsim.scripts.runbook.repair.checkpoint_routine import find_unchanged_lines
+
+    return find_unchanged_lines(text)

@@ -77,6 +77,12 @@ def has_asked() -> bool:
     return current is not None and current.inquiry.has_asked
 
 
+def is_in_routine() -> bool:
+    """Whether the running script is in the unchanged routine of `--fix`."""
+    current = _CURRENT.get()
+    return current is not None and current.line() in current.inquiry.routine
+
+
 def ask_condition(
     location: Location, text: str, *, identity: str = "", negated: bool = False, default: bool = True
 ) -> bool | None:

@@ -121,6 +121,11 @@ class RunningScript(Mutable):
         """The line that it has reached."""
         return Location(self.machine.reached)
 
+    @property
+    def is_in_routine(self) -> bool:
+        """Whether it is in the unchanged routine of `--fix`, a call of which counts as one operation."""
+        return self.machine.reached in self.inquiry.routine
+
     def record_result(self, status: int, error: Win32 | None, output: str) -> None:
         """Record the result of the current command, appending to its earlier output."""
         said = "\n".join(each for each in (self.answer.output if self.answer else "", output) if each)

@@ -134,7 +134,8 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
         code_page=act.code_page,
         inputs=act.inputs,
     )
-    inquiry = Inquiry(None if world.settings.case is None else world.settings.case.answers)
+    answers = None if world.settings.case is None else world.settings.case.answers
+    inquiry = Inquiry(answers, loader.find_routine_lines(act.text))
 
     # A procedure that runs one script on each node has a step for each, and later ones continue the same inquiry.
     previous_act, previous_script = world.steps[effect.index - 1].act, world.scripts.get(effect.index - 1)

@@ -13,7 +13,7 @@ leaves a checkpoint removed (`scripts.runbook.removals`). So they add no case to
 | NODE, PAUSE | a node               | the node only seems Down or Paused to the script    | at any time             |
 | JOIN        | a node               | the node only seems Joining to the script           | at any time             |
 
-None is asked in a disturbed run, whose disturbance is already tried at every moment.
+None is asked in a disturbed run, whose disturbance is already tried at every moment, or in the routine of `--fix`.
 
 Assumed:  a resource that fails later keeps failing, as after a failed start (`start_failures`).
 """
@@ -54,7 +54,7 @@ MAX_POLLS = 600
 def ask_whether_resource_has_failed(world: World, script: RunningScript, asked: Execute | Query | Inspect) -> str:
     """Ask the INITIAL and STATE questions for a request. Return the resource that fails now, or an empty string."""
     cluster, shown = world.cluster, list_shown_names(world, asked)
-    if not shown:
+    if not shown or script.is_in_routine:
         return ""
 
     _ask_initial_states(world, script, shown)
@@ -123,7 +123,7 @@ class Moved(Hosted):
 def ask_whether_role_has_moved(world: World, script: RunningScript, asked: Execute | Query) -> Condition | None:
     """Ask the MOVE question for each online role that a request shows. If one moves now, return what to wait for."""
     cluster, shown = world.cluster, list_shown_names(world, asked)
-    if not shown:
+    if not shown or script.is_in_routine:
         return None
 
     for role, group in world.plan.groups.items():

@@ -296,7 +296,7 @@ def _get_wait(world: World, script: RunningScript, resource: str) -> int | None:
     Only its current command counts, so a script that sleeps, polls or waits for something else has `NO_WAIT`. One that
     has ended cannot race with the resource, so it has `FOREVER`.
     """
-    if script.awaits_move:
+    if script.awaits_move or script.is_in_routine:
         return FOREVER
     cluster = world.cluster
     match script.ask.command.request if isinstance(script.ask, Execute) else None:

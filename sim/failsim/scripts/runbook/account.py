@@ -21,7 +21,6 @@ from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
-from failsim.scripts.runbook.repair.checkpoint_routine import COPY_FUNCTION, FUNCTION
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
@@ -150,16 +149,13 @@ def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> l
     executed = {
         at for case in cases if is_repeated or (case.stopped and len(cases) > 1) for at in case.change_statements
     }
-    # The wait that `--fix` inserts into a rollback changes nothing, so only the trace shows that it has run.
-    run_by_routine = {line for case in cases if case.routine_lines for line in case.routine_lines & case.run.lines}
     by_command: dict[object, Entry] = {}
     for entry in (entry for case in cases for entry in case.outcome.not_reached):
-        if entry.location.line in cases[0].routine_lines and entry.text in FUNCTION + COPY_FUNCTION:
-            continue  # the functions of `--fix` have branches for data that a script may never have
+        if entry.location.main_line in cases[0].routine_lines:
+            continue  # the routine of `--fix` has branches for data that a script may never have
         is_idle = (
             all(entry.command in commands for commands in counted)
             and entry.statement not in executed
-            and entry.location.main_line not in run_by_routine
             and not any(_runs_in_catch(case, entry) for case in cases)
         )
         if is_idle and (len(cases) == 1 or entry.location not in unresolved):

@@ -24,7 +24,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown
 from failsim.registry.unlisted import CONTENTS, make_stand_in
 from failsim.scenario.model import Scenario
-from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
+from failsim.scripts.runbook.repair.checkpoint_routine import find_unchanged_lines
 from failsim.syntax.code_text import get_subcommand, split_commands
 
 SKIPPED = (STOPPED, NO_ELEMENTS)
@@ -142,10 +142,10 @@ class CheckedCase:
         """Whether a command is made to fail that works in the simulator."""
         return any(question.is_trial and question.name in self.answers for question in self.questions)
 
-    @cached_property
-    def routine_lines(self) -> set[int]:
-        """The lines that `--fix` has inserted, from 1."""
-        return {line + 1 for script in self.scenario.scripts for line in find_inserted_lines(script.text)}
+    @property
+    def routine_lines(self) -> frozenset[int]:
+        """The lines of the unchanged routine of `--fix`, from 1."""
+        return find_unchanged_lines(self.scenario.scripts[0].text) if self.scenario.scripts else frozenset()
 
     @property
     def facts(self) -> RunFacts:

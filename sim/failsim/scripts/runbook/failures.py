@@ -5,8 +5,8 @@ failure as a *trial*, and compares it with its *control*: the case with the same
 
 A trial counts if the script then enters a handler, even an empty one, or does something that it does in no normal case.
 If the script reports the failure, and the only result is that the failed write is missing, that is a warning instead.
-No script can save an offline edit if it cannot remove the checkpoint or reach the owner node. So in the routine that
-`--fix` inserts, a failure does not count if the script reports it and exits with an error.
+No script can save an offline edit if it cannot remove the checkpoint or reach the owner node. So no command of the
+routine that `--fix` inserts is made to fail (see `checkpoint_routine`).
 
 A failed start also counts if it loses a rollback that a health check triggers, because it is the likeliest reason for
 that check to fail. A start without changed settings is a trial only if a write follows it.
@@ -30,7 +30,7 @@ case's writes or ends in a state that the other passes through. A rollback that 
 from collections.abc import Callable, Container, Iterator, Mapping, Set
 from functools import cached_property
 
-from failsim.history.account import MAYBE_REJECTED, REPORTED, UNCLEAR_SENTENCE, Entry, may_write_registry
+from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, Entry, may_write_registry
 from failsim.history.fates import Fate
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, LATE_EVENTS, NODE_EVENTS, Question, QuestionKind
@@ -87,7 +87,7 @@ class Tally:
             # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
             lost = _list_lost(case) - _list_lost(control)
             reacts = bool(lost) and (reacts or (self._may_trigger_rollback(trial) and bool(lost & self._rollbacks)))
-        reacts = reacts and not (_is_only_refused(case, trial) or self._is_reported_by_routine(case))
+        reacts = reacts and not _is_only_refused(case, trial)
         # A later time-out might lead to an unreached change. But above the limit, every retry is made to fail too.
         if (not self._unreached or trial.occurrence > MAX_OCCURRENCES) and _only_waits(case):
             reacts = False
@@ -104,16 +104,6 @@ class Tally:
             self._try_every_round(control, trial)
         self._controls[case] = control
         return case
-
-    def _is_reported_by_routine(self, case: CheckedCase) -> bool:
-        """Whether the routine of `--fix` reports its failure, the script fails, and only usual writes are lost."""
-        failed = {each.name for each in case.questions if each.location.main_line in case.routine_lines}
-        failed &= case.forced_errors
-        if not (failed and (case.stopped or case.facts.exit_code)):
-            return False
-        control = self._evaluate({name: answer for name, answer in case.answers.items() if name not in failed}, False)
-        is_reported = any(mark == REPORTED for _, mark in case.facts.handlers - control.facts.handlers)
-        return is_reported and _list_lost(case) <= {to_action(control.verdict, each) for each in control.verdict.writes}
 
     @cached_property
     def _rollbacks(self) -> set[Action]:

@@ -38,10 +38,9 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
     """Yield the cases whose result does not depend on timing (see `scripts.runbook.disturbances.races`)."""
     may_fail = {each.site for case in decision.searched.tried for each in case.questions if FAILS in each.answers}
 
-    def is_needless(question: Question, routine: set[int]) -> bool:
-        """A late event is only tried in order to reach a line, and the routine's queries guard none of the script's."""
-        may_guard = decision.outcome.not_reached and question.location.main_line not in routine
-        return bool(routine) and question.kind in LATE_EVENTS and not may_guard
+    def is_needless(question: Question, case: CheckedCase) -> bool:
+        """A late event is only tried in order to reach a line."""
+        return bool(case.routine_lines) and question.kind in LATE_EVENTS and not decision.outcome.not_reached
 
     def is_alike(case: CheckedCase, run: RunResult) -> bool:
         varied = CheckedCase(case.answers, case.scenario, run)
@@ -50,7 +49,7 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
             not can_race(varied)
             and varied.failure_by_subject.keys() <= case.failure_by_subject.keys()
             and all(entry.code in SKIPPED for entry in varied.unresolved)
-            and all(each.site in known or is_needless(each, case.routine_lines) for each in varied.questions)
+            and all(each.site in known or is_needless(each, case) for each in varied.questions)
             and WAIT_LIMIT not in varied.verdict.assumptions
         )
 

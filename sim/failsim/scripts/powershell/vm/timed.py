@@ -126,6 +126,8 @@ def open_loop(shell: PSState, frame: CallFrame) -> None:
     # Lookups, such as the `Get-` and `Test-` cmdlets, have the trait MAY_FAIL.
     if Trait.WAITS not in summary.traits or not summary.traits & (Trait.MAY_FAIL | Trait.READS_CLOCK):
         return
+    if questions.is_in_routine():  # its wait does not run out
+        return
     match frame.loop.body.loop[0]:
         case ast.ForEach(collection=ast.Binary()):  # a range, such as `1..30`, counts attempts
             pass

@@ -206,7 +206,7 @@ def _insert_functions(text: str, barriers: FixBarriers, removal: Removal, featur
     hives = barriers.run.verdict.begin.registry.values()
     for write in removal.copied:
         if not removal.is_passive:
-            features |= {"copy", "copy" if write.data else "deletion" if write.value else "subkey"}
+            features |= {"copy"} if write.value else {"copy", "subkey"}
         elif not (write.data and all(hive.value_at(write.key, write.value or "") for hive in hives)):
             features.add("absent")
     if removal.is_passive:
