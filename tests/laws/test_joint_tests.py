@@ -15,6 +15,7 @@ from failsim.limits.time_limit import Limits
 from tests.support.joint_suite import CRASH, ROLES, WAIT, write_suite
 
 CHECK = RunSettings(strict=True, check=True)
+LATE_FAILBACK = {"AutoFailbackType": 1, "FailbackWindowStart": 1, "FailbackWindowEnd": 2}
 
 
 @pytest.fixture(autouse=True)
@@ -41,6 +42,7 @@ def list_joined(tests):
         pytest.param({"is_replicated": False}, [], id="separate-parts"),
         pytest.param({"C": {"owner": "N2"}}, ["AB"], id="another-fault"),
         pytest.param({"steps": (CRASH, WAIT, "{fault: boot, node: <first-owner>}")}, [], id="a-wait-delays-a-step"),
+        pytest.param({"C": {"properties": LATE_FAILBACK}}, [], id="a-longer-wait-can-reach-a-failback"),
         pytest.param({"rows": ["B,fails,crash,roles: B,"]}, ["AC"], id="expected-failure"),
     ],
 )

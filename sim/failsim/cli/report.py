@@ -174,7 +174,7 @@ def _list_in_order(
 def _list_unselected(names: Sequence[str], batch: Batch, profile: str | None) -> list[Scenario]:
     """Return the other tests in the file of a `FILE::TEST`. A shared search must not depend on the selection."""
     selected = {scenario.file for scenario in batch.scenarios}
-    named = (test.file for test in batch.scenarios if test.suite_role and test.file in names)
+    named = (test.file for test in batch.scenarios if test.is_in_suite and test.file in names)
     tests: list[Scenario] = []
     for file in sorted({split_variant(name)[0] for name in named}):
         with suppress(ScenarioError), without_text():  # the selected test is valid

@@ -2,7 +2,7 @@
 
 Such tests have the same runs, and differ only in the role that they judge. Their *joint test* has the expectations of
 all of them, so it passes only if each of them does. Only its last step may wait for all roles instead of one. That
-delays the end of a run, by which the cluster has settled anyway.
+delays the end of a run, so nothing may happen once the cluster has settled: no optional fault, and no late failback.
 
 Invariant: a joint test has every such test of the file, whichever of them are selected, and has a budget of its own.
 Never:     it gives any other result than a pass without warnings. Otherwise, each test has its own search.
@@ -16,6 +16,8 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
+from failsim.cluster.plan import ClusterPlan, per_plan
+from failsim.cluster.properties import failback_window
 from failsim.explore.parts.influence import find_parts
 from failsim.history.expect import Expect
 from failsim.results import Check
@@ -38,13 +40,11 @@ class JointTest:
 
 
 def join_tests(scenarios: Iterable[Scenario]) -> Iterator[JointTest]:
-    """Yield the joint tests. A test that is expected to fail is in none."""
+    """Yield the joint tests."""
     candidates: dict[object, list[Scenario]] = {}
-    for test in sorted(scenarios, key=lambda test: test.file):
-        if test.suite_role and test.check_timings and not (test.known_failures or test.expected_failure):
-            common = _without_roles(test)
-            part = find_parts(test.cluster).get(test.suite_role)
-            candidates.setdefault((common.file, part, repr(common.steps)), []).append(test)
+    for test in sorted(filter(_may_join, scenarios), key=lambda test: test.file):
+        part = find_parts(test.cluster).get(test.suite_role)
+        candidates.setdefault((split_variant(test.file)[0], part, repr(_without_roles(test).steps)), []).append(test)
 
     for tests in candidates.values():
         common = _without_roles(tests[0])
@@ -52,6 +52,17 @@ def join_tests(scenarios: Iterable[Scenario]) -> Iterator[JointTest]:
         # Two tests may expect different things of one role.
         if len(tests) > 1 and all(_without_roles(test) == common and _join(joint, test) == joint for test in tests):
             yield JointTest(joint, [test.file for test in tests])
+
+
+def _may_join(test: Scenario) -> bool:
+    if test.known_failures or test.expected_failure or test.may or _may_fail_back_late(test.cluster):
+        return False
+    return test.check_timings and test.suite_role in test.expect.roles
+
+
+@per_plan
+def _may_fail_back_late(plan: ClusterPlan) -> bool:
+    return any(failback_window(plan, name) for name in plan.groups)
 
 
 def _without_roles(test: Scenario) -> Scenario:

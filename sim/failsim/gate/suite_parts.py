@@ -1,6 +1,6 @@
 """Judges the tests of a large cluster's suite on their own parts, so that a test's cost does not grow with the cluster.
 
-`failsim.explore.parts` argues why that is sound.
+`failsim.explore.parts` argues why that is sound. The tests of one part can share a search instead (`suite_joint`).
 
 Invariant: of the tests of one file that differ only in names, the first by name also runs on the whole cluster. Unless
            both of its runs agree, none of those tests is judged on its part. So the order of the tests does not matter.
