@@ -171,6 +171,8 @@ def _summarize_fix(
     rules = {finding.id for finding in remaining}
     has_unsafe_undo = not rules.isdisjoint((UNSAFE_UNDO, LOST_UNDO))
     yield from (f"fix: {line}" for line in result.summary)
+    if result.side_effect:
+        yield f"warning: {result.side_effect}"
     if result.untested:
         yield (
             "the corrected script can end without testing whether the checkpoint commands added for "
@@ -178,7 +180,8 @@ def _summarize_fix(
             "with Get-ClusterCheckpoint or cluster.exe"
         )
     if result.refusal:
-        yield f"{'fix (not applied)' if result.manual else 'no safe fix'}: {result.advice}"
+        kind = "fix (not applied)" if result.manual else "no safe fix"
+        yield f"{kind}{result.subject}: {result.advice}"
     elif ALREADY_SET in rules:
         yield "--fix does not correct a write of data that is already there; put the old data in the cluster file first"
     elif (

@@ -20,6 +20,7 @@ Combined: 1 combines with everything. The others are limited by `RunningScript.i
           3 for a disk, address or name. After that, a script gets only slow resources during waits with a time limit,
           their extension, and one more late command, which ends the extension. So a pass does not cover two late
           commands without an extension between them.
+Routine:  a call of the routine of `--fix` is one operation. Only its change is delayed, and it waits without a limit.
 Pace:     a script with a `pace` has its own delays, so `take_command_delay` and extensions do not apply to it.
 Source:   the delays and the slow time are assumed (`script-races` in `fidelity.yaml`).
 Checked:  `tests/runbook/test_timing_property.py` runs scripts that pass with random delays and durations.
@@ -91,7 +92,7 @@ def take_command_delay(world: World, script: RunningScript) -> Span:
     assert isinstance(asked, Execute | Query)
     request = asked.command.request
     is_query = is_read_only(asked.command)
-    if not is_varied(world) or (is_query and isinstance(request, RegistryRequest)):
+    if not is_varied(world) or script.is_in_routine or (is_query and isinstance(request, RegistryRequest)):
         return 0
     if not isinstance(request, RegistryRequest):
         return _take_cluster_delay(world, script, request, is_query=is_query)

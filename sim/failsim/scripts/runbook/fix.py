@@ -265,7 +265,17 @@ def _make_correction(search: _Search, best: _Version, result: Decision, refusal:
     has_recipe = refusal and not manual and not find_key_wiping_lines(best.run)
     recipe = _offer_recipe([best.run.verdict]) if has_recipe else ""
     refusal, goal = refusal + recipe, _state_goal(best, recipe) if is_obstructed else ""
-    return Correction(best.run.text, result.verdict, best.summary, refusal, manual, goal, untested=best.untested)
+    return Correction(
+        best.run.text,
+        result.verdict,
+        best.summary,
+        refusal,
+        manual,
+        goal,
+        untested=best.untested,
+        lines=tuple(best.origins[at] + 1 for at in best.lost),
+        moves_back=search.list_moves_back() if best.summary else (),
+    )
 
 
 def _find_mistake(verdict: Verdict, lost: Sequence[WriteVerdict]) -> str:
@@ -294,7 +304,9 @@ def _explain_passive_source(verdict: Verdict) -> str:
 
 def give_up(text: str, original: Decision, reason: str) -> Correction:
     """The unchanged text, with the reason and the procedure to follow by hand."""
-    return Correction(text, original.verdict, refusal=reason + _offer_recipe(case.verdict for case in original.cases))
+    verdicts = [case.verdict for case in original.cases]
+    lines = (at + 1 for each in verdicts for at in (*find_lost_lines(each), *list_outdating_lines(each)))
+    return Correction(text, original.verdict, refusal=reason + _offer_recipe(verdicts), lines=tuple(lines))
 
 
 def can_lose_setting(result: Decision, confirm_timings: Callable[[Decision], Decision]) -> bool:
@@ -314,8 +326,10 @@ def refuse_outdating(text: str, original: Decision) -> Correction:
     if advice := _advise_new_checkpoint(original):
         return Correction(text, original.verdict, refusal=advice, manual=True)
     names = _list_replacements(original) - {""}
+    if not (names or _list_outdating_cases(original)):
+        return give_up(text, original, f"with each correction, {OUTDATED}")
     advice = f"{_word_new_checkpoint(names)}, and {SAFE_ORDER}" if names else SAFE_ORDER
-    return Correction(text, original.verdict, refusal=f"{OUTDATED}; {advice}")
+    return give_up(text, original, f"{OUTDATED}; {advice}")
 
 
 def _advise_new_checkpoint(result: Decision) -> str:
@@ -480,6 +494,13 @@ class _Search:
                 break
         return None
 
+    def list_moves_back(self) -> tuple[int, ...]:
+        """The lines, from 1, that move a role only in some cases after a lost edit, if none restores the data."""
+        run, lost = self.original.run, self.original.lost
+        barriers = FixCandidates(run, self.shell, self.scenario).barriers
+        later = range(lost[0], len(barriers.lines)) if lost and not self.rollbacks else ()
+        return tuple(at + 1 for at in later if barriers.skips(at, "move-cluster", "/move"))
+
     def find_owner_problem(self, text: str) -> str:
         """Why a corrected text does not work in all cases of the `required_owners`; empty if it does."""
         for role, node in self.required_owners:
@@ -612,7 +633,7 @@ class _Search:
         version = _Version(runs, origins, summary, steps, tuple(sorted(untested.union(start.untested))))
 
         compared = list(zip(start.runs, runs, strict=True))  # each case before and after the change
-        advice = _first(find_node_dependency(*pair, self.shell) for pair in compared)
+        advice = _first(self._find_dependency(*pair, candidate) for pair in compared)
         if advice and not version.lost:  # it works only on this node, so the user must make the change
             self.remedies.append(f"{start.summary[-1]}; then {advice}" if start.unconfirmed else advice)
 
@@ -668,10 +689,13 @@ class _Search:
 
     # --- Each of these returns why the changes are unsafe, or an empty text.
 
+    def _find_dependency(self, old: TracedRun, new: TracedRun, candidate: FixCandidate) -> str:
+        return find_node_dependency(old, new, self.shell, follows_owner=candidate.follows_owner)
+
     def _harm_in_other_cases(self, steps: Sequence[_Step]) -> str:
         for answers, (old, new, candidate) in product(self.other_cases, steps):
             before, after = self._run_case(old, answers), self._run_case(new, answers)
-            if harm := _find_harm(before, after, candidate) or find_node_dependency(before, after, self.shell):
+            if harm := _find_harm(before, after, candidate) or self._find_dependency(before, after, candidate):
                 return harm
             # A repair changes what a line writes, so its writes cannot be matched with the earlier ones.
             if not candidate.repair and Trial(before.verdict, after.verdict).lost:

@@ -402,11 +402,15 @@ class Procedure:
         is_quick = not (thorough or self.options.every)
         fixed = self.correct(self.text, trials if is_quick else None)
         advice = SEARCH_FURTHER if fixed is None else describe_fix(fixed)
-        if fixed and fixed.summary and fixed.keeps_everything:
+        if fixed and fixed.summary and not fixed.refusal:
             if is_quick and is_script(self.file) and needs_timings(self.decide_once(fixed.text)):
-                advice += " So far, the fix is tested with one timing; --fix also tests the others."
-            elif may_be_lost:
-                advice += " It is safe in each of these cases."
+                advice += (
+                    " That is tested with one timing. If it holds in the others, --fix gives the corrected script."
+                )
+            else:
+                advice += " --fix prints the corrected procedure."
+                if may_be_lost and fixed.keeps_everything:
+                    advice += " It is safe in each of these cases."
         return result.with_fix(fixed, advice)
 
     @cached_property
@@ -544,14 +548,15 @@ def describe_fix(fixed: Correction) -> str:
     if fixed.manual:
         return f"Fix: {'; '.join((*fixed.summary, fixed.advice))}."
     if fixed.refusal:
-        return f"No safe fix: {fixed.advice}."
+        return f"No safe fix{fixed.subject}: {fixed.advice}."
 
     steps, previous = [], ""
     for step in fixed.summary:
         lines, kind = LINE_REFERENCE.findall(step), LINE_REFERENCE.sub("", step)
         steps.append(f"do the same for {lines[0]}" if kind == previous and len(lines) == 1 else step)
         previous = kind
-    return f"Fix: {'; '.join(steps)}. --fix prints the corrected procedure." if steps else ""
+    warning = fixed.side_effect and f" Warning: {fixed.side_effect}."
+    return f"Fix: {'; '.join(steps)}.{warning}" if steps else ""
 
 
 def _in_words(pace: Time) -> str:

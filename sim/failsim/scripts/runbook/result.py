@@ -16,7 +16,7 @@ from failsim.judge.loss_windows.loss_window import LossWindow, Windows, count_to
 from failsim.judge.result import Result, combine_results, warn_of_truth_test
 from failsim.judge.rule_ids import FAILING_WARNINGS, LOST_UNDO, QUORUM_LOST
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import RESULT_WORDS, describe_disturbance
+from failsim.judge.wording import RESULT_WORDS, describe_disturbance, format_line_ranges
 from failsim.limits.time_limit import Limits
 from failsim.report.console.terminal import console
 from failsim.report.result_summary import Summary
@@ -58,6 +58,8 @@ class Correction(Frozen):
     `goal`: what a correction by hand must achieve, if there is no safe fix.
     `simulated`: whether failsim has run the procedure as that instruction says. It no longer does that.
     `untested`: the original lines, from 1, whose added checkpoint commands can fail without changing the exit code.
+    `lines`: the original lines that still lose something, if they are known.
+    `moves_back`: the original lines that may have been meant to undo a change by moving the role.
     """
 
     text: str
@@ -68,6 +70,23 @@ class Correction(Frozen):
     goal: str = ""
     simulated: bool = False
     untested: tuple[int, ...] = ()
+    lines: tuple[int, ...] = ()
+    moves_back: tuple[int, ...] = ()
+
+    @property
+    def subject(self) -> str:
+        """What follows "no safe fix"."""
+        return f" for {format_line_ranges(self.lines)}" if self.lines else ""
+
+    @property
+    def side_effect(self) -> str:
+        """A warning that the fix ends a way back; empty if the procedure does not seem to rely on it."""
+        if not self.moves_back:
+            return ""
+        return (
+            f"the move on {format_line_ranges(self.moves_back)} does not undo the change, because the checkpoint now "
+            "carries it to every node; for a rollback, restore the old data"
+        )
 
     @property
     def advice(self) -> str:

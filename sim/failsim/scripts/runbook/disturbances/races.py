@@ -33,9 +33,10 @@ _TRANSITIONS = (events.ResourceState, events.ProcessEnded, events.GroupOwner, ev
 def can_race(case: CheckedCase) -> bool:
     """Whether a write of a case's default run could have another fate in another timing."""
     verdict = case.verdict
-    if case.routine_lines and _moves_before_add(verdict):
-        return True
-    if verdict.monitor.outdated and verdict.monitor.outdated.commands:
+    if case.routine_lines:
+        if _moves_before_add(verdict):
+            return True
+    elif verdict.monitor.outdated and verdict.monitor.outdated.commands:
         return True  # the copies differ in more than the written values, so it matters which one is saved
     reading = verdict.reading
     at_rest_until = next((at for at, event in enumerate(verdict.history) if isinstance(event, _TRANSITIONS)), 0)

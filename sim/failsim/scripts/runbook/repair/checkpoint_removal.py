@@ -82,6 +82,7 @@ class Removal(NamedTuple):
     `features`: those that the routine needs. `copied`: the writes that must also reach the role's new owner node.
     `per_edit`: each run of the edit has another key, so the script looks up the checkpoint by the edit's own path.
     `is_passive`: the edit may be on a passive node. Without `features`, it is only copied, and the checkpoint stays.
+    `per_round`: only the edit is enclosed, and not the loop around it.
     """
 
     resource: str
@@ -90,6 +91,7 @@ class Removal(NamedTuple):
     copied: Sequence[Write] = ()
     per_edit: bool = False
     is_passive: bool = False
+    per_round: bool = False
 
     @property
     def name(self) -> str:
@@ -113,13 +115,18 @@ def enclose_statements(barriers: FixBarriers, group: Sequence[int], removal: Rem
     edits = _find_edits(tree, group)
     sites = [site for edit in edits for site in tree.find_around(edit, is_remote_call) or [edit]]
     loops = sites
-    if barriers.is_repeated(group) and not (removal.per_edit or removal.is_passive):
+    if barriers.is_repeated(group) and not (removal.per_edit or removal.is_passive or removal.per_round):
         loops = [loop for site in sites for loop in _find_whole_loops(barriers, site)]
-        if len({edit.node for edit in barriers.run.edits if edit.line_index in group}) == len(barriers.nodes):
-            removal = removal._replace(copied=())  # the script edits every node itself
+        removal = _without_needless_copy(barriers, group, removal)
     if not sites:
         return None
     return _enclose(barriers, loops, edits, removal) or _enclose(barriers, sites, edits, removal)
+
+
+def _without_needless_copy(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> Removal:
+    """These lines may edit every node themselves."""
+    nodes = {edit.node for edit in barriers.run.edits if edit.line_index in group}
+    return removal._replace(copied=()) if len(nodes) == len(barriers.nodes) else removal
 
 
 def _enclose(
@@ -398,6 +405,7 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     # `^` continues a command on the next line.
     end = 1 + next(at for at in range(group[-1], len(lines)) if not lines[at].endswith("^") or at == len(lines) - 1)
     start = group[0]
+    removal = _without_needless_copy(barriers, group, removal)
     if not removal.copied and (loop := _find_batch_loop(barriers, group)):
         start, end = loop.start, loop.stop
     *edits, last = lines[start:end]

@@ -204,6 +204,7 @@ exit /b 0>
 
 VARIANTS = (
     set(),
+    {"absent"},
     {"lookup", "switch", "absent"},
     {"copy"},
     {"copy", "pause"},

@@ -3,7 +3,7 @@
 The rule: both procedures have the same effects in the same order, except that
 
 - a registry edit may be made on other nodes, and before commands that stop, move or wait for a role;
-- checkpoint commands may be added;
+- checkpoint commands, and lookups of a resource, may be added;
 - to avoid an outdated copy, either a checkpoint command or a role's move may come earlier
   (`find_reordering_difference`).
 
@@ -364,9 +364,10 @@ def _list_ordered(
     for effect in effects:
         if effect.kind is EffectKind.EDIT or effect.what in polling:
             continue
-        # A checkpoint command was added by the fix unless the original has the same one at this position.
+        # Such a command was added by the fix unless the original has the same one at this position.
         at = len(kept)
-        if effect.kind is EffectKind.CHECKPOINT and expected is not None and expected[at : at + 1] != [effect.what]:
+        may_be_added = effect.kind is EffectKind.CHECKPOINT or isinstance(effect.what, requests.OnResource)
+        if may_be_added and expected is not None and expected[at : at + 1] != [effect.what]:
             continue
 
         kept.append(effect)

@@ -21,6 +21,7 @@ from failsim.history.events import Change, ResourceState, Write
 from failsim.history.fates import Cause, Fate
 from failsim.history.questions import QuestionKind
 from failsim.json_types import Frozen
+from failsim.judge.fates.original_data import writes_original
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -42,6 +43,7 @@ from failsim.scripts.runbook.repair.node_dependencies import may_copy_to_owner, 
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_comment
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.scripts.runbook.search import Searched
+from failsim.syntax.quoting import quote_powershell
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -63,6 +65,7 @@ class FixCandidate(Frozen):
     `barrier`: why it is unsafe, whatever its run shows. `repair`: it changes what a `New-Item` does.
     `reordered`: the kind of the cluster command that it moves, if it moves one.
     `is_untested`: it adds a checkpoint command to a script, which can fail without changing the exit code.
+    `follows_owner`: it looks up the owner node, so it may replace a variable that chose another node.
     """
 
     text: str
@@ -73,6 +76,7 @@ class FixCandidate(Frozen):
     repair: bool = False
     reordered: EffectKind | None = None
     is_untested: bool = False
+    follows_owner: bool = False
 
 
 class RollbackLine(NamedTuple):
@@ -169,7 +173,14 @@ class FixCandidates:
         yield from self._propose_safe_order()
         if not lost_lines:
             return
-        adjacent = list(self._group_adjacent(lost_lines))
+        # An edit that repeats the cluster file's data is not lost here, but can be on the real cluster.
+        idle = {
+            find_write_line(write)
+            for write in self.verdict.writes
+            if writes_original(self.verdict.monitor, write.event)
+        }
+        groups = self._group_adjacent(sorted(idle.union(lost_lines) - excluded))
+        adjacent = [group for group in groups if set(group).intersection(lost_lines)]
         singles = [(line,) for line in lost_lines if (line,) not in adjacent]
         all_groups = [*adjacent, *singles]
         # A procedure that stages its edit for a move keeps its own nodes, so that it works with every owner.
@@ -410,12 +421,21 @@ class FixCandidates:
             writes += (write.event for write in lost)
             for removal in self._list_removals(group, [write for write in writes if write.value]):
                 if removal.copied and (is_online or enclose is enclose_statements) and self._may_copy(group, removal):
+                    if is_online and enclose is enclose_statements:
+                        yield from self._propose_owner_lookup(group, removal.resource)
                     features = frozenset() if is_online else removal.features
                     if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
                         how = "" if is_online else ", without the checkpoint where the role may be offline"
                         summary = f"copy the edit on {{lines}} to the owner node{how}"
                         yield FixCandidate(copy.text, summary, group, is_untested=copy.is_untested)
             yield None
+
+    def _propose_owner_lookup(self, group: Sequence[int], resource: str) -> Iterator[FixCandidate]:
+        owner = f"(Get-ClusterResource {quote_powershell(resource)}).OwnerNode.Name"
+        if lines := self._send_to_nodes(group, [owner]):
+            summary = "send the edit on {lines} to the owner node"
+            barrier = self.barriers.to_rename(lines, follow=False)
+            yield FixCandidate(self.procedure.replace_lines(lines), summary, group, barrier=barrier, follows_owner=True)
 
     def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
         """Whether a script can look up the owner node, and these lines' edits of another node are right for it."""
@@ -596,7 +616,8 @@ class FixCandidates:
         key, tool, procedure = removal.key, self._tool, self.procedure
         if not self._is_typed(group):
             enclose = enclose_batch_lines if self.shell == "cmd" else enclose_statements
-            yield from filter(None, [enclose(self.barriers, group, removal)])
+            ways = removal, removal._replace(per_round=True)
+            yield from filter(None, (enclose(self.barriers, group, each) for each in ways))
         elif not (removal.copied or removal.per_edit):
             lost = [write.event for write in self._list_lost_on(group)]
             is_deleted = any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost)

@@ -104,7 +104,7 @@ _BACKUP = re.compile_nocase(r"\breg(?:\.exe)?\s+(?:export|save|copy)\b|\bregedit
 _BACKUP_STEP = re.compile_nocase(r"\b(?:export|back\s?up)\b.*\b(?:key|registry|values?|HKLM|it)\b|\bregistry backup")
 
 
-def find_node_dependency(old: TracedRun, new: TracedRun, shell: str) -> str:
+def find_node_dependency(old: TracedRun, new: TracedRun, shell: str, *, follows_owner: bool = False) -> str:
     """If `new` sends an edit to another node although something depends on its node, return the manual fix."""
     already_made = {(repr(edit.what), edit.node) for edit in old.edits}
     added = [edit for edit in new.edits if (repr(edit.what), edit.node) not in already_made]
@@ -125,7 +125,7 @@ def find_node_dependency(old: TracedRun, new: TracedRun, shell: str) -> str:
     if has_copy:  # the copy of a command has a fixed name where the original has the variable
         for edit, _ in sent:
             replaced += _TARGET.findall("".join(barriers.code[edit.line_index : edit.line]))
-    return _choose_manual_fix(sent, replaced, barriers)
+    return _choose_manual_fix(sent, () if follows_owner else replaced, barriers)
 
 
 def _choose_manual_fix(

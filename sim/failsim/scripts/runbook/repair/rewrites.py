@@ -138,8 +138,8 @@ def _retarget_call(procedure: ProcedureEditor, line: int, nodes: Sequence[str]) 
 
 
 def _format_nodes(nodes: Sequence[str]) -> str:
-    """The value of `-ComputerName`, with quotes only where they are needed."""
-    return ", ".join(node if re.fullmatch(r"[A-Za-z][\w-]*", node) else quote_powershell(node) for node in nodes)
+    """The value of `-ComputerName`, with quotes only where they are needed. A node can be an expression."""
+    return ", ".join(node if re.fullmatch(r"[A-Za-z][\w-]*|\(.*", node) else quote_powershell(node) for node in nodes)
 
 
 def _without_step_number(lines: str) -> str:
