@@ -84,8 +84,11 @@ _ASIDE = re.compile_nocase(
 _DRAINS = re.compile_nocase(r"\s+(?:and|with)\s+drain(?:ing)?\s+(?:(?:the|its|all)\s+)*roles\b")
 """The end of `pause DB1 and drain its roles`. It becomes `drain`; otherwise `all roles` would name them as targets."""
 
-_TO_THE_OTHER = re.compile_nocase(r"(?:(?<=over)|(?<=role))\s+to\s+the\s+(?:other|passive|standby)\s+node\b")
-"""The destination in `fail over to the other node` or `move the role to the passive node`."""
+_TO_THE_OTHER = re.compile_nocase(
+    r"(?<!\s)\s+(?:on)?to\s+the\s+(?:(?:currently\s+)?passive|other|stand-?by|inactive)\s+(?:cluster\s+)?"
+    r"(?:node|server|host|machine|one)\b"
+)
+"""The destination in `fail over to the other node` or `move Print Group to the passive node`."""
 
 AND_BACK = re.compile_nocase(r",?\s+and\s+(?:then\s+)?back(?:\s+again)?\W*\Z")
 """The end of `fail the role over to DB2 and back`."""
