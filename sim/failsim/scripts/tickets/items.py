@@ -130,8 +130,19 @@ _VERBS = (
     "Add|Clear|Copy|Disable|Enable|Enter|Exit|Export|ForEach|Format|Get|Import|Invoke|Move|New|Out|Remove|Rename|Restart"
     "|Resume|Select|Set|Start|Stop|Suspend|Test|Update|Wait|Where|Write|Connect|Install"
 )
-TSQL_CALL = re.compile_nocase(r"exec(?:ute)?\s+(?:@\w+\s*=\s*)?[\w.\[\]]*?\b(?:xp_\w*reg|sp_set_sqlagent)\w+")
-"""A call of a procedure that reads or writes the registry."""
+# `sp_configure` with its arguments, or RECONFIGURE. The first statement of a batch needs no EXEC.
+_SETS_OPTION = (
+    r"(?:(?:exec(?:ute)?\s+)?(?:\[?master\]?\.)?(?:\[?(?:sys|dbo)\]?\.|\.)?\[?sp_configure\b\]?"
+    r"(?:\s*(?:N?'[^']*'|\x22[^\x22]*\x22|-?\d+|@\w+|[=,]))*+|reconfigure(?:\s+with\s+override)?)"
+)
+# The T-SQL interpreter would take English after these statements for harmless SQL, so only a comment or another EXEC
+# may follow them. Without capitals, an argument or an option, their name is only a word of a sentence.
+TSQL_CALL = re.compile_nocase(
+    r"exec(?:ute)?\s+(?:@\w+\s*=\s*)?[\w.\[\]]*?\b(?:xp_\w*reg|sp_set_sqlagent)\w+"
+    r"|(?=exec|\S*sp_configure\]?\s*(?:N?'|[@\x22])|(?-i:RECONFIGURE)|reconfigure\s+with)"
+    rf"(?:{_SETS_OPTION}[;\s]*)++(?=--|exec\s|[.\x22]*\Z)"
+)
+"""A call of a procedure that reads or writes the registry, or a statement that sets a server option."""
 
 # An optional folder, and then a program with enough of its arguments to tell it from an English word: `net stop x`,
 # `copy C:\a D:\b`; but not `copy C:\a to the share`. `reg add ^` continues on the next line.

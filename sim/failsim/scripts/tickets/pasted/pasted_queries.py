@@ -1,15 +1,20 @@
-"""Recognition of T-SQL that is pasted in a ticket and may change the registry or stop the instance."""
+"""Recognition of T-SQL that is pasted in a ticket and may change the registry or an option, or stop the instance."""
 
 from collections.abc import Sequence
 
 from failsim.scripts.tickets.items import TSQL_CALL
 from failsim.syntax import lazy_re as re
 
-_RISKY = re.compile_nocase(rf"{TSQL_CALL.pattern}|\bxp_\w|\bshutdown\b")
+_RISKY = re.compile_nocase(rf"{TSQL_CALL.pattern}|\bxp_\w|\bshutdown\b|\bsp_configure\b|(?m:^\s*reconfigure\b)")
 _STATEMENT = re.compile_nocase(
-    r"\s*(?:use\s+\[?\w+\]?\s*(?:;|\Z)|go\s*\Z|(?:declare|set|select)\s+@|exec(?:ute)?\s+(?:@|[\w.\[\]]*\b[sx]p_)|:connect\s)"
+    r"\s*(?:use\s+\[?\w+\]?\s*(?:;|\Z)|go\s*\Z|(?:declare|set|select)\s+@|exec(?:ute)?\s+(?:@|[\w.\[\]]*\b[sx]p_(?!configure))"
+    rf"|:connect\s|{TSQL_CALL.pattern})"
 )
-_CONTINUATION = re.compile_nocase(r"\s*(?:N?'|[@,]|--|REG_)")
+# The rest of a statement, a comment, or a statement that only the lines above it show to be T-SQL.
+_CONTINUATION = re.compile_nocase(
+    r"\s*(?:N?'|[@,]|--|REG_|(?:reconfigure|shutdown|with\s+override)\s*(?:;\s*)?(?:--|\Z)"
+    r"|exec\s(?!\S*sp_configure)|alter\s+(?:server|availability|endpoint)\b|(?-i:(?:ALTER|DBCC)\s))"
+)
 
 
 def is_query_block(language: str, lines: Sequence[str]) -> bool:
