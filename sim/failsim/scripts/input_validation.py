@@ -7,7 +7,7 @@ from failsim.commands.arguments import CommandError
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.side_effects import can_change_state, command_name, is_declared_harmless
 from failsim.commands.unsupported import SIMULATED_CHANGES
-from failsim.history.account import ARGUMENTS, CALL, DECLARED, Entry, Location, Status
+from failsim.history.account import ARGUMENTS, CALL, Entry, Location, Status
 from failsim.json_types import JsonObject
 from failsim.scenario.script_protocol import INPUT_KEYS, InputError, Inputs
 from failsim.scripts.environment import ScriptEnvironment
@@ -133,13 +133,14 @@ def inputs_to_step_keys(inputs: Inputs) -> JsonObject:
 
 
 def input_assumptions(inputs: Inputs) -> list[Entry]:
-    """Return the inputs as assumptions of a run, on line 0 because they belong to no line."""
+    """Return the inputs as assumptions of a run, on line 0 because they belong to no line.
+
+    A declaration is an assumption only once it covers a command (see `rewrites.declared_writes`).
+    """
     words = " ".join(f'"{word}"' if not word or " " in word else word for word in inputs.arguments)
     assumptions = [
         (words, ARGUMENTS),
         (inputs.call, CALL),
         *((f"{name.upper()}={value}", "an environment variable") for name, value in inputs.environment.items()),
-        *((name, DECLARED) for name in inputs.harmless),
-        *((declaration, "the program changes this key, and nothing else") for declaration in inputs.writes),
     ]
     return [Entry(Status.ASSUMED, Location(0), text, why) for text, why in assumptions if text]

@@ -4,10 +4,12 @@ The value's name and data are unknown. The same command line writes the same val
 The cmdlets in `certutil_exe.CMDLET_VALUES` need no declaration.
 """
 
+from collections.abc import Iterable
+
 from failsim.commands import certutil_exe
 from failsim.commands.requests import Command, DeleteValue, SetValue, Shell, Target
 from failsim.commands.side_effects import command_name, is_declared_harmless
-from failsim.history.account import Entry, Status
+from failsim.history.account import DECLARED, Entry, Location, Status
 from failsim.registry import as_typed
 from failsim.registry.placeholders import PROGRAM_VALUE, unknown_text, unknown_value
 from failsim.registry.values import Type
@@ -19,6 +21,7 @@ from failsim.syntax import lazy_re as re
 
 _WORD = re.compile(r"""(?<!\S)["']([^"']+)["']|([^\s,"'()&]+)""")
 _WHAT_IF = re.compile_nocase(r"-WhatIf\b(?!:\$?false)")
+_WRITES_ONLY = "the program changes this key, and nothing else"
 _STARTERS = ("call", "cmd", "start", "start-process", "saps", "msiexec", "cscript", "wscript", "java", "exec")
 """Commands whose arguments name the program, package or script that does the work."""
 
@@ -29,12 +32,25 @@ _ELSEWHERE = re.compile_nocase(
 """A skipped call of one of these programs, or with one of these parameters, may act on another computer, or later."""
 
 
+def _split_words(text: str) -> list[str]:
+    return [quoted or bare for quoted, bare in _WORD.findall(text)]
+
+
 def find_declared_programs(text: str, inputs: Inputs) -> list[Target]:
-    """The `--writes` keys of the program that a line starts, directly or with a command such as `Start-Process`."""
-    first, *rest = [quoted or bare for quoted, bare in _WORD.findall(text)] or [""]
+    """The keys of `find_declarations`."""
+    return [parse_declared_key(option.partition("=")[2]) for option in find_declarations(text, inputs)]
+
+
+def find_declarations(text: str, inputs: Inputs) -> list[str]:
+    """The `--writes` options for the program that a line starts, directly or with a command such as `Start-Process`."""
+    first, *rest = _split_words(text) or [""]
     words = [first, *rest, *" ".join(rest).split()] if is_declared_harmless(first, _STARTERS) else [first]
-    declared = (option.partition("=") for option in inputs.writes)
-    return [parse_declared_key(key) for program, _, key in declared if is_declared_harmless(program, words)]
+    return [option for option in inputs.writes if is_declared_harmless(option.partition("=")[0], words)]
+
+
+def _note_options(options: Iterable[str], why: str) -> list[Note]:
+    """Return the assumptions of options that cover a command. They belong to no line."""
+    return [Note(Entry(Status.ASSUMED, Location(0), option, why)) for option in options]
 
 
 def can_declare(asked: Skipped) -> bool:
@@ -43,7 +59,14 @@ def can_declare(asked: Skipped) -> bool:
 
 
 def apply_declared_writes(text: str, surroundings: ScriptEnvironment, asked: ShellRequest) -> list[ShellRequest]:
-    """Return the writes that stand for a request of the script `text`, or else the request itself."""
+    """Return the writes that stand for a request of the script `text`, or else the request itself.
+
+    Each `--writes` or `--harmless` option that covers the request is noted before it.
+    """
+    if isinstance(asked, Note) and asked.entry.why == DECLARED:
+        words = _split_words(asked.entry.text)
+        names = (name for name in surroundings.inputs.harmless if is_declared_harmless(name, words))
+        return [*_note_options(names, DECLARED), asked]
     if not isinstance(asked, Skipped) or asked.location is None or not can_declare(asked):
         return [asked]
 
@@ -51,6 +74,7 @@ def apply_declared_writes(text: str, surroundings: ScriptEnvironment, asked: She
     keys = [key for source, line in marked for key in find_declared_keys(source).get(line, ())]
     why = "a comment declares that it changes only " + " and ".join(as_typed(target.key) for target in keys)
     notes = [Note(Entry(Status.ASSUMED, asked.location, asked.text, why))] if keys else []
+    notes += _note_options(find_declarations(asked.text, surroundings.inputs), _WRITES_ONLY)
     keys += find_declared_programs(asked.text, surroundings.inputs)
 
     label = f"line {asked.location.main_line}" + (f" on {asked.node}" if asked.node != surroundings.node else "")

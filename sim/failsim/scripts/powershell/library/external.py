@@ -7,7 +7,8 @@ from failsim.commands.arguments import CommandError, CommandErrorCode, Word
 from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import Shell
-from failsim.scenario.script_protocol import Answer, Skipped
+from failsim.history.account import DECLARED, Entry, Status
+from failsim.scenario.script_protocol import Answer, Note, Skipped
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
@@ -15,7 +16,9 @@ from failsim.scripts.powershell.runtime.values import PSValue, Unknown, first_un
 from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.nodes import get_target
+from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import distinct
 
 CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
 r"""Matches a Verb-Noun name such as `Get-Acl` or `Module\Get-Acl`, which is unlikely to be a program."""
@@ -69,6 +72,15 @@ def list_known_arguments(words: Sequence[PSValue]) -> list[str | None]:
     return [None if type(word) is Unknown else to_ps_string(word) for word in words[1:]]
 
 
+def is_harmless(shell: PSState, name: str, arguments: side_effects.Arguments, *, piped: bool = False) -> bool:
+    """Return whether a command is known or declared to be harmless. A declaration is noted for the final report."""
+    if side_effects.is_declared_harmless(name, shell.surroundings.inputs.harmless):
+        note = Note(Entry(Status.ASSUMED, shell.location(), quote_argument(name), DECLARED))
+        shell.notes = distinct((*shell.notes, note))
+        return True
+    return side_effects.is_harmless(name, arguments, piped=piped)
+
+
 def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -> bool:
     """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
     texts = [known_prefix(word) for word in words]
@@ -77,7 +89,7 @@ def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -
         return True
     known = list_known_arguments(words)
     if tool not in PROGRAMS:
-        return not side_effects.is_harmless(texts[0], known, piped=piped, declared=shell.surroundings.inputs.harmless)
+        return not is_harmless(shell, texts[0], known, piped=piped)
     if tool in ("sc", "cluster") and None in known and side_effects.is_query(tool, known):
         return False  # parsing would reject the unknown name
     # A modelled program is parsed, with "0" in place of an argument of which nothing is known.

@@ -11,7 +11,7 @@ from fnmatch import fnmatchcase
 from functools import partial
 
 from failsim.commands.harmless_cmdlets import QUIET, UNSIMULATED_READS
-from failsim.commands.side_effects import can_change_state, is_harmless
+from failsim.commands.side_effects import can_change_state
 from failsim.commands.unsupported import explain_unsupported
 from failsim.scripts.powershell.library import (
     computers,
@@ -63,7 +63,7 @@ def _if_allowed(take: Take, shell: PSState, stage: PipelineStage, item: PSValue)
         words += [f"-{name}"] if kind in ("parameter", "named") else []
         if kind != "parameter":
             words.append(None if first_unknown(unroll(value)) else to_ps_string(value))
-    stage.is_harmless = is_harmless(stage.command_name, words, declared=shell.surroundings.inputs.harmless)
+    stage.is_harmless = external.is_harmless(shell, stage.command_name, words)
     if stage.is_harmless:
         take(shell, stage, item)
         return
