@@ -19,9 +19,16 @@ from itertools import pairwise
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.transcript import COMMENT
 from failsim.scripts.tickets.cluster_actions import has_cluster_action
-from failsim.scripts.tickets.context import REGISTRY_EDIT, ParsedTicket
+from failsim.scripts.tickets.context import ParsedTicket
 from failsim.scripts.tickets.document.layout import TicketLayout
-from failsim.scripts.tickets.items import Instruction, ParsedStep, Precondition, UnparsedInstruction, select_commands
+from failsim.scripts.tickets.items import (
+    REGISTRY_EDIT,
+    Instruction,
+    ParsedStep,
+    Precondition,
+    UnparsedInstruction,
+    select_commands,
+)
 from failsim.scripts.tickets.node_mentions import OWNER, find_target_nodes, has_owner_or_passive_ref
 from failsim.syntax import lazy_re as re
 
@@ -115,7 +122,7 @@ class _AmbiguityChecker:
             self.prose[command.line] = self.prose[command.line].replace(code, " ")
 
         self.command_lines = sorted(self.by_line)
-        self.edits = sorted({command.line for command in self.commands if REGISTRY_EDIT.match(command.text)})
+        self.edits = sorted({command.line for command in self.commands if command.is_edit})
         acts = {command.line for command in self.commands if has_cluster_action(command.text)}
         self.acts = sorted(acts.difference(self.edits))
 
@@ -124,7 +131,7 @@ class _AmbiguityChecker:
         edits: dict[int, Instruction] = {}  # the last one on each line
         nodes_by_line: dict[int, set[str]] = {}
         for command in self.commands:
-            if REGISTRY_EDIT.match(command.text) and command.line not in self.reported:
+            if command.is_edit and command.line not in self.reported:
                 edits[command.line] = command
                 nodes_by_line.setdefault(command.line, set()).update(command.nodes or (default,))
         mentions = {node: dict(self._find_other_nodes(node)) for node in sorted(set().union(*nodes_by_line.values()))}

@@ -15,11 +15,12 @@ from msgspec.structs import replace
 from failsim.history.events import NO_COMMAND
 from failsim.scripts.tickets.cluster_actions import AND_BACK, LEAD_IN, has_cluster_action, quoted
 from failsim.scripts.tickets.command_text import is_performed_by
-from failsim.scripts.tickets.context import REGISTRY_EDIT, Backout, ParsedTicket, TicketContext
+from failsim.scripts.tickets.context import Backout, ParsedTicket, TicketContext
 from failsim.scripts.tickets.contingency import UNDOING, ContingencyPlan, is_failed_start
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.document.outline import get_step_marker, strip_step_marker
 from failsim.scripts.tickets.items import (
+    REGISTRY_EDIT,
     Instruction,
     ParsedStep,
     UnclassifiedClause,
@@ -100,7 +101,7 @@ class BackoutReader:
     def __init__(self, change: TicketContext, parse: ExcerptParser) -> None:
         self.change, self.parse = change, parse
         self.commands = change.commands
-        self.edits = [self._describe_edit(each) for each in self.commands if REGISTRY_EDIT.match(each.text)]
+        self.edits = [self._describe_edit(each) for each in self.commands if each.is_edit]
         # A change is backed out where it was made.
         self.nodes = tuple(dict.fromkeys(node for edit in self.edits for node in edit.command.nodes))
 
@@ -206,7 +207,7 @@ class BackoutReader:
         if plan.is_column:
             context.out.sort(key=lambda item: -item.line)
         for place, item in enumerate(context.out):
-            if isinstance(item, Instruction) and REGISTRY_EDIT.match(item.text):
+            if isinstance(item, Instruction) and item.is_edit:
                 context.out[place] = self._complete_edit(item, select_commands(context.out[:place]), context.page)
             elif isinstance(item, UnclassifiedClause) and _UNDO_STEP.match(item.clause) and not item.title:
                 context.out[place] = UnparsedInstruction(item.line, item.text, NO_COMMAND, remedy=SETTLE_SENTENCE)
@@ -233,6 +234,8 @@ class BackoutReader:
     def _complete_edit(self, edit: Instruction, before: list[Instruction], page: TicketLayout) -> ParsedStep:
         """Give an edit its data and its nodes, or report that they are unclear. `before`: the backout's commands."""
         step = self.change.page.step(edit.line - 1)
+        if edit.is_writer:  # its write is made outside the ticket's runner, so it would not count as the backout's
+            return UnparsedInstruction(edit.line, step, "--writes does not apply in a backout")
         if prose := _match_prose_edit(edit, page):
             name, data = prose["name"] or "", prose["data"] or ""
             key = self.change.editor.tree.at(prose["key"].split("\\"))
@@ -316,7 +319,7 @@ def _is_reference(plan: ContingencyPlan) -> bool:
 
 
 def _may_edit(command: Instruction) -> bool:
-    is_action = has_cluster_action(command.text) and not REGISTRY_EDIT.match(command.text)
+    is_action = has_cluster_action(command.text) and not command.is_edit
     return not (is_action or _ONLY_LOOKS.match(command.text))
 
 

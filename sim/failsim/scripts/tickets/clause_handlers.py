@@ -1,6 +1,7 @@
 """Interpretation of prose instructions, clause by clause. The first rule that matches a clause handles it.
 
-The rules, in order: a postponed action, a registry edit, a cluster action, a file copy, a wait, a precondition.
+The rules, in order: a declared program, a postponed action, a registry edit, a cluster action, a file copy, a wait,
+a precondition.
 A clause that matches none is recorded as unclassified (`doubt`), and later reported or accepted as commentary.
 `at` is always the clause's line, from 0.
 """
@@ -23,12 +24,13 @@ from failsim.scripts.tickets.cluster_actions import (
 from failsim.scripts.tickets.command_text import is_performed_by
 from failsim.scripts.tickets.context import COMMON_NOUN, LineHandler, TicketContext
 from failsim.scripts.tickets.current_node import NodeTracker
+from failsim.scripts.tickets.declared_programs import parse_call
 from failsim.scripts.tickets.document.attachments import REG_FILE_NAME
 from failsim.scripts.tickets.document.layout import CODE
 from failsim.scripts.tickets.entities import Entity, find_entities, select_nodes, tokenize
 from failsim.scripts.tickets.file_copies import parse_file_copies
 from failsim.scripts.tickets.items import Precondition, UnclassifiedClause
-from failsim.scripts.tickets.node_mentions import ANY, find_target_nodes
+from failsim.scripts.tickets.node_mentions import ANY, find_target_nodes, is_location_only
 from failsim.scripts.tickets.registry_edits import LEAVES, find_key_mention, parse_import, strip_key_mention
 from failsim.scripts.tickets.routine import PURPOSE, is_routine, may_act
 from failsim.scripts.tickets.sql.sql_tools import SqlToolHandler
@@ -100,7 +102,7 @@ class ClauseHandler(LineHandler):
         # A part is None if `sql` has handled it. `place` returns True if it has handled it, as a repetition.
         for part in self.sql.other_clauses(at, text):
             parts.append(part)
-            if part is not None and not self.placing.place(CODE.sub("", part)):
+            if part is not None and not (self._run_program(at, part) or self.placing.place(CODE.sub("", part))):
                 self.clause(at, part)
 
         recorded = self.context.out[before:]
@@ -108,6 +110,19 @@ class ClauseHandler(LineHandler):
         is_unmatched = len(clauses) == len(recorded) == len(parts) > 1
         if is_unmatched and not any(map(self.context.is_routine, clauses)):  # classify the whole sentence
             self.context.out[before:] = [replace(clauses[0], clause=text)]
+
+    def _run_program(self, at: int, text: str) -> bool:
+        """Handle `run update.exe on DB2` for a declared program, and return whether the text has that form."""
+        call = parse_call(text, self.context.programs)
+        if call is None or self.page.is_marked_heading(at):
+            return False
+        command, location = call
+        if location and not is_location_only(location, self.names):
+            return False
+        self.placing.place(f"On {location}")
+        self.context.take(at, command)
+        self.context.hear(text)
+        return True
 
     def clause(self, at: int, text: str) -> None:
         """Handle one action or statement."""

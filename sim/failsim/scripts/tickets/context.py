@@ -27,10 +27,12 @@ from failsim.scripts.tickets.command_text import is_performed_by
 from failsim.scripts.tickets.commentary import is_command_lead_in, is_commentary, is_commentary_by_form
 from failsim.scripts.tickets.commentary_classifier import find_set_value_names
 from failsim.scripts.tickets.contingency import ContingencyPlan
+from failsim.scripts.tickets.declared_programs import NO_PROGRAMS, DeclaredPrograms, list_calls, starts_program
 from failsim.scripts.tickets.document.boilerplate import is_boilerplate
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.entities import Entity, select_entities, select_hosted, tokenize
 from failsim.scripts.tickets.items import (
+    REGISTRY_EDIT,
     TSQL_CALL,
     ClassifierGuess,
     Instruction,
@@ -55,17 +57,6 @@ from failsim.syntax import lazy_re as re
 
 _EXPECTED_RESULT = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """An expected result after a command: `reg query ... -> 104`."""
-
-# Line 1 rules out a comment or an `echo`, and skips any text that does not start a remote command. The other lines
-# are reg.exe (unless its key starts with `\\NODE`) and `regedit /s`; cmdlets, their aliases and .NET; and a step in
-# Configuration Manager as `sql_tools` describes it.
-REGISTRY_EDIT = re.compile_nocase(
-    r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
-    r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
-    r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue"
-    r"|\AConfiguration Manager: (?:set|add|remove|change) )"
-)
-"""A command that edits the local registry, even after a pipe, a condition or `cmd /c`."""
 
 _CLUSTER_WIDE = re.compile(r"\w+-Cluster(?:Checkpoint|Group|Resource)|cluster(?:\.exe)?\s+(?:res|group)")
 
@@ -153,8 +144,11 @@ class TicketContext:
     `plans`: the contingency plans so far. `open_plan`: the one that gets the skipped lines; None for a counterexample.
     """
 
-    def __init__(self, page: TicketLayout, names: ClusterNames, tree: KeyTree) -> None:
+    def __init__(
+        self, page: TicketLayout, names: ClusterNames, tree: KeyTree, programs: DeclaredPrograms = NO_PROGRAMS
+    ) -> None:
         self.page = page
+        self.programs = programs
         self.names = names
         self.at = 0
         self.where: tuple[str, ...] = ()
@@ -182,6 +176,8 @@ class TicketContext:
         if not is_reported:
             for at in range(self.at, after):
                 changes = Counter(find_changes(self.page.at(at)))
+                if not (self.page.is_title(at) or self.page.at(at).endswith(":")):  # these describe the steps below
+                    changes.update(list_calls(self.page.at(at), self.programs.writers))
                 if changes - self.heard:  # the line has a command that no handler has marked with `hear`
                     if self.not_run is not None and at in self.plan:
                         self.aside(at, f"{self.page.step(at)} {CONTINGENCY_TAG}")
@@ -211,7 +207,7 @@ class TicketContext:
 
     def hear(self, text: str) -> None:
         """Mark the commands in a text as handled."""
-        self.heard.update(find_changes(text))
+        self.heard.update(find_changes(text) + list_calls(text, self.programs.writers))
 
     def skip_contingency(self, at: int, text: str) -> None:
         """Record a contingency step as skipped."""
@@ -245,7 +241,8 @@ class TicketContext:
             hosts = self.names.list_hosts(self.page.step(at) if sql else text, is_sql=sql is not None)
             named = " ".join(self.page.lines[: at + 1]).upper()
             where = tuple(node for node in where if node in hosts or node.upper() in named)
-        if REGISTRY_EDIT.match(text):
+        is_writer = starts_program(text.strip(), self.programs.writers)
+        if is_writer or REGISTRY_EDIT.match(text):
             if where in ((ANY,), (OUTSIDE,)):
                 self.report_line(at, _UNKNOWN_NODE_REASONS[where[0]])
             elif not set(where) <= set(self.names.nodes) and self.has_moved(at):
@@ -258,7 +255,7 @@ class TicketContext:
             sql = SqlQuery(self.server)
         if powershell is None and has_literal_dollar(text, self.page.lines[: at + 1]):
             powershell = False
-        self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given, sql))
+        self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given, sql, is_writer))
 
     def take_edit(self, at: int, command: str) -> None:
         """Record an edit that is described in prose, unless its number may be hexadecimal."""
@@ -437,7 +434,7 @@ class TicketContext:
     @property
     def has_change(self) -> bool:
         """Whether any command or step in a SQL Server tool changes something."""
-        return bool(find_changes(self.every)) or any(command.sql for command in self.commands)
+        return bool(find_changes(self.every)) or any(command.sql or command.is_writer for command in self.commands)
 
     @property
     def commands(self) -> list[Instruction]:

@@ -104,6 +104,7 @@ class Instruction(Frozen):
 
     `nodes` is empty if the ticket names no node, and `powershell` is None if it names no shell.
     `sql`: it is T-SQL, or a step in a SQL Server tool that `text` only describes.
+    `is_writer`: it starts a program that `--writes` declares.
     """
 
     line: int
@@ -112,6 +113,12 @@ class Instruction(Frozen):
     powershell: bool | None = None
     given: tuple[Precondition, ...] = ()
     sql: SqlStep | SqlQuery | None = None
+    is_writer: bool = False
+
+    @property
+    def is_edit(self) -> bool:
+        """Whether it edits the local registry."""
+        return self.is_writer or REGISTRY_EDIT.match(self.text) is not None
 
 
 ParsedStep = Instruction | UnparsedInstruction
@@ -171,9 +178,10 @@ COMMAND = re.compile_nocase(
 """The start of a command, strict enough that no sentence matches."""
 
 LIKE_A_COMMAND = re.compile(
-    r"""(?:[a-z][\w.]*\s+(?:\S+\s+){0,4}?[-/][A-Za-z]\w*(?:[\s:=]|\Z)|"?\S*\w\.(?:exe|cmd|bat|ps1|msi)"?(?:\s|\Z))"""
+    r"""(?:(?!(?:(?:then|now|please)\s+)*(?:(?:re)?run|launch|invoke|execute)\s)[a-z][\w.]*\s+(?:\S+\s+){0,4}?[-/][A-Za-z]\w*(?:[\s:=]|\Z)"""
+    r"""|"?\S*\w\.(?:exe|cmd|bat|ps1|msi)"?(?:\s|\Z))"""
 )
-"""An unknown program, such as `tool /x` or `setup.exe`. Sentences do not start in lowercase."""
+"""An unknown program, such as `tool /x` or `setup.exe`. Only a sentence such as `run tool /x` starts in lowercase."""
 
 # Only the name is matched, because `find_changes` counts names. The lookaheads require arguments, which tell a
 # command from a mention: `reg add HKLM\X` and `Stop-Service Spooler` match, `reg add fails` and `Stop-Service is slow`
@@ -198,6 +206,17 @@ _CHANGING = re.compile_nocase(
     re.VERBOSE,
 )
 """A command that changes a registry, a service or the cluster. Its name alone does not match."""
+
+# Line 1 rules out a comment or an `echo`, and skips any text that does not start a remote command. The other lines
+# are reg.exe (unless its key starts with `\\NODE`) and `regedit /s`; cmdlets, their aliases and .NET; and a step in
+# Configuration Manager as `sql_tools` describes it.
+REGISTRY_EDIT = re.compile_nocase(
+    r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
+    r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
+    r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue"
+    r"|\AConfiguration Manager: (?:set|add|remove|change) )"
+)
+"""A command that edits the local registry, even after a pipe, a condition or `cmd /c`."""
 
 _WORDS = (
     "echo rem exit goto call set setlocal endlocal shift pause timeout ping cd pushd popd type del copy title cls if"

@@ -10,7 +10,7 @@ Never:    a changing command outside a comment is neither run, reported nor list
 `SentenceHandler` for prose. They share a `TicketContext`, which collects the results. `page` is the
 ticket's `TicketLayout`, and `at` is the index of a line.
 
-The result is a pure function of the text and the cluster's names. Only English is supported.
+The result is a pure function of the text, the cluster's names and the declared programs. Only English is supported.
 """
 
 from collections.abc import Mapping, Sequence
@@ -30,6 +30,7 @@ from failsim.scripts.tickets.backouts import BackoutReader
 from failsim.scripts.tickets.clause_handlers import ClauseHandler
 from failsim.scripts.tickets.context import CONTINGENCY_TAG, Backout, ParsedTicket, TicketContext
 from failsim.scripts.tickets.current_node import NodeTracker
+from failsim.scripts.tickets.declared_programs import NO_PROGRAMS, DeclaredPrograms
 from failsim.scripts.tickets.document.attachments import extract_reg_files
 from failsim.scripts.tickets.document.form_fields import is_label
 from failsim.scripts.tickets.document.layout import TicketLayout, get_ticket_layout
@@ -86,19 +87,27 @@ _HALF_A_DAY = 12 * 60
 
 
 def parse_ticket(
-    text: str, names: ClusterNames, tree: KeyTree = EMPTY, files: Mapping[str, int] = MappingProxyType({})
+    text: str,
+    names: ClusterNames,
+    tree: KeyTree = EMPTY,
+    files: Mapping[str, int] = MappingProxyType({}),
+    programs: DeclaredPrograms = NO_PROGRAMS,
 ) -> ParsedTicket | None:
     """Parse a ticket. Return None if it has no prose and can run as it is.
 
     `tree`: the current HKEY_LOCAL_MACHINE, whose names sentences may use. `files`: the first line of each inline file.
     """
-    return _read(text, names, tree, tuple(files.items())) if files or get_ticket_layout(text).is_prose else None
+    return (
+        _read(text, names, tree, tuple(files.items()), programs) if files or get_ticket_layout(text).is_prose else None
+    )
 
 
-def find_commentary(text: str, names: ClusterNames, tree: KeyTree) -> dict[int, str]:
+def find_commentary(
+    text: str, names: ClusterNames, tree: KeyTree, programs: DeclaredPrograms = NO_PROGRAMS
+) -> dict[int, str]:
     """Return the text that is ignored as commentary, by its first line."""
     text, _, files = extract_reg_files(text)
-    lines = groupby(_read(text, names, tree, tuple(files.items())).talk, lambda item: item.line)
+    lines = groupby(_read(text, names, tree, tuple(files.items()), programs).talk, lambda item: item.line)
 
     def quote(item: UnclassifiedClause) -> str:
         clause, tag, _ = item.clause.partition(f" {CONTINGENCY_TAG}")
@@ -108,8 +117,10 @@ def find_commentary(text: str, names: ClusterNames, tree: KeyTree) -> dict[int, 
 
 
 @lru_cache(16)
-def _read(text: str, names: ClusterNames, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> ParsedTicket:
-    return _Reader(get_ticket_layout(text), names, tree, dict(files)).read()
+def _read(
+    text: str, names: ClusterNames, tree: KeyTree, files: tuple[tuple[str, int], ...], programs: DeclaredPrograms
+) -> ParsedTicket:
+    return _Reader(get_ticket_layout(text), names, tree, dict(files), programs).read()
 
 
 class _Reader:
@@ -118,9 +129,16 @@ class _Reader:
     `clock`: the last time of day seen in a step. `numbers`: the step numbers so far, by prefix.
     """
 
-    def __init__(self, page: TicketLayout, names: ClusterNames, tree: KeyTree, files: Mapping[str, int]) -> None:
+    def __init__(
+        self,
+        page: TicketLayout,
+        names: ClusterNames,
+        tree: KeyTree,
+        files: Mapping[str, int],
+        programs: DeclaredPrograms = NO_PROGRAMS,
+    ) -> None:
         self.page, self.names, self.files = page, names, files
-        self.context = TicketContext(page, names, tree)
+        self.context = TicketContext(page, names, tree, programs)
         placing = NodeTracker(self.context)
         steps = ClauseHandler(self.context, placing, next(iter(files), ""))
         self.sentences = SentenceHandler(self.context, placing, steps)
@@ -159,7 +177,7 @@ class _Reader:
 
     def read_excerpt(self, page: TicketLayout, editor: RegeditState, where: tuple[str, ...]) -> TicketContext:
         """Parse the lines of a backout. They may refer to the role, checkpoint and server of the change."""
-        reader = _Reader(page, self.names, editor.tree, {})
+        reader = _Reader(page, self.names, editor.tree, {}, self.context.programs)
         context, theirs, own = reader.context, reader.sentences.clauses, self.sentences.clauses
         context.editor, context.where, context.server = editor, where, self.context.server
         context.about = own.role or self.context.about

@@ -291,8 +291,8 @@ _COMMAND_WITH_NODE = re.compile(
 )
 """A command with a name beside it: `DB2> reg add ...`, `[DB2] reg add ...`, `reg add ... (DB2)`, `# on DB2`."""
 
-# A capitalized word and at least two lowercase ones: `Stop the role now`.
-_SENTENCE_START = re.compile(r"\W*[A-Z][a-z']+,?\s+(?:[a-z']+[,:]?\s+){2,}")
+# A capitalized word and at least two lowercase ones (`Stop the role now`), or an instruction to run a program.
+_SENTENCE_START = re.compile(r"\W*[A-Z][a-z']+,?\s+(?:[a-z']+[,:]?\s+){2,}|\s*(?:On\s[\w-]+[,:]?\s+run|Run)\s+\S")
 # A line without its spaces, if it has only the characters of prose: no `\`, `$`, `=` or `|`.
 _SENTENCE = re.compile(r"[\w'\u2019,.;:()/\"!?%&+\u2013-]+")
 _REGISTRY_PROMPT = re.compile_nocase(
