@@ -54,7 +54,7 @@ from failsim.scripts.batch import parser as batch
 from failsim.scripts.batch.account import NO_EVIDENCE
 from failsim.scripts.batch.filters import read_or_assume
 from failsim.scripts.batch.logging_only import skip_if_only_logging
-from failsim.scripts.batch.parser import CommandBlock, CommandChain, For, If, Node, SimpleCommand
+from failsim.scripts.batch.parser import CommandBlock, CommandChain, For, If, Node, Nodes, SimpleCommand
 from failsim.scripts.batch.side_effects import can_program_change_state
 from failsim.scripts.batch.state import (
     CONSOLE,
@@ -262,7 +262,7 @@ class BatchInterpreter(BatchState):
                 return self._apply_result(task, self.answer or Answer())
         return None
 
-    def _continue_chain(self, by: str, commands: tuple[Node, ...], letters: LoopVariables) -> None:
+    def _continue_chain(self, by: str, commands: Nodes, letters: LoopVariables) -> None:
         """Run or skip the commands after `&`, `&&` or `||`, according to the result of the command before it."""
         previous, _ = self.command
         runs: bool | None
@@ -514,7 +514,7 @@ class BatchInterpreter(BatchState):
                 return loops.start_loop(self, node, letters)
         return None
 
-    def _run_chain(self, by: str, commands: tuple[Node, ...], letters: LoopVariables) -> None:
+    def _run_chain(self, by: str, commands: Nodes, letters: LoopVariables) -> None:
         """Schedule the first command of a chain, and after it the rest."""
         if len(commands) > 1:
             self.stack.append(ChainTask(by, commands[1:], letters))
@@ -569,7 +569,7 @@ class BatchInterpreter(BatchState):
         invalid = not name.strip('"') or _INVALID_FILE_NAME.search(unknowns.decode_assumed(name))
         return Reason("the file name is invalid", "correct the file name") if invalid else ""
 
-    def _run_pipe_stage(self, stages: tuple[Node, ...], letters: LoopVariables, before: SavedStreams | None) -> None:
+    def _run_pipe_stage(self, stages: Nodes, letters: LoopVariables, before: SavedStreams | None) -> None:
         """Run the next stage of a pipeline, with the previous stage's output as its input."""
         streams = before or self.save_streams()
         if before is not None:

@@ -46,7 +46,7 @@ class SimpleCommand(Frozen):
 
 
 class CommandBlock(Frozen):
-    commands: tuple[Node, ...]
+    commands: Nodes
     redirects: tuple[Redirect, ...] = ()
 
 
@@ -54,7 +54,7 @@ class CommandChain(Frozen):
     """Commands joined by one operator: `&`, `&&`, `||` or `|`."""
 
     by: str
-    commands: tuple[Node, ...]
+    commands: Nodes
 
 
 class IfCondition(Frozen):
@@ -100,6 +100,7 @@ class For(Frozen):
 
 
 Node = SimpleCommand | CommandBlock | CommandChain | If | For
+Nodes = tuple[Node, ...]
 
 STDIN, STDOUT, STDERR = 0, 1, 2
 

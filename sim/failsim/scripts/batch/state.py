@@ -39,7 +39,7 @@ from failsim.scenario.script_protocol import (
 from failsim.scripts import questions
 from failsim.scripts.batch import expansion, unknowns, variables
 from failsim.scripts.batch.account import BatchAccount, BatchCoverage, BatchSource
-from failsim.scripts.batch.parser import BLANK, For, Node, SimpleCommand
+from failsim.scripts.batch.parser import BLANK, For, Node, Nodes, SimpleCommand
 from failsim.scripts.batch.unknowns import ExitCode, StoredValue, UnknownOrigin
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.private_properties import UNLISTED_PARAMETER, UNLISTED_PROPERTY
@@ -111,7 +111,7 @@ class ChainTask(Frozen):
     """The commands after `&`, `&&` or `||` (`by`), to run when the previous command ends."""
 
     by: str
-    commands: tuple[Node, ...]
+    commands: Nodes
     letters: LoopVariables
 
 
@@ -126,7 +126,7 @@ class SavedStreams(Frozen):
 class PipeTask(Frozen):
     """The remaining stages of a pipeline. Each has its own variables."""
 
-    commands: tuple[Node, ...]
+    commands: Nodes
     letters: LoopVariables
     before: SavedStreams
 
@@ -845,7 +845,7 @@ _NAME = re.compile(r"[a-z_][\w.()-]*")
 """A plausible variable name; `5% or 6%` contains none."""
 
 
-def _remaining_commands(task: BatchTask) -> tuple[Node, ...]:
+def _remaining_commands(task: BatchTask) -> Nodes:
     """The commands that a task would still run."""
     match task:
         case CommandTask():

@@ -5,11 +5,10 @@ from functools import lru_cache
 
 from failsim.commands import side_effects
 from failsim.commands.arguments import CommandError, Word
-from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS, normalize_program_name
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, default_env_var
-from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import resolve_alias, strip_scope_prefix
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
@@ -97,14 +96,14 @@ def _list_assigned(part: Node, text: str) -> set[str]:
 
 _ANY_VARIABLE = "*"  # what a dot-sourced file may set
 # A variable that a command names: `-ErrorVariable +bad`, `Set-Variable -Name port`, or any value of `-Confirm:`
-_NAMED_VARIABLE = re.compile(r"(?:(?:Variable|-[eopw]v)[\s:]+(?:-Name\s+)?['\"+]*|-Confirm:\$)(\w+)", re.IGNORECASE)
+_NAMED_VARIABLE = re.compile_nocase(r"(?:(?:Variable|-[eopw]v)[\s:]+(?:-Name\s+)?['\"+]*|-Confirm:\$)(\w+)")
 
 
 def _only_sets_state(node: Node) -> bool:
     """Return whether a statement only sets up state for later statements."""
     match node:
         case ast.Pipeline(elements=[ast.Command(name=ast.Constant(value=str(name)))]):
-            return ALIASES.get(name.lower(), name).lower() in _STATE_CMDLETS
+            return resolve_alias(name) in _STATE_CMDLETS
         case ast.Assignment(target=ast.Variable(name=name)):
             return name.lower() != "null"
     return isinstance(node, ast.Assignment | ast.Function | ast.Increment)
@@ -125,6 +124,6 @@ def _is_known(name: Node, functions: set[str], *, harmless: bool) -> bool:
     if not isinstance(name, ast.Constant):
         return isinstance(name, ast.ScriptBlock)
     called = ast.constant_name(name)
-    known = ALIASES.get(called, called).lower() in CMDLETS or called in functions
+    known = resolve_alias(called) in CMDLETS or called in functions
     known = known or (harmless and "-" in called and side_effects.find_rule(called) is not None)
     return known or normalize_program_name(Word(called, 0)) in PROGRAMS

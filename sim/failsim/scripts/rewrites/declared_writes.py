@@ -18,6 +18,7 @@ from failsim.scripts.accounting import list_marked_texts
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.markers import find_declared_keys, parse_declared_key
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 _WORD = re.compile(r"""(?<!\S)["']([^"']+)["']|([^\s,"'()&]+)""")
 _WHAT_IF = re.compile_nocase(r"-WhatIf\b(?!:\$?false)")
@@ -79,7 +80,7 @@ def apply_declared_writes(text: str, surroundings: ScriptEnvironment, asked: She
 
     label = f"line {asked.location.main_line}" + (f" on {asked.node}" if asked.node != surroundings.node else "")
     name, data = unknown_text(asked.text, PROGRAM_VALUE), unknown_value(Type.SZ, asked.text, "new data")
-    writes: list[SetValue | DeleteValue] = [SetValue(key, name, data, is_declared=True) for key in dict.fromkeys(keys)]
+    writes: list[SetValue | DeleteValue] = [SetValue(key, name, data, is_declared=True) for key in distinct(keys)]
 
     command = command_name(asked.text.partition(" ")[0])
     if command in certutil_exe.CMDLET_VALUES and not _WHAT_IF.search(asked.text):

@@ -29,8 +29,10 @@ from failsim.scripts.tickets.items import (
     UnparsedInstruction,
     select_commands,
 )
+from failsim.scripts.tickets.lexicon import is_introduction
 from failsim.scripts.tickets.node_mentions import OWNER, find_target_nodes, has_owner_or_passive_ref
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import group_by
 
 _MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
 _ANOTHER = re.compile_nocase(
@@ -115,9 +117,8 @@ class _AmbiguityChecker:
         self.claims += [claim for step in steps for claim in step.given]
 
         self.prose = {line: "" if line in self.apart else text for line, text in enumerate(page.lines, 1)}
-        self.by_line: dict[int, list[Instruction]] = {}
+        self.by_line = group_by(self.commands, lambda command: command.line)
         for command in self.commands:
-            self.by_line.setdefault(command.line, []).append(command)
             code = _TRAILING_COMMENT.sub("", command.text).strip()
             self.prose[command.line] = self.prose[command.line].replace(code, " ")
 
@@ -207,7 +208,7 @@ class _AmbiguityChecker:
     def _is_caption(self, line: int) -> bool:
         """Return whether a line is the caption of the next command."""
         text = self.prose[line]
-        return text.rstrip("* ").endswith(":") or COMMENT.match(text) is not None or self.page.is_heading(line - 1)
+        return is_introduction(text) or COMMENT.match(text) is not None or self.page.is_heading(line - 1)
 
     def _announced_commands(self, line: int) -> list[str]:
         """Return the commands that a line contains or announces."""

@@ -19,6 +19,7 @@ from failsim.scripts.tickets.context import Backout, ParsedTicket, TicketContext
 from failsim.scripts.tickets.contingency import UNDOING, ContingencyPlan, is_failed_start
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.document.outline import get_step_marker, strip_step_marker
+from failsim.scripts.tickets.entities import NodeNames
 from failsim.scripts.tickets.items import (
     REGISTRY_EDIT,
     Instruction,
@@ -28,12 +29,14 @@ from failsim.scripts.tickets.items import (
     format_commands,
     select_commands,
 )
+from failsim.scripts.tickets.lexicon import is_introduction, list_words
 from failsim.scripts.tickets.missed_changes import MAYBE_ROLLBACK, SETTLE_SENTENCE
 from failsim.scripts.tickets.node_mentions import OWNER
 from failsim.scripts.tickets.registry_edits import RegeditState, find_key_mention
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
-ExcerptParser = Callable[[TicketLayout, RegeditState, tuple[str, ...]], TicketContext]
+ExcerptParser = Callable[[TicketLayout, RegeditState, NodeNames], TicketContext]
 """Parses an excerpt of the ticket, with regedit in this state and the operator on these nodes."""
 
 _UNDO = r"(?:undo|revert|reverse|roll\s?back|back\s?out)"
@@ -103,7 +106,7 @@ class BackoutReader:
         self.commands = change.commands
         self.edits = [self._describe_edit(each) for each in self.commands if each.is_edit]
         # A change is backed out where it was made.
-        self.nodes = tuple(dict.fromkeys(node for edit in self.edits for node in edit.command.nodes))
+        self.nodes = distinct(node for edit in self.edits for node in edit.command.nodes)
 
     def _describe_edit(self, command: Instruction) -> _Edit:
         mention = find_key_mention(re.split(r"\s[-/][A-Za-z]+\s(?!.*\bHK)", command.text)[0], self.change.editor.tree)
@@ -218,7 +221,7 @@ class BackoutReader:
         if plan.is_step and not is_unclear and not any(map(_may_edit, commands)):
             commands = []  # `If it does not start, fail it over` cannot lose anything
         text = " ".join(plan.lines.values())
-        names_value = any(edit.name and edit.name.lower() in re.findall(r"\w+", text.lower()) for edit in self.edits)
+        names_value = any(edit.name and edit.name.lower() in list_words(text) for edit in self.edits)
         is_backout = UNDOING.search(text) or names_value or not (plan.is_step or "troubleshoot" in plan.trigger.lower())
         if not (commands or is_unclear or (is_backout and re.search(r"\w", text))):
             return None
@@ -308,7 +311,7 @@ def _match_prose_edit(edit: Instruction, page: TicketLayout) -> re.Match[str] | 
 def _is_undo_caption(item: ParsedStep, page: TicketLayout) -> bool:
     if isinstance(item, Instruction) and _match_prose_edit(item, page):
         below = page.behind(item.line - 1).split("\n")
-        return page.at(item.line - 1).rstrip("* ").endswith(":") and any(map(REGISTRY_EDIT.match, below))
+        return is_introduction(page.at(item.line - 1)) and any(map(REGISTRY_EDIT.match, below))
     if not (isinstance(item, UnclassifiedClause) and _UNDO_CAPTION.fullmatch(item.clause)):
         return False
     return item.title or any(map(REGISTRY_EDIT.match, item.behind.split("\n")))

@@ -16,6 +16,7 @@ from failsim.history.events import NO_COMMAND
 from failsim.scripts.tickets.cluster_actions import (
     LEAD_IN,
     ClusterAction,
+    ParsedActions,
     has_cluster_action,
     parse_actions,
     parse_checkpoint_change,
@@ -30,6 +31,7 @@ from failsim.scripts.tickets.document.layout import CODE
 from failsim.scripts.tickets.entities import Entity, find_entities, select_nodes, tokenize
 from failsim.scripts.tickets.file_copies import parse_file_copies
 from failsim.scripts.tickets.items import Precondition, UnclassifiedClause
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.node_mentions import ANY, find_target_nodes, is_location_only
 from failsim.scripts.tickets.registry_edits import LEAVES, find_key_mention, parse_import, strip_key_mention
 from failsim.scripts.tickets.routine import PURPOSE, is_routine, may_act
@@ -202,7 +204,7 @@ class ClauseHandler(LineHandler):
             return []
         return self.checkpoint(text) or self.context.editor.edit(text)
 
-    def _parse_actions(self, text: str) -> list[ClusterAction] | None:
+    def _parse_actions(self, text: str) -> ParsedActions:
         """Return the cluster actions of the first reading that is understood."""
         summary, _, details = text.partition(": ")
         without_clicks = summary if ">" in details or "click" in details else text  # `Stop it: right-click ...`
@@ -292,7 +294,7 @@ class ClauseHandler(LineHandler):
 
     def _is_established_below(self, at: int, text: str) -> bool:
         """Return whether a text introduces commands that bring its state about: `Make sure it is offline:`."""
-        return text.rstrip().endswith(":") and has_cluster_action(self.page.behind(at))
+        return ends_with_colon(text) and has_cluster_action(self.page.behind(at))
 
     def state(self, at: int, text: str) -> str:
         """Record a precondition such as `once Spooler is offline, ...`, and return the remaining text."""

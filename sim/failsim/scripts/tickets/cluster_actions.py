@@ -32,10 +32,11 @@ from failsim.scripts.tickets.entities import (
     select_nodes,
     tokenize,
 )
-from failsim.scripts.tickets.lexicon import make_word_set
+from failsim.scripts.tickets.lexicon import list_words, make_word_set
 from failsim.scripts.tickets.verbs import find_verbs
 from failsim.syntax import lazy_re as re
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.sequences import distinct
 
 
 class ClusterAction(Frozen):
@@ -50,6 +51,9 @@ class ClusterAction(Frozen):
     here: bool = False
     """The command acts on the operator's current machine, as `Stop-Service` does, and not on the cluster."""
 
+
+ParsedActions = list[ClusterAction] | None
+"""The commands for a sentence; None if it is not understood."""
 
 LEAD_IN = (
     r"\W*(?:(?:then|now|next|first|finally|please|just|simply|afterwards|after that|and|could you"
@@ -121,7 +125,7 @@ _MENU = {
 """The cmdlet's verb for each menu item. `Stop Role` is listed as `stop`, because `role` is a filler word."""
 
 
-def parse_actions(text: str, names: ClusterNames, about: Sequence[Entity] = ()) -> list[ClusterAction] | None:
+def parse_actions(text: str, names: ClusterNames, about: Sequence[Entity] = ()) -> ParsedActions:
     """Return the commands for a sentence, or None if it is not understood."""
     # `Move the role from DB1 to DB2` is a plain move that also says where the role is now.
     any_node = "|".join(map(re.escape, names.nodes))
@@ -147,7 +151,7 @@ def parse_actions(text: str, names: ClusterNames, about: Sequence[Entity] = ()) 
     return _parse_service_action(text, names) or _parse_cluster_action(text, names, about)
 
 
-def _parse_cluster_action(text: str, names: ClusterNames, about: Sequence[Entity]) -> list[ClusterAction] | None:
+def _parse_cluster_action(text: str, names: ClusterNames, about: Sequence[Entity]) -> ParsedActions:
     """Reduce a sentence to its verb and objects, and pass them to the parser for that kind of action."""
     simplified = _DRAINS.sub(" drain", _rewrite_menu_path(text, names))
     tokens = tokenize(_without_asides(simplified, names), names, about)
@@ -158,7 +162,7 @@ def _parse_cluster_action(text: str, names: ClusterNames, about: Sequence[Entity
         return _start_or_stop(_MENU[words[0]], select_hosted(about)) or None
 
     verb, rest = _drop_light_verb(words[0], " ".join(word for word in words[1:] if isinstance(word, str)))
-    entities = select_entities(dict.fromkeys(words))  # each once, even if the sentence refers to it twice
+    entities = select_entities(distinct(words))  # each once, even if the sentence refers to it twice
     if verb in _TAKE and rest in ("offline", "online"):  # `Bring online` may leave out its object
         entities = entities or select_hosted(about)
     if not entities:
@@ -186,7 +190,7 @@ def _parse_cluster_action(text: str, names: ClusterNames, about: Sequence[Entity
     return _parse_state_change(verb, rest, targets, nodes, says_service=not _SERVICE.isdisjoint(tokens))
 
 
-def _parse_move(verb: str, rest: str, targets: list[Entity], nodes: list[Entity]) -> list[ClusterAction] | None:
+def _parse_move(verb: str, rest: str, targets: list[Entity], nodes: list[Entity]) -> ParsedActions:
     """Parse `move the role to DB2` or `fail it over`. A bare `switch the role` is not understood."""
     # `to` needs one destination, and without it the sentence must name no node. A resource moves only with its role.
     expected_nodes = 1 if rest.endswith("to") else 0
@@ -197,7 +201,7 @@ def _parse_move(verb: str, rest: str, targets: list[Entity], nodes: list[Entity]
 
 def _parse_state_change(
     verb: str, rest: str, targets: list[Entity], nodes: list[Entity], *, says_service: bool
-) -> list[ClusterAction] | None:
+) -> ParsedActions:
     """Parse a start, stop or restart of roles or resources.
 
     `Stop the Spooler service` and `start the Spooler service` are not understood: they may mean the Windows service.
@@ -277,7 +281,7 @@ def _without_asides(text: str, names: ClusterNames) -> str:
     return name_or_aside.sub(lambda match: " " if match["aside"] else match[0], text)
 
 
-def _parse_service_action(text: str, names: ClusterNames) -> list[ClusterAction] | None:
+def _parse_service_action(text: str, names: ClusterNames) -> ParsedActions:
     """Parse an action on a service given by its Windows name, which bypasses the cluster: `stop MSSQL$CRM`."""
     # A word may contain `$`, `.` and `-`, as such names do, but does not include the period that ends the sentence.
     words = [word.lower() for word in re.findall(r"[\w$.-]*[\w$]", text)]
@@ -301,9 +305,7 @@ def _rewrite_menu_path(text: str, names: ClusterNames) -> str:
     return text
 
 
-def _parse_menu_item(
-    rest: str, targets: list[Entity], nodes: list[Entity], names: ClusterNames
-) -> list[ClusterAction] | None:
+def _parse_menu_item(rest: str, targets: list[Entity], nodes: list[Entity], names: ClusterNames) -> ParsedActions:
     """Return the commands for a context menu item of a role, a resource or a node."""
     item = " ".join(_CLICK_WORDS.sub(" ", rest).split())
     if not targets:  # `right-click DB1, Pause, Drain Roles` has the item `pause drain`
@@ -368,7 +370,7 @@ _NODE_COMMANDS = {
 """The command for each action on a node, by its verb and rest. `{}` is the node's name."""
 
 
-def _parse_node_action(verb: str, rest: str, nodes: list[Entity], names: ClusterNames) -> list[ClusterAction] | None:
+def _parse_node_action(verb: str, rest: str, nodes: list[Entity], names: ClusterNames) -> ParsedActions:
     """Parse an action on nodes: `drain DB1`, `reboot DB1`, `shut down DB1` or `power on DB1`."""
     # `Fail over to DB2` names no role, so it is understood only if the cluster has just one.
     if verb in _MOVE and rest in ("to", "over to") and len(nodes) == len(names.groups) == 1:
@@ -386,7 +388,7 @@ def parse_checkpoint_change(text: str, names: ClusterNames, about: Sequence[Enti
     """
     words = tokenize(text, names, about)
     # `Add it again`, after a key's checkpoint was removed.
-    is_implied = {"it", "them"} & set(re.findall(r"\w+", text.lower())) and key and "again" in words
+    is_implied = {"it", "them"} & set(list_words(text)) and key and "again" in words
     if _CHECKPOINTS.isdisjoint(words) and not is_implied:
         return None
 

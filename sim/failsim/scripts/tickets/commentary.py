@@ -21,7 +21,7 @@ from failsim.scripts.tickets.commentary_classifier import (
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.document.outline import FENCE
 from failsim.scripts.tickets.items import Instruction, UnclassifiedClause, find_changes, format_commands
-from failsim.scripts.tickets.lexicon import CHANGE_VERBS, make_word_set
+from failsim.scripts.tickets.lexicon import CHANGE_VERBS, is_introduction, list_letter_words, make_word_set
 from failsim.syntax import lazy_re as re
 
 _SETTING_UP = re.compile_nocase(
@@ -123,7 +123,7 @@ def is_commentary(said: UnclassifiedClause, names: ClusterNames, every: str, *, 
 
 def _names_a_setting(title: str, every: str) -> bool:
     """Return whether a title begins with the name of a value that is set: `Force encryption` for ForceEncryption."""
-    first = re.findall(r"[a-z]+", title.lower())[:2]
+    first = list_letter_words(title)[:2]
     return len(first) > 1 and "".join(first) in find_set_value_names(every)
 
 
@@ -141,7 +141,7 @@ def _is_action(item: UnclassifiedClause, text: str, words: list[str], every: str
     if find_changes(item.behind):  # it may only describe the commands that it introduces
         return False
 
-    verb = next((word for word in re.findall(r"[a-z]+", text.lower()) if word not in _POLITE), "")
+    verb = next((word for word in list_letter_words(text) if word not in _POLITE), "")
     if verb in CHANGE_VERBS - _LEAD_IN_VERBS and not is_performed_by(verb, every):
         return True
     return not _CLUSTER_WORDS.isdisjoint(words) and has_unseen_word(item.clause, words)
@@ -178,13 +178,13 @@ def is_command_lead_in(said: UnclassifiedClause, page: TicketLayout, following: 
     if said.line not in lines and below + 1 not in lines:
         return False
 
-    words = re.findall(r"[a-z]+", said.clause.lower())
+    words = list_letter_words(said.clause)
     verbs = ("set" if word == "apply" else word for word in words if word in CHANGE_VERBS - _LEAD_IN_VERBS)
     has_several_sentences = re.search(r"[.!?;]\s+\w", strip_inner_periods(said.clause))
     if has_several_sentences or not all(is_performed_by(verb, commands) for verb in verbs):
         return False
 
     own_step = below < len(page) and page.is_marked(at) and not page.is_marked(below)
-    introduces = said.clause.rstrip("* ").endswith(":") or page.is_marked_heading(at) or own_step
+    introduces = is_introduction(said.clause) or page.is_marked_heading(at) or own_step
     beside = said.line in lines and bool(said.behind)
     return introduces or beside or any(is_performed_by(word, commands) for word in words)

@@ -30,11 +30,12 @@ from failsim.scripts.tickets.contingency import ContingencyPlan
 from failsim.scripts.tickets.declared_programs import NO_PROGRAMS, DeclaredPrograms, list_calls, starts_program
 from failsim.scripts.tickets.document.boilerplate import is_boilerplate
 from failsim.scripts.tickets.document.layout import TicketLayout
-from failsim.scripts.tickets.entities import Entity, select_entities, select_hosted, tokenize
+from failsim.scripts.tickets.entities import Entity, NodeNames, select_entities, select_hosted, tokenize
 from failsim.scripts.tickets.items import (
     REGISTRY_EDIT,
     TSQL_CALL,
     ClassifierGuess,
+    Conditions,
     Instruction,
     ParsedStep,
     Precondition,
@@ -54,6 +55,7 @@ from failsim.scripts.tickets.registry_edits import RegeditState
 from failsim.scripts.tickets.routine import TEST_HEADING, is_routine, is_summary, may_act
 from failsim.scripts.tickets.state_claims import parse_outage, parse_preconditions, stays_offline
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 _EXPECTED_RESULT = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """An expected result after a command: `reg query ... -> 104`."""
@@ -151,13 +153,13 @@ class TicketContext:
         self.programs = programs
         self.names = names
         self.at = 0
-        self.where: tuple[str, ...] = ()
+        self.where: NodeNames = ()
         self.editor = RegeditState(tree)
         self.editing = False
         self.server = ""
         self.about: tuple[Entity, ...] = ()
         self.not_run: str | None = None
-        self.given: tuple[Precondition, ...] = ()
+        self.given: Conditions = ()
         self.out: list[ParsedStep] = []
         self.talk: list[UnclassifiedClause] = []
         self.apart: set[int] = set()
@@ -218,7 +220,7 @@ class TicketContext:
         self,
         at: int,
         text: str,
-        nodes: tuple[str, ...] | None = None,
+        nodes: NodeNames | None = None,
         *,
         powershell: bool | None = None,
         sql: SqlStep | SqlQuery | None = None,
@@ -299,7 +301,7 @@ class TicketContext:
         """Return whether a text names a value of the key that is open in regedit, or gives data for one."""
         return any(map(self.editor.knows, re.findall(r"\b[A-Z]\w+", text))) or _HAS_DATA.search(text) is not None
 
-    def places(self, text: str) -> tuple[tuple[str, ...], ...]:
+    def places(self, text: str) -> tuple[NodeNames, ...]:
         """Return the node sets where an edit could run: the current one, and the one that the text names."""
         last = next((item.nodes for item in reversed(self.out) if isinstance(item, Instruction)), ())
         here = self.where or last
@@ -321,7 +323,7 @@ class TicketContext:
     @cached_property
     def subjects(self) -> tuple[Entity, ...]:
         """The only role and the only resource that the whole ticket names; empty if it names two of a kind."""
-        named = tuple(dict.fromkeys(select_hosted(tokenize(self.page.text, self.names))))
+        named = distinct(select_hosted(tokenize(self.page.text, self.names)))
         return named if len({entity.kind for entity in named}) == len(named) else ()
 
     def settled(self, backouts: tuple[Backout, ...] = ()) -> ParsedTicket:
@@ -378,7 +380,7 @@ class TicketContext:
         # A backout is checked, so only its own commentary is ignored.
         checked = {line for backout in backouts for line in backout.own_lines}
         talk = [item for item in talk if not (item.line in checked and item.clause.endswith(CONTINGENCY_TAG))]
-        talk += dict.fromkeys(item for backout in backouts for item in backout.reading.talk)
+        talk += distinct(item for backout in backouts for item in backout.reading.talk)
         talk.sort(key=lambda item: item.line)
         apart = frozenset(self.apart | self.spared)
         return ParsedTicket(steps, talk, apart, tuple(guesses), guessed, tuple(overlooked), backouts)

@@ -4,7 +4,8 @@ from msgspec.structs import replace
 
 from failsim.scripts.tickets.cluster_actions import is_unconditional
 from failsim.scripts.tickets.context import LineHandler, TicketContext
-from failsim.scripts.tickets.entities import tokenize
+from failsim.scripts.tickets.entities import NodeNames, tokenize
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.node_mentions import ANY, OTHER, find_target_nodes, is_location_only
 from failsim.syntax import lazy_re as re
 
@@ -43,7 +44,7 @@ class NodeTracker(LineHandler):
 
     def __init__(self, notes: TicketContext) -> None:
         super().__init__(notes)
-        self.meant: tuple[str, ...] = ()
+        self.meant: NodeNames = ()
 
     def place(self, sentence: str) -> bool:
         """Update the current node. Return True if the sentence is a repetition: "repeat this on NODE2"."""
@@ -69,7 +70,7 @@ class NodeTracker(LineHandler):
             self._report("it is unclear when the steps are repeated; write out the steps for each node")
         return True
 
-    def _resolve_nodes(self, sentence: str) -> tuple[str, ...]:
+    def _resolve_nodes(self, sentence: str) -> NodeNames:
         """Return the nodes that a sentence goes to, given the earlier ones, and update `meant`."""
         # With `On` in front, a node counts even if the sentence does not start like an instruction.
         mentioned = find_target_nodes(f"On {sentence}", self.names)
@@ -93,14 +94,14 @@ class NodeTracker(LineHandler):
     def _report(self, why: str) -> None:
         self.context.report_line(self.context.at, why)
 
-    def only_concerns(self, sentence: str, nodes: tuple[str, ...]) -> bool:
+    def only_concerns(self, sentence: str, nodes: NodeNames) -> bool:
         """Return whether a node is mentioned without necessarily going there: `open a ticket for DB1`."""
-        if len(nodes) != 1 or self.context.where in ((), nodes) or sentence.rstrip().endswith(":"):
+        if len(nodes) != 1 or self.context.where in ((), nodes) or ends_with_colon(sentence):
             return False
         beside = rf"\b(?:for|about|of|regarding|against|that)\s+{re.escape(nodes[0])}\b"
         return re.search(beside, sentence, re.IGNORECASE) is not None and not is_location_only(sentence, self.names)
 
-    def again(self, sentence: str, nodes: tuple[str, ...]) -> None:
+    def again(self, sentence: str, nodes: NodeNames) -> None:
         """Repeat the last commands, or the named steps, on other nodes."""
         steps = re.search(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence, re.IGNORECASE)
         repeated = [command for command in self.context.commands if not _ROLE_MOVE.match(command.text)]

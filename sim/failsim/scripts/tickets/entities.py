@@ -8,6 +8,7 @@ from failsim.json_types import Frozen
 from failsim.scripts.tickets.lexicon import make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import group_by
 
 
 class Entity(Frozen):
@@ -16,6 +17,9 @@ class Entity(Frozen):
     kind: str
     name: str
 
+
+NodeNames = tuple[str, ...]
+"""Nodes by name, or the symbolic nodes of `node_mentions`."""
 
 Token = Entity | str
 """An entity or a lowercase word."""
@@ -93,9 +97,7 @@ def _index_names(names: ClusterNames) -> dict[str, list[Entity]]:
     hosted += [Entity("Resource", name) for name in names.resources]
     nodes = [Entity("Node", name) for name in names.nodes]
 
-    index: dict[str, list[Entity]] = {}
-    for entity in hosted + nodes:
-        index.setdefault(entity.name.lower(), []).append(entity)
+    index = group_by(hosted + nodes, lambda entity: entity.name.lower())
 
     # Add the short names: the text before the parentheses, and the text inside them.
     for entity in hosted:

@@ -1,6 +1,7 @@
 r"""Parser for file copies in prose: "copy the file to NODE2", "put C:\Temp\port.reg on both nodes"."""
 
 from failsim.scripts.tickets.cluster_actions import LEAD_IN
+from failsim.scripts.tickets.entities import NodeNames
 from failsim.syntax import lazy_re as re
 
 _CARRIES = re.compile_nocase(
@@ -20,7 +21,7 @@ _OTHERS = re.compile_nocase(r"\b(?:other|both|all|every|each|second|passive|rema
 _PATH = re.compile_nocase(r"(?:[A-Z]:|\\\\)[^\s\"`,;]+")
 
 
-def parse_file_copies(text: str, nodes: tuple[str, ...]) -> list[str]:
+def parse_file_copies(text: str, nodes: NodeNames) -> list[str]:
     """Return commands that copy the other nodes' files to the destination; empty if this is not a copy."""
     found = _CARRIES.fullmatch(text.strip(" .;`"))
     if found is None or (_FILE.search(found["what"]) is None and not _IT.match(f"{found['verb']} {found['what']}")):

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from failsim.commands import certutil_exe
 from failsim.json_types import Frozen
 from failsim.scripts.tickets.commentary_classifier import CommandContext
-from failsim.scripts.tickets.entities import Entity
+from failsim.scripts.tickets.entities import Entity, NodeNames
 from failsim.sql_server.display_names import SqlTool
 from failsim.sql_server.settings import SettingEdit
 from failsim.syntax import lazy_re as re
@@ -19,7 +19,7 @@ class UnparsedInstruction(Frozen):
     line: int
     text: str
     why: str
-    given: tuple[Precondition, ...] = ()
+    given: Conditions = ()
     remedy: str = ""
 
 
@@ -41,6 +41,10 @@ class Precondition(UnparsedInstruction, kw_only=True):
         return f"{self.thing.name} is {state}" + (f" on {owner}" if owner else "")
 
 
+Conditions = tuple[Precondition, ...]
+"""States that must all be true."""
+
+
 class UnclassifiedClause(UnparsedInstruction, kw_only=True):
     """A clause to classify once all of the ticket's commands are known.
 
@@ -51,7 +55,7 @@ class UnclassifiedClause(UnparsedInstruction, kw_only=True):
     clause: str
     behind: str = ""
     title: bool = False
-    places: tuple[tuple[str, ...], ...] = ()
+    places: tuple[NodeNames, ...] = ()
     value: bool = False
 
     def commands(self, every: str) -> CommandContext:
@@ -64,7 +68,7 @@ class ClassifierGuess(Frozen):
 
     line: int
     text: str
-    places: tuple[tuple[str, ...], ...] = ()
+    places: tuple[NodeNames, ...] = ()
 
 
 class ParameterEdit(Frozen):
@@ -109,9 +113,9 @@ class Instruction(Frozen):
 
     line: int
     text: str
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     powershell: bool | None = None
-    given: tuple[Precondition, ...] = ()
+    given: Conditions = ()
     sql: SqlStep | SqlQuery | None = None
     is_writer: bool = False
 

@@ -3,9 +3,30 @@
 Verbs are in their base form; `verbs` derives the other forms.
 """
 
+import re
+
 
 def make_word_set(text: str) -> frozenset[str]:
     return frozenset(text.split())
+
+
+def list_words(text: str) -> list[str]:
+    """Return the words and numbers of a text, in lowercase."""
+    return re.findall(r"\w+", text.lower())
+
+
+def list_letter_words(text: str) -> list[str]:
+    """Return the runs of letters in a text, in lowercase."""
+    return re.findall(r"[a-z]+", text.lower())
+
+
+def ends_with_colon(text: str) -> bool:
+    return text.rstrip().endswith(":")
+
+
+def is_introduction(text: str) -> bool:
+    """Return whether a text ends with a colon, even inside emphasis: `**Run this:**`."""
+    return text.rstrip("* ").endswith(":")
 
 
 STATE_VERBS = make_word_set("""

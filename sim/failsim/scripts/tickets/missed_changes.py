@@ -18,6 +18,7 @@ from failsim.scripts.tickets.items import (
     select_commands,
     starts_with_command,
 )
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.node_mentions import is_location_only
 from failsim.scripts.tickets.pasted.misspelled_commands import find_lookalike
 from failsim.scripts.tickets.pasted.terminal_output import is_error_output
@@ -145,7 +146,7 @@ def _find_rollback_headings(
             page.is_heading(at) or page.is_title(at) or (is_short and not (page.at(at - 1) or page.is_marked(at)))
         )
         if _UNDOES.search(item.clause):
-            is_suspect = is_heading or is_short or item.clause.rstrip().endswith(":")
+            is_suspect = is_heading or is_short or ends_with_colon(item.clause)
         else:  # whatever a section is called, it may be a way back if it changes a value again
             is_suspect = is_heading and item.line not in spared and _overwrites(commands, item.line)
         if is_suspect and not any(item.line < line_in_plan <= next_change for line_in_plan in spared):

@@ -10,6 +10,7 @@ from itertools import pairwise
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.scripts.tickets.document.form_fields import is_label
 from failsim.scripts.tickets.entities import (
+    NodeNames,
     drop_punctuation,
     name_fragments,
     select_entities,
@@ -17,7 +18,7 @@ from failsim.scripts.tickets.entities import (
     select_nodes,
     tokenize,
 )
-from failsim.scripts.tickets.lexicon import make_word_set
+from failsim.scripts.tickets.lexicon import ends_with_colon, make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
 
@@ -127,7 +128,7 @@ def is_location_label(word: str) -> bool:
     return word.lower() in _WHERE.split("|")
 
 
-def find_target_nodes(sentence: str, names: ClusterNames) -> tuple[str, ...]:
+def find_target_nodes(sentence: str, names: ClusterNames) -> NodeNames:
     """Return the nodes on which this sentence and the following steps run; empty if it names none."""
     if subordinate := _SUBORDINATE_CLAUSE.match(sentence):
         sentence = sentence[subordinate.end() :]
@@ -138,7 +139,7 @@ def find_target_nodes(sentence: str, names: ClusterNames) -> tuple[str, ...]:
     field = _FIELD.fullmatch(sentence)
     if field and len(field["where"].split()) <= _MAX_FIELD_WORDS:
         return find_target_nodes(f"On {field['where']}", names)
-    if not (_INSTRUCTION.match(sentence) or _LOGON.match(sentence) or sentence.rstrip().endswith(":")):
+    if not (_INSTRUCTION.match(sentence) or _LOGON.match(sentence) or ends_with_colon(sentence)):
         return _parse_bare_node(sentence, names)
 
     # Unwrap `(DB1, DB2)`, so that it is not taken for an aside.
@@ -156,7 +157,7 @@ def find_target_nodes(sentence: str, names: ClusterNames) -> tuple[str, ...]:
     return _find_named_targets(sentence, names, excluded) or _find_described_targets(sentence, names, excluded)
 
 
-def _find_named_targets(sentence: str, names: ClusterNames, excluded: tuple[str, ...]) -> tuple[str, ...]:
+def _find_named_targets(sentence: str, names: ClusterNames, excluded: NodeNames) -> NodeNames:
     """Return the nodes that a sentence gives by name, or ANY if it names several and may not mean them all."""
     if _OWNER.search(sentence):
         sentence = _USUALLY.sub(" ", sentence)
@@ -170,7 +171,7 @@ def _find_named_targets(sentence: str, names: ClusterNames, excluded: tuple[str,
     return (ANY,) if len(named) > 1 and not _are_listed(sentence, named) else named
 
 
-def _find_described_targets(sentence: str, names: ClusterNames, excluded: tuple[str, ...]) -> tuple[str, ...]:
+def _find_described_targets(sentence: str, names: ClusterNames, excluded: NodeNames) -> NodeNames:
     """Return the nodes that a sentence describes: `the active node`, `the second server`, `your laptop`."""
     if _OWNER.search(sentence):
         return (f"{OWNER}{_role_suffix(sentence, names)}",)
@@ -198,7 +199,7 @@ def has_owner_or_passive_ref(text: str) -> bool:
     return bool(_OWNER.search(text) or _OTHER.search(text))
 
 
-def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
+def _are_listed(text: str, nodes: NodeNames) -> bool:
     """Return whether all nodes are meant (`DB1 and DB2`), unlike `DB1 or DB2` or `on DB2, to match DB1`."""
     text = text.lower()
     places = sorted((text.find(node.lower()), len(node)) for node in nodes)
@@ -215,7 +216,7 @@ def _names_foreign_node(sentence: str, names: ClusterNames) -> bool:
     return any(stem in stems and find_name(name, names.nodes) is None for name, stem in alike)
 
 
-def _passive_nodes(sentence: str, names: ClusterNames, count: int) -> tuple[str, ...]:
+def _passive_nodes(sentence: str, names: ClusterNames, count: int) -> NodeNames:
     """Return placeholders for `count` nodes that do not own the sentence's role or resource."""
     # `<other>`, `<other 2>`, and so on.
     numbers = ("", *(f" {place}" for place in range(2, count + 1)))
@@ -229,7 +230,7 @@ def _is_node_list(brackets: str, names: ClusterNames) -> bool:
     return words != [] and all(find_name(word, names.nodes) or word.lower() in joining for word in words)
 
 
-def _find_node_names(text: str, names: ClusterNames) -> tuple[str, ...]:
+def _find_node_names(text: str, names: ClusterNames) -> NodeNames:
     return tuple(
         node for node in names.nodes if re.search(rf"(?<![\w\\-]){re.escape(node)}(?![\w-])", text, re.IGNORECASE)
     )
@@ -241,7 +242,7 @@ def _role_suffix(sentence: str, names: ClusterNames) -> str:
     return f" of {hosted[0].name}" if hosted else ""
 
 
-def split_node_label(text: str, names: ClusterNames) -> tuple[tuple[str, ...], str] | None:
+def split_node_label(text: str, names: ClusterNames) -> tuple[NodeNames, str] | None:
     """Split `Server DB2: run ...` or `Ines (DB1): ...` into the nodes and the text after the colon."""
     match = _LABEL.match(text)
     if match is None:
@@ -285,7 +286,7 @@ _LOGON_WORDS = make_word_set("""
 """)
 
 
-def _parse_bare_node(sentence: str, names: ClusterNames) -> tuple[str, ...]:
+def _parse_bare_node(sentence: str, names: ClusterNames) -> NodeNames:
     """Return the node of a line that only gives its name: `FIN02`, `Place: FIN02.`, `FIN02 it is.`"""
     tokens = tokenize(re.sub(r"\([^)]*\)", " ", sentence), names)
     words = [word for word in drop_punctuation(tokens) if word not in _LOCATION_WORDS]

@@ -38,7 +38,7 @@ from failsim.scripts.tickets.document.limits import LINE_TOO_LONG, explain_lengt
 from failsim.scripts.tickets.document.markup import NODE_COMMENT, split_table_row
 from failsim.scripts.tickets.document.outline import FENCE, STEP_MARKER
 from failsim.scripts.tickets.document.tables import TableHandler
-from failsim.scripts.tickets.entities import name_fragments, tokenize
+from failsim.scripts.tickets.entities import NodeNames, name_fragments, tokenize
 from failsim.scripts.tickets.items import Instruction, UnclassifiedClause, UnparsedInstruction, starts_with_command
 from failsim.scripts.tickets.node_mentions import (
     find_target_nodes,
@@ -175,7 +175,7 @@ class _Reader:
             at = self.read_fence(at, fence) if fence else self.read_line(at)
             self.context.account(at, first)
 
-    def read_excerpt(self, page: TicketLayout, editor: RegeditState, where: tuple[str, ...]) -> TicketContext:
+    def read_excerpt(self, page: TicketLayout, editor: RegeditState, where: NodeNames) -> TicketContext:
         """Parse the lines of a backout. They may refer to the role, checkpoint and server of the change."""
         reader = _Reader(page, self.names, editor.tree, {}, self.context.programs)
         context, theirs, own = reader.context, reader.sentences.clauses, self.sentences.clauses

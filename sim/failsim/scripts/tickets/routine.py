@@ -7,7 +7,7 @@ in the rest of it that could be an edit, a stop, a start or a move.
 from collections.abc import Collection
 
 from failsim.scripts.tickets.cluster_actions import LEAD_IN
-from failsim.scripts.tickets.lexicon import make_word_set
+from failsim.scripts.tickets.lexicon import list_words, make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
 
@@ -68,7 +68,7 @@ _TEST_VERBS = make_word_set("put run load raise create add")
 
 def may_act(text: str, value_names: Collection[str], *, in_test: bool = False) -> bool:
     """Return whether a text could ask for a change, or report one. `value_names`: in lowercase."""
-    words = re.findall(r"\w+", _TOPIC.sub(" ", text).lower())
+    words = list_words(_TOPIC.sub(" ", text))
     verbs = {VERBS[word].base for word in words if word in VERBS}
     if in_test:
         verbs -= _TEST_VERBS

@@ -29,12 +29,20 @@ from failsim.scripts.tickets.document.layout import CODE, find_inline_commands
 from failsim.scripts.tickets.entities import select_first_role, select_hosted, select_nodes, tokenize
 from failsim.scripts.tickets.items import (
     LIKE_A_COMMAND,
+    Conditions,
     Precondition,
     UnparsedInstruction,
     find_changes,
     starts_with_command,
 )
-from failsim.scripts.tickets.lexicon import CHANGE_VERBS, STATE_VERBS, make_word_set
+from failsim.scripts.tickets.lexicon import (
+    CHANGE_VERBS,
+    STATE_VERBS,
+    ends_with_colon,
+    is_introduction,
+    list_letter_words,
+    make_word_set,
+)
 from failsim.scripts.tickets.node_mentions import ANY, find_target_nodes, is_location_only
 from failsim.scripts.tickets.routine import may_act
 from failsim.scripts.tickets.sql.sql_tools import mask_settings
@@ -219,7 +227,7 @@ class SentenceHandler(LineHandler):
         self.placing, self.clauses = placing, steps
         self.plan_end = self.introduces = self.steps_end = 0
         self.is_descriptive = self.is_backout = False
-        self.condition_before: tuple[Precondition, ...] = ()
+        self.condition_before: Conditions = ()
 
     def sentence(self, at: int, text: str, *, marked: bool) -> None:
         """Handle a line of prose. A condition applies to its sentence and the commands that it introduces.
@@ -240,7 +248,7 @@ class SentenceHandler(LineHandler):
         for part in filter(None, (*parts, plan)):
             self.say(at, part, marked=marked)
             self.condition_before = self.context.given
-            if not part.rstrip().endswith(":"):
+            if not ends_with_colon(part):
                 self.context.given = ()
         self.introduces = at
 
@@ -358,7 +366,7 @@ class SentenceHandler(LineHandler):
 
     def find_end_of_steps(self, at: int, text: str) -> int:
         """Return the line after the steps that a condition introduces, or `at` if it introduces none."""
-        has_steps = text.rstrip().endswith(":") or _is_only_condition(text)
+        has_steps = ends_with_colon(text) or _is_only_condition(text)
         return find_end_of_steps(self.page, at, self.page.paragraph(at, "")[1]) if has_steps else at
 
     def match_check(self, at: int, text: str) -> re.Match[str] | None:
@@ -385,14 +393,14 @@ class SentenceHandler(LineHandler):
             return False
         # After steps without a caption, `Change the timeout:` may start another part of the change.
         above = [line for line in plan.lines.values() if re.search(r"\w", line)]
-        is_like_first = not above or above[0].rstrip("* ").endswith(":")
-        word = "".join(re.findall(r"[a-z]+", text.lower())[:1])
+        is_like_first = not above or is_introduction(above[0])
+        word = "".join(list_letter_words(text)[:1])
         is_step = is_like_first and word in CHANGE_VERBS | STATE_VERBS | {"do", "then", "if"}
         return is_step or UNDOING.search(text) is not None or is_location_only(text, self.names)
 
     def unsure(self, at: int, text: str) -> str:
         """Return why a sentence's commands, or those it introduces, may not run in order; otherwise ""."""
-        below = self.page.behind(at) if text.rstrip("* ").endswith(":") else ""
+        below = self.page.behind(at) if is_introduction(text) else ""
         is_forbidden = find_changes(below) and _FORBIDS.search(text)
         if is_forbidden or (_PERHAPS.match(text) and find_changes(f"{text}\n{below}")):
             return UNSURE
@@ -487,7 +495,7 @@ class SentenceHandler(LineHandler):
             self.clauses.doubt(at, part, "")
 
         # `If it fails, call Tom.` is complete, whereas `If it fails, run this.` also covers the commands below it.
-        words = re.findall(r"[a-z]+", text.split(",", 1)[-1].lower())
+        words = list_letter_words(text.split(",", 1)[-1])
         introduces_commands = any(word in _POINTERS or is_performed_by(word, self.page.behind(at)) for word in words)
         self.context.not_run = "step" if introduces_commands or not text.rstrip().endswith((".", "!")) else None
         if (end := self.find_end_of_steps(at, text)) <= at:
@@ -570,7 +578,7 @@ class SentenceHandler(LineHandler):
             self.context.where = owners[:1]
         return rest
 
-    def conditions(self, at: int, found: re.Match[str]) -> tuple[Precondition, ...]:
+    def conditions(self, at: int, found: re.Match[str]) -> Conditions:
         """Parse a condition. `There` means the node that the rest of the sentence names."""
         tokens = tokenize(found["rest"] or "", self.names)
         state = _strip_emphasis(found["state"])

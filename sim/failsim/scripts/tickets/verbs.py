@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from enum import Enum, auto
 
 from failsim.json_types import Frozen
-from failsim.scripts.tickets.lexicon import CHANGE_VERBS, DOUBLED, IRREGULAR, STATE_VERBS, make_word_set
+from failsim.scripts.tickets.lexicon import CHANGE_VERBS, DOUBLED, IRREGULAR, STATE_VERBS, list_words, make_word_set
 from failsim.syntax import lazy_re as re
 
 
@@ -120,7 +120,7 @@ _EARLIER = make_word_set("""
 def _rewrite_passive(text: str) -> str:
     """Convert `The role was taken offline` to `take the role offline`."""
     passive = _PASSIVE.fullmatch(text)
-    if passive is None or _EARLIER.intersection(re.findall(r"\w+", text.lower())):
+    if passive is None or _EARLIER.intersection(list_words(text)):
         return text
     verb = VERBS.get(passive["verb"].lower())
     if verb is None or verb.form != "past":

@@ -61,7 +61,7 @@ class CommandLine:
         lists = {} if CMDLET.fullmatch(name) else _find_written_lists(shell, stage)
         for argument in expand_arguments(shell, stage.call):
             if written := lists.get(id(argument.value)):
-                self._add_list(argument, written, shell.evidence[stage.call.source].source.text)
+                self._add_list(argument, written, shell.get_evidence(stage).source.text)
             else:
                 self._add_argument(argument)
 

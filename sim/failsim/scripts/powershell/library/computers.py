@@ -36,7 +36,7 @@ def _shut_down(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     timeout = as_number(stage.get("Timeout", -1))  # -1 waits without a limit
     downtime = boot_time(shell.surroundings.node_boot)
     # A timeout that ends before the node is back counts as no wait at all.
-    waits = bool(stage.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < downtime
+    waits = stage.is_set("Wait") and timeout is not None and not 0 <= timeout * SECOND < downtime
 
     # All nodes restart together, so only the last command waits. That one is scheduled first.
     last = True

@@ -174,9 +174,9 @@ def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         if type(line) is Unknown:
             shell.emit(stage, line)
             continue
-        searches = (regex_search(line, pattern, bool(stage.get("CaseSensitive"))) for pattern in patterns)
+        searches = (regex_search(line, pattern, stage.is_set("CaseSensitive")) for pattern in patterns)
         match = next(filter(None, searches), None)
-        is_selected = bool(match) != bool(stage.get("NotMatch"))
+        is_selected = bool(match) != stage.is_set("NotMatch")
         if is_selected and not (stage.get("Quiet") and stage.scratch):  # -Quiet outputs `$true` only once
             stage.scratch.append(True)
             matches = values.Array([to_dotnet_match(match)])

@@ -12,7 +12,14 @@ from failsim.scenario.script_protocol import Answer, Note, Skipped
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
-from failsim.scripts.powershell.runtime.values import PSValue, Unknown, first_unknown, known_prefix, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    PSValue,
+    Unknown,
+    first_unknown,
+    known_prefix,
+    to_lower_string,
+    to_ps_string,
+)
 from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.nodes import get_target
@@ -110,7 +117,7 @@ def is_confirmed(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether a confirmation prompt gets a yes: from piped input, or else from the user (only locally)."""
     if not stage.scratch:
         return shell.node is None
-    return type(stage.scratch[0]) is not Unknown and to_ps_string(stage.scratch[0]).lower().startswith("y")
+    return type(stage.scratch[0]) is not Unknown and to_lower_string(stage.scratch[0]).startswith("y")
 
 
 # Examples: `reg add KEY /f` and `cmd /c net.exe stop Spooler`

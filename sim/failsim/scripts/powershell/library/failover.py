@@ -62,6 +62,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     first_unknown,
     not_modelled_error,
+    to_lower_string,
     to_ps_string,
     unroll,
 )
@@ -188,9 +189,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     else:
         items = unroll(given.pop("InputObject")) if item is NOTHING and "InputObject" in given else [item]
 
-    is_named = (
-        to_ps_string(given.get("Name" if stage.command_name == "Get-Cluster" else "Cluster")).lower() not in _LOCAL
-    )
+    is_named = to_lower_string(given.get("Name" if stage.command_name == "Get-Cluster" else "Cluster")) not in _LOCAL
     if items == [NOTHING] and not is_named and shell.here not in shell.names.nodes:
         why = Reason(f"{shell.here} is outside the cluster, so the command must name the cluster", NAME_CLUSTER)
         report_stage(shell, stage, why)

@@ -33,6 +33,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     convert,
     expect,
+    to_lower_string,
     to_ps_string,
 )
 from failsim.scripts.questions import ask_condition, report_handler, report_logged
@@ -142,7 +143,7 @@ def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     _merge_stream(shell, stage)
     report_logged(stage.text)
     given = find_argument(shell, stage, "warningaction") or [shell.variable("warningpreference")]
-    action = to_ps_string(given[0]).lower()
+    action = to_lower_string(given[0])
     report_handler(None if action in SILENT_ACTIONS else REPORTED, shell.location())
     error = shell.variable("_")
     is_in_handler = values.has_type_suffix(error, "ErrorRecord")

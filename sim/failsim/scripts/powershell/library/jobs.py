@@ -24,7 +24,16 @@ from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, Array, PSObject, PSValue, Unknown, to_ps_string, unroll
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    Array,
+    PSObject,
+    PSValue,
+    Unknown,
+    to_lower_string,
+    to_ps_string,
+    unroll,
+)
 from failsim.scripts.questions import ask_failure, has_assumed_failure
 
 JOB = "System.Management.Automation.PSRemotingJob"
@@ -124,8 +133,8 @@ def _selected_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> list[
 def _selects(selector: PSValue, job: PSObject) -> bool:
     if values.is_object(selector, JOB):  # several jobs may have its name
         return selector.get("Id") == job.get("Id")
-    text = to_ps_string(selector).lower()
-    return text == str(job.get("Id")) or fnmatchcase(to_ps_string(job).lower(), text)
+    text = to_lower_string(selector)
+    return text == str(job.get("Id")) or fnmatchcase(to_lower_string(job), text)
 
 
 def _mark_ended(job: PSObject) -> None:

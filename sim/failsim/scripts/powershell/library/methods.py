@@ -38,6 +38,7 @@ from failsim.scripts.powershell.runtime.values import (
     first_unknown,
     has_member,
     is_object,
+    to_lower_string,
     to_ps_string,
     unsupported_error,
 )
@@ -105,13 +106,13 @@ def call_method(
     if low not in ("where", "foreach", "invoke", "invokereturnasis", *builtin_methods.MUTATING):
         pipeline_coverage.record_callbacks(shell, given)
 
-    kind = to_ps_string(of).lower().removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
+    kind = to_lower_string(of).removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
     if (result := _result_without_running(shell, frame, of, name, given, kind, text)) is not _MUST_RUN:
         frame.push(result)
     elif isinstance(of, ScriptBlock) and low in ("invoke", "invokereturnasis"):
         _invoke_block(shell, frame, low, of, given)
     elif not static and low in ("where", "foreach") and given and isinstance(given[0], ScriptBlock):
-        first_only = low == "where" and to_ps_string(given[1:]).lower() == "first"
+        first_only = low == "where" and to_lower_string(given[1:]) == "first"
         if len(given) > 1 and not first_only:
             raise unsupported_error(f"method .{name}()", " with these arguments")
         # Only a generic List has an element type (`.of`). Its own ForEach() hides the one that PowerShell adds.

@@ -18,7 +18,14 @@ from failsim.scripts.powershell.runtime.automatic import get_script_path
 from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSObject, PSValue, ScriptBlock, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    PSObject,
+    PSValue,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    to_lower_string,
+)
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
@@ -104,7 +111,7 @@ def _find_scripts(shell: PSState, folder: str, *, recurse: bool) -> Iterator[PSO
 
 def is_module_path(name: PSValue) -> bool:
     """Return whether a module name may be a script file, whose code runs on import."""
-    return type(name) is Unknown or to_ps_string(name).lower().endswith((".psm1", ".ps1"))
+    return type(name) is Unknown or to_lower_string(name).endswith((".psm1", ".ps1"))
 
 
 def script(shell: PSState, name: str, line: int, *ends: str, module: str = "") -> ScriptBlock | None:

@@ -241,7 +241,7 @@ def _run_unmodelled_cmdlet(shell: PSState, stage: PipelineStage, line: str, word
     name = words[0]
     shell.disks = forget_downloaded(words, shell.located, shell.disks, shell.here)
 
-    if may_change_state(shell, stage.get_list("Known") or words, piped=bool(stage.get("Reads"))):
+    if may_change_state(shell, stage.get_list("Known") or words, piped=stage.is_set("Reads")):
         why = Reason.of("not-simulated.program", what=name, program=name)
         report_skipped(shell, line, Reason(*explain_unsupported(name, why)), stage.line, runs=True)
     else:

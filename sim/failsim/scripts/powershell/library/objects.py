@@ -32,6 +32,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     not_modelled_error,
     to_int,
+    to_lower_string,
     to_ps_string,
     unroll,
     unsupported_error,
@@ -330,7 +331,7 @@ def _select_properties(shell: PSState, item: PSValue, wanted: list[PSValue]) -> 
 def _add_calculated_property(shell: PSState, selection: PSObject, item: PSValue, spec: Hashtable | ScriptBlock) -> None:
     """Add a property such as `@{ Name = 'Size'; Expression = { $_.Length } }`. Its keys may be abbreviated."""
     pairs = spec.pairs() if isinstance(spec, Hashtable) else [("e", spec)]
-    by_initial = {to_ps_string(key).lower()[:1]: value for key, value in pairs}  # Name, Label, Expression
+    by_initial = {to_lower_string(key)[:1]: value for key, value in pairs}  # Name, Label, Expression
     expression = by_initial.get("e")
     label = to_ps_string(by_initial.get("n", by_initial.get("l", expression)))
     if not isinstance(expression, ScriptBlock):

@@ -22,7 +22,7 @@ from failsim.scripts.powershell.library.analysis import isolation
 from failsim.scripts.powershell.library.analysis.traits import QUIET, Trait, get_traits, walk_all
 from failsim.scripts.powershell.runtime import builtin_methods, values
 from failsim.scripts.powershell.runtime.binding import expand_arguments
-from failsim.scripts.powershell.runtime.command_sites import SiteInventory
+from failsim.scripts.powershell.runtime.command_sites import SiteInventory, get_constant_name
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import SILENT_ACTIONS, STOP_ACTIONS, UNKNOWN_ERROR, PSState, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock, RemoteBlock
@@ -303,7 +303,7 @@ def reaches_fallback(shell: PSState) -> bool:
     """Whether the script could continue after an error that is thrown now, or choose a change in a `finally` block."""
     traits, frames = get_traits(shell), shell.open_calls()
     for node in walk_all(node for frame in frames for node in _list_guard_nodes(frame, "finally")):
-        calls_function = isinstance(node, ast.Command) and traits.defines(ast.constant_name(node.name))
+        calls_function = isinstance(node, ast.Command) and traits.defines(get_constant_name(node))
         if (calls_function or isinstance(node, ast.If | ast.Switch)) and Trait.OTHER in traits.of([node]).traits:
             return True
     tries = (node for frame in frames for node in _list_guard_nodes(frame, "try") if isinstance(node, ast.Try))
@@ -369,10 +369,10 @@ def _find_tested_commands(inventory: SiteInventory) -> list[int]:
     def find_sources(node: ast.Node) -> set[int]:
         match node:
             case ast.Command():
-                return {node.at, *by_name.get(ast.constant_name(node.name), ())}
+                return {node.at, *by_name.get(get_constant_name(node), ())}
             case ast.Variable():
                 return by_name.get(node.name.lower(), set())
-            case ast.Member() if ast.constant_name(node.name) != "count":
+            case ast.Member() if get_constant_name(node) != "count":
                 return set()
         return {offset for child in node.children() for offset in find_sources(child)}
 

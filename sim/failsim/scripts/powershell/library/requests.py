@@ -95,7 +95,7 @@ def report_result(shell: PSState, stage: PipelineStage, hands_on: PSValue = None
 def report_missing_target(shell: PSState, stage: PipelineStage, error: str = "") -> None:
     """Mark the command as unresolved because one target does not exist, even if its other targets do."""
     why = Reason(f"the command fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
-    shell.evidence[stage.call.source].miss(stage.call.point, why)
+    shell.get_evidence(stage).miss(stage.call.point, why)
 
 
 def is_what_if(stage: PipelineStage) -> bool:

@@ -44,6 +44,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     has_member,
     is_object,
+    to_lower_string,
     to_ps_string,
 )
 from failsim.sql_server.instance import INSTANCE_NAMES, SqlInstance
@@ -275,7 +276,7 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
         why = unsupported("this method", f" for the service {show(selected.name)}")
         shell.pass_over(line, text, prefix_reason(f"{why}:", selected.doubt, "") if selected.doubt else why)
     elif resource is not None and method in ("refresh", "waitforstatus"):
-        awaited = to_ps_string(given[0]).lower() if given else ""
+        awaited = to_lower_string(given[0]) if given else ""
         timeout = values.expect(values.convert("timespan", given[1]), values.TimeSpan).length if given[1:] else None
         # Whether a service runs in time is the driver's question.
         if timeout is not None and awaited == "stopped" and outcomes.ask(shell, text, is_caught=False, is_trial=True):

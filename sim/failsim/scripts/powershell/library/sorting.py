@@ -21,6 +21,7 @@ from failsim.scripts.powershell.runtime.values import (
     PSValue,
     ScriptError,
     is_object,
+    to_lower_string,
     to_ps_string,
 )
 from failsim.scripts.questions import ask_condition
@@ -37,7 +38,7 @@ def _get_expression(wanted: PSValue) -> PSValue:
     """Return the name or script block of one `-Property`."""
     if not isinstance(wanted, Hashtable):
         return wanted
-    return next((value for key, value in wanted.pairs() if to_ps_string(key).lower().startswith("e")), None)
+    return next((value for key, value in wanted.pairs() if to_lower_string(key).startswith("e")), None)
 
 
 def _lacks(item: PSValue, wanted: PSValue) -> bool:
@@ -116,10 +117,10 @@ def _descends(wanted: PSValue, stage: PipelineStage) -> bool:
     """Whether to sort this property in descending order. Its own `Ascending` or `Descending` entry has priority."""
     if isinstance(wanted, Hashtable):
         for key, value in wanted.pairs():
-            initial = to_ps_string(key).lower()[:1]
+            initial = to_lower_string(key)[:1]
             if initial in ("a", "d"):
                 return values.truth(value) == (initial == "d")
-    return bool(stage.get("Descending"))
+    return stage.is_set("Descending")
 
 
 def _order(one: PSValue, other: PSValue) -> int:
@@ -168,7 +169,7 @@ def _make_comparable(value: PSValue) -> tuple[str, bool] | None:
     """Return what Compare-Object matches. `$null` and a placeholder do not match text that looks the same."""
     if value is None:
         return None
-    return "" if is_object(value, values.CUSTOM) else to_ps_string(value).lower(), type(value) is values.Assumed
+    return "" if is_object(value, values.CUSTOM) else to_lower_string(value), type(value) is values.Assumed
 
 
 def _compare(shell: PSState, stage: PipelineStage) -> None:

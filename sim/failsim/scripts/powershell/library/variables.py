@@ -4,7 +4,6 @@ Sources:  the cmdlets' documentation (Microsoft.PowerShell.Core and Utility).
 """
 
 from failsim.commands.arguments import has_wildcards
-from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.reasons import prefix_reason
 from failsim.registry import EMPTY
 from failsim.scripts.powershell.library.declared import CMDLETS as ALL_CMDLETS
@@ -12,6 +11,7 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.sql_server import smo
 from failsim.scripts.powershell.runtime import operators, statics, values
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
+from failsim.scripts.powershell.runtime.command_sites import resolve_alias
 from failsim.scripts.powershell.runtime.frames import PipelineStage, Scope
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
@@ -20,6 +20,7 @@ from failsim.scripts.powershell.runtime.values import (
     PSValue,
     ScriptError,
     Unknown,
+    to_lower_string,
     to_ps_string,
     unsupported_error,
 )
@@ -44,7 +45,7 @@ def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
         instance = Unknown("depends on New-Object arguments that are unknown or not supported")
     elif isinstance(properties, Hashtable) and isinstance(instance, PSObject):
         for key, _ in properties.pairs():
-            if to_ps_string(key).lower() != "pstypename" and not instance.has(values.OPAQUE):
+            if to_lower_string(key) != "pstypename" and not instance.has(values.OPAQUE):
                 instance.put(to_ps_string(key), properties.held(key))
     elif properties is not None:
         raise unsupported_error("New-Object -Property", " for this type")
@@ -89,7 +90,7 @@ def _list_names(stage: PipelineStage) -> list[str]:
     """Return the variables that a cmdlet changes. Raises ScriptError if the names or options are uncertain."""
     given = stage.arguments
     try:
-        names = [to_ps_string(name).lower() for name in values.unroll(given.get("Name"))]
+        names = [to_lower_string(name) for name in values.unroll(given.get("Name"))]
         options = " ".join(map(to_ps_string, (stage.unmodelled, given.get("Option"), given.get("Scope")))).lower()
     except values.UnknownValueError as error:
         raise ScriptError("NotFollowed", prefix_reason("the name of the variable", error.value.why)) from None
@@ -177,7 +178,7 @@ def _find_installed(shell: PSState, stage: PipelineStage, _: object) -> None:
         if stage.command_name == "Get-Command":
             kind = "CommandInfo"
             is_function = shell.scope.function(low) is not None
-            is_present = is_function or ALIASES.get(low, name).lower() in ALL_CMDLETS or is_program(name)
+            is_present = is_function or resolve_alias(name) in ALL_CMDLETS or is_program(name)
         else:
             kind, is_present = "ModuleInfo", low in _MODULES
 
@@ -196,7 +197,7 @@ def _comes_with_sql_server(shell: PSState, stage: PipelineStage, name: str) -> b
         return False
     if stage.command_name == "Get-Command":
         return name == "invoke-sqlcmd"
-    return name == "sqlps" and bool(stage.get("ListAvailable"))
+    return name == "sqlps" and stage.is_set("ListAvailable")
 
 
 _MODULES = ("failoverclusters", "microsoft.powershell.management", "microsoft.powershell.utility")

@@ -24,6 +24,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     get_full_type_name,
     not_modelled_error,
+    to_lower_string,
     to_ps_string,
     truth,
 )
@@ -144,6 +145,6 @@ def default_arguments(shell: PSState, command: str) -> Iterator[tuple[str, PSVal
     if not isinstance(table, Hashtable) or table.get("Disabled"):
         return
     for key, value in table.pairs():
-        pattern, _, name = to_ps_string(key).lower().partition(":")
+        pattern, _, name = to_lower_string(key).partition(":")
         if fnmatchcase(command.lower(), pattern):
             yield name, value

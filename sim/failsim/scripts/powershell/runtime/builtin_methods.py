@@ -21,6 +21,7 @@ from failsim.scripts.powershell.runtime.values import (
     Date,
     Hashtable,
     Nothing,
+    PSMethod,
     PSObject,
     PSValue,
     ScriptError,
@@ -30,6 +31,7 @@ from failsim.scripts.powershell.runtime.values import (
     is_object,
     missing_method_error,
     to_int,
+    to_lower_string,
     to_ps_string,
     type_name,
     unroll,
@@ -81,7 +83,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     if isinstance(receiver, Hashtable):
         _check_table(receiver, low, given)
 
-    tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., PSValue]]], ...] = (
+    tables: tuple[tuple[type | tuple[type, ...], dict[str, PSMethod]], ...] = (
         (str, _TEXT),
         (Hashtable, _TABLE),
         (values.Queue, _QUEUE),
@@ -107,7 +109,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     raise missing_method_error(get_full_type_name(receiver), name)
 
 
-def apply_method(method: Callable[..., PSValue], name: str, given: list[PSValue], *of: PSValue) -> PSValue:
+def apply_method(method: PSMethod, name: str, given: list[PSValue], *of: PSValue) -> PSValue:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
     not_simulated = unsupported_error(f"method .{name}()", " with these arguments")
     if any(isinstance(argument, values.ScriptBlock) for argument in given) and name.lower() not in MUTATING:
@@ -179,7 +181,7 @@ def _split(text: str, *arguments: PSValue) -> Array:
         parts[max_parts - 1 :] = [text[start:]]
 
     flags = (option for option in options if not isinstance(option, int) or option != max_parts)
-    if any("removeempty" in to_ps_string(flag).lower() or flag == 1 for flag in flags):
+    if any("removeempty" in to_lower_string(flag) or flag == 1 for flag in flags):
         parts = [part for part in parts if part]
     return Array(parts, "string")
 
@@ -187,7 +189,7 @@ def _split(text: str, *arguments: PSValue) -> Array:
 def _split_at_strings(text: str, separators: list[PSValue], options: PSValue) -> Array:
     """The overload for whole strings. It requires the options, so any other call raises TypeError."""
     pieces = re.split("|".join(re.escape(to_ps_string(separator)) for separator in separators if separator), text)
-    return Array((piece for piece in pieces if piece or to_ps_string(options).lower() in ("none", "0")), "string")
+    return Array((piece for piece in pieces if piece or to_lower_string(options) in ("none", "0")), "string")
 
 
 def _substring(text: str, start: PSValue, length: PSValue = None) -> str:
@@ -222,7 +224,7 @@ def fold_case(text: PSValue, more: tuple[PSValue, ...]) -> str:
         return to_ps_string(text)
     comparison = more[0] if isinstance(more[0], bool) else values.convert("StringComparison", more[0])
     ignores_case = to_int(comparison) % 2  # the odd members of StringComparison do
-    return to_ps_string(text).lower() if ignores_case else to_ps_string(text)
+    return to_lower_string(text) if ignores_case else to_ps_string(text)
 
 
 def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
@@ -239,12 +241,12 @@ def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
 def _to_string(text: str, *form: PSValue) -> str | Unknown:
     if not form or not isinstance(text, EnumMember):
         return str(text)
-    if to_ps_string(form[0]).lower() == "d":
+    if to_lower_string(form[0]) == "d":
         return str(text.number)
     return Unknown(depends_on_unsupported("a format string for an enum"))
 
 
-_TEXT: dict[str, Callable[..., PSValue]] = {
+_TEXT: dict[str, PSMethod] = {
     "split": _split,
     "replace": _replace,
     "substring": _substring,
@@ -284,7 +286,7 @@ def _remove_entry(table: Hashtable, key: PSValue) -> bool | Nothing | Unknown:
     return (table.unknown or had) if table.generic else NOTHING
 
 
-_TABLE: dict[str, Callable[..., PSValue]] = {
+_TABLE: dict[str, PSMethod] = {
     **dict.fromkeys(("contains", "containskey"), Hashtable.has),
     "containsvalue": lambda table, wanted: any(_are_same(value, wanted) for _, value in table.pairs()),
     "add": _add_entry,
@@ -337,7 +339,7 @@ def _remove_item(items: ArrayList, wanted: PSValue) -> bool | Nothing:
     return (place >= 0) if items.of else NOTHING  # only a generic List says whether it had the item
 
 
-_ARRAY: dict[str, Callable[..., PSValue]] = {
+_ARRAY: dict[str, PSMethod] = {
     "contains": lambda items, wanted: find_item_index(items, wanted) >= 0,
     "indexof": find_item_index,
     "getvalue": lambda items, place: items[place],
@@ -348,7 +350,7 @@ _ARRAY: dict[str, Callable[..., PSValue]] = {
     "getupperbound": lambda items, _: len(items) - 1,
     "tostring": get_full_type_name,
 }
-_ARRAY_LIST: dict[str, Callable[..., PSValue]] = {
+_ARRAY_LIST: dict[str, PSMethod] = {
     "add": _add,
     "addrange": _add_range,
     "remove": _remove_item,
@@ -368,7 +370,7 @@ def _enqueue(items: ArrayList, item: PSValue) -> Nothing:
     return NOTHING
 
 
-_QUEUE: dict[str, Callable[..., PSValue]] = {
+_QUEUE: dict[str, PSMethod] = {
     "enqueue": _enqueue,
     "push": _enqueue,
     "dequeue": lambda items: items.pop(0),
@@ -385,7 +387,7 @@ def _date_adder(unit: int) -> Callable[[Date, PSValue], Date]:
     return lambda date, count: Date(date.at + round(to_number(count) * unit))
 
 
-_DATE: dict[str, Callable[..., PSValue]] = {
+_DATE: dict[str, PSMethod] = {
     **{f"add{name}": _date_adder(unit) for name, unit in values.TIME_UNITS.items()},
     "add": lambda date, span: Date(date.at + span.length),
     "subtract": operators.subtract,
@@ -399,9 +401,9 @@ _DATE: dict[str, Callable[..., PSValue]] = {
 
 
 def _get_value(key: PSObject, name: PSValue, default: PSValue = None, *options: PSValue) -> PSValue:
-    is_raw = any(to_ps_string(option).lower().startswith("donotexpand") for option in options)
+    is_raw = any(to_lower_string(option).startswith("donotexpand") for option in options)
     contents = key.get(members.RAW if is_raw else members.VALUES)
-    wanted = to_ps_string(name).lower()
+    wanted = to_lower_string(name)
     if isinstance(contents, Hashtable) and contents.has(wanted):
         return contents.get(wanted)
     return unknown_property(key, to_ps_string(name)) if key.has(MORE) else default
@@ -436,7 +438,7 @@ def _is_in_role(principal: PSObject, role: PSValue) -> bool | Unknown:
     return Unknown(f"depends on whether the user is a member of {to_ps_string(role)}, which is unknown")
 
 
-_OBJECT: dict[str, Callable[..., PSValue]] = {
+_OBJECT: dict[str, PSMethod] = {
     "isinrole": _is_in_role,
     "getvalue": _get_value,
     "getvaluekind": _get_value_kind,

@@ -9,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from failsim.commands.cmdlet_specs import ALIASES
 from failsim.scripts.ledger import site_numbers
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node, Nodes
@@ -133,6 +134,16 @@ class SiteInventory:
                 for part in node.target.walk():
                     if isinstance(part, ast.Variable):
                         self.assignments[strip_scope_prefix(part.name)] += 1
+
+
+def get_constant_name(node: ast.Command | ast.Member | ast.MethodCall) -> str:
+    """Return the name of a command or member in lowercase, or "" if it is computed."""
+    return ast.constant_name(node.name)
+
+
+def resolve_alias(name: str) -> str:
+    """Return the command that a name stands for, in lowercase."""
+    return ALIASES.get(name.lower(), name).lower()
 
 
 def strip_scope_prefix(name: str) -> str:

@@ -22,6 +22,7 @@ from msgspec.structs import astuple
 from failsim.history.account import Location
 from failsim.scripts.powershell.runtime import command_sites
 from failsim.scripts.powershell.runtime import instructions as ops
+from failsim.scripts.powershell.runtime.command_sites import get_constant_name
 from failsim.scripts.powershell.runtime.values import Int64, Number, TypeLiteral, UInt64, Unknown, fit_integer
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose, blank_strings
@@ -859,11 +860,7 @@ class Emitter:
     def _note_selection(self, node: ast.Member | ast.MethodCall) -> None:
         match node.receiver:
             case ast.Parenthesized(inner=ast.Pipeline(elements=[ast.Command(at=at)])):
-                name = (
-                    f"${node.name.name.lower()}"
-                    if isinstance(node.name, ast.Variable)
-                    else ast.constant_name(node.name)
-                )
+                name = f"${node.name.name.lower()}" if isinstance(node.name, ast.Variable) else get_constant_name(node)
                 self.compiler.selected[self.inventory.point(command_sites.COMMAND, at)] = name
 
     def _short_circuit(self, node: Node, right: Node, *, is_or: bool) -> None:
@@ -957,7 +954,7 @@ def _only_redirects(elements: Nodes) -> bool:
 
 def _buffers(command: ast.Command) -> bool:
     """Whether a command takes all its input before it writes any."""
-    return ast.constant_name(command.name) in ("sort", "sort-object", "group", "group-object")
+    return get_constant_name(command) in ("sort", "sort-object", "group", "group-object")
 
 
 _ENUMERATES = ("keys", "values", "getenumerator")

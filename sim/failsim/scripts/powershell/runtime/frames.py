@@ -218,7 +218,7 @@ class PipelineStage:
 
     @property
     def what_if(self) -> bool:
-        return bool(self.get("WhatIf"))
+        return self.is_set("WhatIf")
 
     @property
     def redirections(self) -> tuple[Redirection, ...]:
@@ -227,6 +227,9 @@ class PipelineStage:
     def get(self, name: str, default: PSValue = None) -> PSValue:
         """Return the argument of a parameter."""
         return self.arguments.get(name, default)
+
+    def is_set(self, switch: str) -> bool:
+        return bool(self.get(switch))
 
     def get_first(self, *names: str, default: PSValue = None) -> PSValue:
         """Return the argument of the first of these parameters that is given."""

@@ -28,6 +28,7 @@ from failsim.registry.placeholders import unknown_text
 from failsim.scripts import questions
 from failsim.scripts.powershell.runtime.values import Array, Assumed, PSValue, Unknown, has_member
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 MAX_EXPRESSION = 80
 ENTRY = "*entry"
@@ -234,7 +235,7 @@ def learn_all(answers: tuple[str, ...], identity: str, holds: bool) -> tuple[str
     # `holds == negated` means that `plain` is false. A conjunction with a false operand has nothing more to tell.
     pending = (*answers, plain) if holds == negated and _CONJUNCTION.match(plain) else answers
     pending = tuple(
-        conjunction for conjunction in dict.fromkeys(pending) if False not in map(recall, _split_operands(conjunction))
+        conjunction for conjunction in distinct(pending) if False not in map(recall, _split_operands(conjunction))
     )
     for conjunction in pending:
         for one, other in permutations(_split_operands(conjunction)):

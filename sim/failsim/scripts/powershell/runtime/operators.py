@@ -38,6 +38,7 @@ from failsim.scripts.powershell.runtime.values import (
     is_object,
     not_modelled_error,
     to_int,
+    to_lower_string,
     to_ps_string,
     truth,
 )
@@ -458,7 +459,7 @@ def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
 
 
 def resolve_type_name(kind: TypeLiteral) -> str:
-    return to_ps_string(kind).lower()
+    return to_lower_string(kind)
 
 
 def like(text: PSValue, pattern: PSValue, cased: bool) -> bool:
@@ -596,7 +597,7 @@ def _split(left: PSValue, right: PSValue, cased: bool) -> Array:
             raise not_modelled_error("-split with a negative count")
 
     pattern = to_ps_string(given[0])
-    options = set(re.findall("[a-z]+", to_ps_string(given[2]).lower())) if len(given) > 2 else set()
+    options = set(re.findall("[a-z]+", to_lower_string(given[2]))) if len(given) > 2 else set()
     if isinstance(given[0], values.ScriptBlock) or options - {"simplematch", "regexmatch", "ignorecase"}:
         raise not_modelled_error("-split with a script block or an advanced option")
 

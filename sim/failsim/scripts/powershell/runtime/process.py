@@ -13,7 +13,16 @@ from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.automatic import default_env_var, host_fact, mark_folder
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import ExitSignal
-from failsim.scripts.powershell.runtime.values import NOTHING, Nothing, PSValue, TypeLiteral, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    Nothing,
+    PSMethod,
+    PSValue,
+    TypeLiteral,
+    Unknown,
+    to_lower_string,
+    to_ps_string,
+)
 
 _PROCESS_TYPES = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
 """Types whose static properties are not constants."""
@@ -55,7 +64,7 @@ _PROPERTIES: dict[str, Callable[[PSState], PSValue]] = {
 
 
 def _short_name(of: TypeLiteral) -> str:
-    return to_ps_string(of).lower().rpartition(".")[2]
+    return to_lower_string(of).rpartition(".")[2]
 
 
 def is_process_type(of: TypeLiteral) -> bool:
@@ -71,7 +80,7 @@ def get(shell: PSState, of: TypeLiteral, name: str) -> PSValue:
 
 
 def _get_variable(shell: PSState, name: PSValue, target: PSValue = "Process") -> PSValue:
-    if to_ps_string(target).lower() not in ("process", "0"):
+    if to_lower_string(target) not in ("process", "0"):
         why = f"depends on the {to_ps_string(target)} environment variable {to_ps_string(name)}, which is unknown"
         return Unknown(why)
     return shell.variable(f"env:{to_ps_string(name)}")
@@ -95,7 +104,7 @@ def _exit(shell: PSState, status: PSValue = 0) -> Nothing:
     return NOTHING
 
 
-CALLS: dict[tuple[str, str], Callable[..., PSValue]] = {
+CALLS: dict[tuple[str, str], PSMethod] = {
     ("dns", "gethostname"): lambda shell: shell.here,
     ("environment", "getenvironmentvariable"): _get_variable,
     ("environment", "expandenvironmentvariables"): _expand_variables,
@@ -106,8 +115,8 @@ CALLS: dict[tuple[str, str], Callable[..., PSValue]] = {
 }
 
 
-def find_method(of: TypeLiteral, name: str, given: list[PSValue]) -> Callable[..., PSValue] | None:
+def find_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSMethod | None:
     """Return the implementation of a static method, or None if it does not concern the process."""
-    if name.lower() == "setenvironmentvariable" and len(given) > 2 and to_ps_string(given[2]).lower() != "process":
+    if name.lower() == "setenvironmentvariable" and len(given) > 2 and to_lower_string(given[2]) != "process":
         return None
     return CALLS.get((_short_name(of), name.lower()))

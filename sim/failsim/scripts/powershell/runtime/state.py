@@ -40,7 +40,7 @@ from failsim.scenario.script_protocol import Answer, Note, Print, ScriptEnd, She
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, default_env_var, make_my_invocation
-from failsim.scripts.powershell.runtime.compiler import Code, Compiler
+from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.coverage import ErrorOrigin, SkipCause, SourceCoverage
 from failsim.scripts.powershell.runtime.dates import is_relative_to_run
 from failsim.scripts.powershell.runtime.frames import (
@@ -74,7 +74,15 @@ from failsim.scripts.powershell.runtime.unwinding import (
     is_catchable,
     is_guard,
 )
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptBlock, ScriptError, Unknown
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    to_lower_string,
+)
 from failsim.scripts.questions import ask_condition, has_asked, new_identity, report_handled, report_handler
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.nodes import Redirection, get_target
@@ -189,6 +197,18 @@ class PSState:
             coverage.suspects = self.suspects(source)
         return coverage
 
+    def get_evidence(self, stage: PipelineStage) -> SourceCoverage:
+        """Return the coverage of the text that contains a command."""
+        return self.evidence[stage.call.source]
+
+    def has_suspects(self, branch: SkippedBranch) -> bool:
+        """Whether some of these statements could change something."""
+        return bool(branch.points & self.evidence_of(branch.source).suspects)
+
+    def miss_branch(self, branch: SkippedBranch, why: str) -> None:
+        """Record that these statements are not accounted for."""
+        self.evidence_of(branch.source).miss(branch.points, why)
+
     def skip(self, frame: CallFrame, to: int, why: str) -> None:
         """Jump forward for a reason that holds on the real cluster as well."""
         self._record_skip(frame, to, SkipCause(why, known=True))
@@ -224,7 +244,7 @@ class PSState:
                 # The command that raised the error has a reason of its own.
                 origin = cause.origin
                 own = SkipCause(origin.why, known=False) if origin and origin.location == stage.call.location else cause
-                self.evidence[stage.call.source].record(stage.call.point, own)
+                self.get_evidence(stage).record(stage.call.point, own)
 
             named_blocks = () if stage.code is None else stage.code.named.values()
             for code in (*stage.unrun_code, *named_blocks):
@@ -256,7 +276,7 @@ class PSState:
     def prove_stage(self, stage: PipelineStage) -> None:
         """Record that this command was modelled."""
         stage.is_proved = True
-        self.evidence[stage.call.source].execute(stage.call.point)
+        self.get_evidence(stage).execute(stage.call.point)
 
     def location(self) -> Location:
         stage = self.acting()
@@ -580,7 +600,7 @@ class PSState:
 
     def preference(self, action: str = "") -> str:
         """Return the effective error action: `continue`, `stop`, `silentlycontinue` or `ignore`."""
-        return action or values.to_ps_string(self.variable("ErrorActionPreference")).lower() or "continue"
+        return action or to_lower_string(self.variable("ErrorActionPreference")) or "continue"
 
     def complain(self, error: ScriptError, action: str, *, shown: bool = False) -> None:
         """Report a cmdlet's non-terminating error. Raises Unwind if the action is Stop.

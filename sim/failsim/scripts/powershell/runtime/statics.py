@@ -14,6 +14,7 @@ from failsim.scripts.powershell.runtime.builtin_methods import to_number
 from failsim.scripts.powershell.runtime.formatting import format_string
 from failsim.scripts.powershell.runtime.values import (
     TIME_UNITS,
+    PSMethod,
     PSObject,
     PSValue,
     ScriptError,
@@ -22,6 +23,7 @@ from failsim.scripts.powershell.runtime.values import (
     convert,
     is_object,
     to_int,
+    to_lower_string,
     to_ps_string,
 )
 from failsim.scripts.questions import new_identity
@@ -47,12 +49,12 @@ def get_clock_dependency(of: PSValue, name: str) -> str:
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
     if not isinstance(of, TypeLiteral):
         return ""
-    return _TIMES.get(name.lower(), "") if to_ps_string(of).lower() == "system.datetime" else ""
+    return _TIMES.get(name.lower(), "") if to_lower_string(of) == "system.datetime" else ""
 
 
 def get_static_property(of: TypeLiteral, name: str) -> PSValue:
     """Evaluate `[of]::name`."""
-    full, low = to_ps_string(of).lower(), name.lower()
+    full, low = to_lower_string(of), name.lower()
     if (kind := values.INTEGER_TYPES.get(full)) and low in ("maxvalue", "minvalue"):
         return kind(values.INTEGER_RANGES[kind][low == "maxvalue"])
 
@@ -232,7 +234,7 @@ def to_dotnet_match(found: re.Match[str] | None) -> PSObject:
 
 def _is_cased(options: tuple[PSValue, ...]) -> bool:
     """Whether a regular expression with these RegexOptions is case-sensitive. Other options are not supported."""
-    names = [to_ps_string(option).lower() for option in options]
+    names = [to_lower_string(option) for option in options]
     if names not in ([], ["none"], ["ignorecase"]):
         raise TypeError
     return names != ["ignorecase"]
@@ -280,7 +282,7 @@ def _in_base(value: PSValue, base: int = 10) -> str:
 
 # The modelled static methods, by type (without `System.`) and name. A TypeError means an unsupported overload.
 
-_STATIC: dict[tuple[str, str], Callable[..., PSValue]] = {
+_STATIC: dict[tuple[str, str], PSMethod] = {
     ("math", "max"): lambda one, other: max(map(to_number, (one, other))),
     ("math", "min"): lambda one, other: min(map(to_number, (one, other))),
     ("math", "abs"): lambda value: abs(to_number(value)),

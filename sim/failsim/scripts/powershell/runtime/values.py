@@ -32,6 +32,9 @@ class Instance:
 Number: TypeAlias = int | float | Decimal
 PSValue: TypeAlias = Number | str | list["PSValue"] | Instance | None
 """A run-time value. A bool is an int for Python, so test for it first."""
+
+PSMethod: TypeAlias = Callable[..., PSValue]
+"""The implementation of a .NET method."""
 Member: TypeAlias = tuple[str, PSValue | Withheld]
 Expected = TypeVar("Expected")
 
@@ -601,6 +604,11 @@ def short_type_name(name: str) -> str:
 
 
 # --- texts --------------------------------------------------------------------------------------------------
+
+
+def to_lower_string(value: PSValue) -> str:
+    """Convert a value to a string for a comparison that ignores case."""
+    return to_ps_string(value).lower()
 
 
 def to_ps_string(value: PSValue, joint: str = " ") -> str:

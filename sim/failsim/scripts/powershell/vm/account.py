@@ -27,6 +27,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSValue
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.reason import Reason, get_argument, with_arguments
+from failsim.syntax.sequences import distinct
 
 _NO_EVIDENCE = Finding(Status.UNRESOLVED, SourceCoverage.NO_EVIDENCE)
 _NEVER_RUN = Finding(Status.UNRESOLVED, Reason("the script block that contains it was never run", code="block-not-run"))
@@ -41,7 +42,7 @@ _PER_CALL = ("_", "psitem", "args", "input", "matches")
 
 def entries(shell: PSState) -> list[Entry]:
     """Return the unresolved and unreached commands of a finished script and of the files that it called."""
-    return list(dict.fromkeys((*_ReportBuilder(shell).entries(), *smo_objects.unsaved_entries(shell))))
+    return list(distinct((*_ReportBuilder(shell).entries(), *smo_objects.unsaved_entries(shell))))
 
 
 class _ReportBuilder:

@@ -82,13 +82,13 @@ def _while(shell: PSState, frame: CallFrame, op: ops.WhileOp) -> None:
         if not loop.entered:
             _report_empty_loop(shell, op.body)
         frame.at = op.end
-    elif holds and op.body.points & shell.evidence_of(op.body.source).suspects:
+    elif holds and shell.has_suspects(op.body):
         loop.entered = True
 
 
 def _report_empty_loop(shell: PSState, body: SkippedBranch) -> None:
     why = Reason(f"the loop on {shell.location()} ran zero times", DESCRIBE_INPUT, NO_ELEMENTS)
-    shell.evidence_of(body.source).miss(body.points, why)
+    shell.miss_branch(body, why)
 
 
 def _run_section(shell: PSState, frame: CallFrame, op: ops.SectionOp) -> None:
@@ -97,7 +97,7 @@ def _run_section(shell: PSState, frame: CallFrame, op: ops.SectionOp) -> None:
 
 
 def _miss_unsupported(shell: PSState, _: CallFrame, op: ops.UnsupportedOp) -> None:
-    shell.evidence_of(op.body.source).miss(op.body.points, f"code inside '{op.keyword}' is not analyzed")
+    shell.miss_branch(op.body, f"code inside '{op.keyword}' is not analyzed")
 
 
 def _repeat(shell: PSState, frame: CallFrame, op: ops.RepeatOp) -> None:

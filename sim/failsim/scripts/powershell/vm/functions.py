@@ -14,7 +14,16 @@ from failsim.scripts.powershell.runtime.compiler import Code, Parameter
 from failsim.scripts.powershell.runtime.frames import Invocation, PipelineStage, Scope
 from failsim.scripts.powershell.runtime.parameters import Argument, ExtraArgument, NumberArgument, binding_error
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import CMDLET, INPUT, NOTHING, Array, Dashed, PSValue, ScriptError
+from failsim.scripts.powershell.runtime.values import (
+    CMDLET,
+    INPUT,
+    NOTHING,
+    Array,
+    Dashed,
+    PSValue,
+    ScriptError,
+    to_lower_string,
+)
 from failsim.syntax.powershell.enumerations import KNOWN_ENUMS
 
 
@@ -102,7 +111,7 @@ def _expand_preference(action: PSValue) -> PSValue:
     """Return the full name of an action preference that is given as a number or abbreviated."""
     if type(action) not in (str, int):
         return action
-    names, given = KNOWN_ENUMS["System.Management.Automation.ActionPreference"], values.to_ps_string(action).lower()
+    names, given = KNOWN_ENUMS["System.Management.Automation.ActionPreference"], to_lower_string(action)
     matching = (name for name, number in names.items() if name.lower().startswith(given) or given == str(number))
     return next(matching, action)
 

@@ -280,9 +280,13 @@ class PowerShellVM(PSState):
         self.pass_over_line(text, why)
         return True
 
+    @property
+    def _top_frame(self) -> object:
+        return self.frames[-1] if self.frames else None
+
     def _failed_smo_assignment(self) -> str | None:
         """Return the text of an aborted assignment that a later `Alter()` may have been meant to save."""
-        frame = self.frames[-1] if self.frames else None
+        frame = self._top_frame
         if type(frame) is not CallFrame or not smo_objects.is_in_use(self):
             return None
         for at in range(frame.at - 1, len(frame.code.steps)):
@@ -294,7 +298,7 @@ class PowerShellVM(PSState):
 
     def _aborted_commands(self) -> list[str]:
         """Return the commands of the statement that the current error aborts."""
-        frame = self.frames[-1] if self.frames else None
+        frame = self._top_frame
         if type(frame) is not CallFrame:
             return [self._current_text()]
         guards = (block for block in reversed(frame.open) if isinstance(block, GuardBlock))
@@ -312,7 +316,7 @@ class PowerShellVM(PSState):
 
     def _get_assignment_text(self) -> str:
         """Return the text of the current assignment to a property or element, or ""."""
-        frame = self.frames[-1] if self.frames else None
+        frame = self._top_frame
         if type(frame) is not CallFrame or type(frame.step) not in (SetMemberOp, SetIndexOp):
             return ""
         return side_effects.assignment_text(frame)

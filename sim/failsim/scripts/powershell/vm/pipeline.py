@@ -9,7 +9,6 @@ Sources:  about_Pipelines, about_CommonParameters.
 
 from itertools import pairwise
 
-from failsim.commands.cmdlet_specs import ALIASES
 from failsim.scripts.batch.parser import DRIVE
 from failsim.scripts.file_commands import forget_supplied
 from failsim.scripts.powershell.library import conditions, modules, native, outcomes, table
@@ -18,12 +17,20 @@ from failsim.scripts.powershell.library.providers import files, registry
 from failsim.scripts.powershell.library.sql_server import dbatools, wmi
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import COMMON, Argument, bind, expand_arguments
+from failsim.scripts.powershell.runtime.command_sites import resolve_alias
 from failsim.scripts.powershell.runtime.compiler import Code
 from failsim.scripts.powershell.runtime.frames import CallFrame, Continuation, FeedFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.identities import anonymize
 from failsim.scripts.powershell.runtime.parameters import binding_error
 from failsim.scripts.powershell.runtime.state import ERROR_ACTIONS, PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSValue,
+    ScriptBlock,
+    Unknown,
+    to_lower_string,
+    to_ps_string,
+)
 from failsim.scripts.powershell.vm import branches, functions
 from failsim.scripts.questions import record_invocation, report_unknown_name
 from failsim.syntax.reason import depends_on_unsupported, with_arguments
@@ -50,7 +57,7 @@ def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
         goal = here if type(here) is str and here.lower().startswith(typed.lower()) else typed
         typed, stage.call.arguments = "Set-Location", [Argument("value", value=goal)]
 
-    known = ALIASES.get(typed.lower(), typed).lower().rpartition("\\")[2]
+    known = resolve_alias(typed).rpartition("\\")[2]
     cmdlet = table.CMDLETS.get(known) or wmi.find_cmdlet(shell, stage, known)
     # The script defines a function with this name, but it is not in scope yet.
     if typed.lower() in shell.source.functions:
@@ -97,8 +104,8 @@ def _set_variables(shell: PSState, stage: PipelineStage) -> None:
         if not (common.endswith("Variable") and isinstance(variable, str)):
             continue
 
-        called = to_ps_string(stage.call.name).lower()
-        cmdlet = table.CMDLETS.get(ALIASES.get(called, called).lower())
+        called = to_lower_string(stage.call.name)
+        cmdlet = table.CMDLETS.get(resolve_alias(called))
         if cmdlet is None:
             is_modelled = shell.scope.function(called) is not None
         else:

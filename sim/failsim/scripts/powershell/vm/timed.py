@@ -27,7 +27,7 @@ from failsim.scripts.powershell.library.analysis.traits import (
 )
 from failsim.scripts.powershell.runtime import dates
 from failsim.scripts.powershell.runtime import instructions as ops
-from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import get_constant_name, strip_scope_prefix
 from failsim.scripts.powershell.runtime.compiler import SkippedBranch
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
@@ -180,7 +180,7 @@ def _may_exit_with_success(node: ast.Node, traits: ScriptTraits, depth: int = 3)
         return False
     if isinstance(node, ast.Exit) or not depth:
         return True
-    functions = traits.get_definitions(ast.constant_name(node.name))
+    functions = traits.get_definitions(get_constant_name(node))
     return any(_may_exit_with_success(function, traits, depth - 1) for function in functions)
 
 

@@ -390,7 +390,7 @@ def _short_circuit(shell: PSState, frame: CallFrame, op: ops.ShortCircuitOp) -> 
     """Short-circuit `-and` or `-or`. The left operand stays on the stack if it does not decide the result."""
     left = frame.top = truth_or_unknown(shell, frame.top)
     # A duration (see `timed`) must not decide whether a right operand that could change something runs.
-    if shell.timed_depth and type(left) is bool and op.right.points & shell.evidence_of(op.right.source).suspects:
+    if shell.timed_depth and type(left) is bool and shell.has_suspects(op.right):
         left = frame.top = Unknown(UNKNOWN_DURATION)
     if type(left) is Unknown:
         if conditions.is_inert(shell, op.right.nodes):
@@ -573,7 +573,7 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
     for block in given:
         if isinstance(block, values.ScriptBlock) and of in ([], None):
             reason = "the collection is empty, so the script block never runs"
-            shell.evidence_of(block.code.source).miss(block.code.whole.points, reason)
+            shell.miss_branch(block.code.whole, reason)
 
 
 def _get_index(shell: PSState, frame: CallFrame, _op: ops.IndexOp) -> None:

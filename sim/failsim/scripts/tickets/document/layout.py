@@ -25,6 +25,7 @@ from failsim.scripts.tickets.document.outline import (
     strip_step_marker,
 )
 from failsim.scripts.tickets.items import COMMAND, find_changes, is_shell_line, starts_with_command
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.pasted.continuations import has_wrapped_command
 from failsim.scripts.tickets.pasted.failed_output import find_unrecognized_output
 from failsim.scripts.tickets.pasted.misspelled_commands import find_lookalike
@@ -269,7 +270,7 @@ def find_inline_commands(text: str) -> list[str]:
         before = text[: command.start()]
         if command[0].lower().startswith("cluster ") and "/" not in text[command.start() :]:
             continue  # `on the active cluster node with ...`
-        if _LEADS_IN.search(before) or before.rstrip().endswith(":") or _is_bare_location(before):
+        if _LEADS_IN.search(before) or ends_with_colon(before) or _is_bare_location(before):
             rest = text[command.start() :].rstrip(" .")
             return [rest.rstrip("\"'\u201d") if before[-1:] in ('"', "'", "\u201c") else rest]
     return []

@@ -4,11 +4,14 @@ from failsim.scripts.tickets.clause_handlers import ClauseHandler
 from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.contingency import ContingencyPlan
 from failsim.scripts.tickets.document.layout import find_inline_commands
+from failsim.scripts.tickets.entities import NodeNames
 from failsim.scripts.tickets.items import UnclassifiedClause, starts_with_command
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.node_mentions import find_target_nodes, is_location_only
 from failsim.scripts.tickets.registry_edits import classify_columns, find_key_mention, strip_key_mention
 from failsim.scripts.tickets.sentences import SentenceHandler, is_contingency
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 _MAX_LABEL_WORDS = 3
 """Maximum words in the label of a form row."""
@@ -39,15 +42,15 @@ class TableHandler(LineHandler):
         self.clauses, self.sentences = steps, sentences
         self.columns: list[str] = []
         self.heads: list[str] = []
-        self.above: dict[int, tuple[str, ...]] = {}
+        self.above: dict[int, NodeNames] = {}
         self.plan: ContingencyPlan | None = None
 
-    def place(self, cell: str) -> tuple[str, ...]:
+    def place(self, cell: str) -> NodeNames:
         """Return the nodes that a location cell names."""
         short = len(cell.split()) <= _MAX_LOCATION_WORDS and not starts_with_command(cell)
         return find_target_nodes(f"On {cell}", self.names) if short or is_location_only(cell, self.names) else ()
 
-    def advance_nodes(self, cells: list[str]) -> tuple[str, ...]:
+    def advance_nodes(self, cells: list[str]) -> NodeNames:
         """Return a row's nodes, and store them in `above` for the next row. Call it once for each row.
 
         An empty cell, or `same`, repeats the cell above it. That counts only if the row itself names no node.
@@ -57,7 +60,7 @@ class TableHandler(LineHandler):
             for column, cell in enumerate(cells)
         }
         named = [node for cell in cells for node in self.place(cell)]
-        return tuple(dict.fromkeys(named or (node for nodes in self.above.values() for node in nodes)))
+        return distinct(named or (node for nodes in self.above.values() for node in nodes))
 
     nodes = advance_nodes  # the released name
 
@@ -115,7 +118,7 @@ class TableHandler(LineHandler):
                 self.context.report_line(at, why, "add a header row; if the row changes nothing, put // before it")
                 return
             last = self.context.last_item
-            if isinstance(last, UnclassifiedClause) and last.clause.rstrip().endswith(":"):
+            if isinstance(last, UnclassifiedClause) and ends_with_colon(last.clause):
                 self.context.out.pop()  # `Change these values:`
             self.context.take_edit(at, edit)
             return

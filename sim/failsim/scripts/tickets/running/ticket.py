@@ -63,7 +63,7 @@ from failsim.scripts.tickets.context import Backout, ParsedTicket
 from failsim.scripts.tickets.declared_programs import DeclaredPrograms
 from failsim.scripts.tickets.document.attachments import extract_reg_files
 from failsim.scripts.tickets.document.layout import RESTARTS, TicketLayout, get_ticket_layout
-from failsim.scripts.tickets.entities import Entity
+from failsim.scripts.tickets.entities import Entity, NodeNames
 from failsim.scripts.tickets.items import (
     ClassifierGuess,
     Instruction,
@@ -87,6 +87,7 @@ from failsim.scripts.typed_exits import closes_shell, split_at_exits, starts_ste
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import group_pairs
 from failsim.windows.filesystem import FileSystem
 
 
@@ -624,7 +625,7 @@ _SESSION_EXIT = re.compile_nocase(rf"^[ \t>*|`\d.)-]*+{SESSION_END.pattern}[\s|`
 def _assign_session_nodes(steps: Iterable[TicketStep], text: str, names: ClusterNames) -> Iterator[TicketStep]:
     """Assign NODE2 to the instructions between `Enter-PSSession NODE2` and `exit` that name no node."""
     exit_lines = [text.count("\n", 0, match.end()) + 1 for match in _SESSION_EXIT.finditer(text)]
-    remote: tuple[str, ...] = ()  # the node of the last session
+    remote: NodeNames = ()  # the node of the last session
     local = remote  # the nodes from which it was opened
     session_end = 0  # the line of its `exit`, or one past the last line
 
@@ -735,7 +736,5 @@ def _can_share_segment(above: TicketStep | None, step: TicketStep) -> bool:
 
 def _join_commands(commands: Iterable[TicketStep], separator: str) -> str:
     """Return a script that has each command on its line of the ticket, so that line numbers stay the same."""
-    lines: dict[int, list[str]] = {}
-    for command in commands:
-        lines.setdefault(command.line, []).append(command.text)
+    lines = group_pairs((command.line, command.text) for command in commands)
     return "\n".join(separator.join(lines.get(number, ())) for number in range(1, max(lines) + 1))

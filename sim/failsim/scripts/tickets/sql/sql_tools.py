@@ -13,6 +13,7 @@ from copy import copy
 from failsim.scripts.tickets.clauses import split_clauses, split_sentences
 from failsim.scripts.tickets.context import LineHandler, TicketContext
 from failsim.scripts.tickets.current_node import NodeTracker
+from failsim.scripts.tickets.entities import NodeNames
 from failsim.scripts.tickets.items import (
     Instruction,
     ParameterEdit,
@@ -106,7 +107,7 @@ class SqlToolHandler(LineHandler):
         self.placing = placing
         self.selection = Selection()
         self.inside = False
-        self.last_used: tuple[int, tuple[str, ...]] = (0, ())
+        self.last_used: tuple[int, NodeNames] = (0, ())
         self.unsaved: Instruction | None = None
         self.wanted: dict[str, UnparsedInstruction] = {}
 

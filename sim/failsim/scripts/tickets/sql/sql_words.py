@@ -11,6 +11,7 @@ from typing import NamedTuple
 from failsim.commands.arguments import ClusterNames
 from failsim.sql_server.display_names import BOXES, PAGES, SHARED_PAGES, STARTUP_PARAMETERS, TOOL_NAMES
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 
 class Kind(StrEnum):
@@ -103,7 +104,7 @@ def _join_alternatives(names: tuple[str, ...]) -> str:
 def list_instance_names(names: ClusterNames) -> tuple[str, ...]:
     """Return the instances for which a role or resource is named: `CRM` for `SQL Server (CRM)`."""
     matches = (re.fullmatch(r"SQL Server \((.+)\)", name, re.IGNORECASE) for name in (*names.groups, *names.resources))
-    return tuple(dict.fromkeys(match[1] for match in matches if match))
+    return distinct(match[1] for match in matches if match)
 
 
 @lru_cache(16)

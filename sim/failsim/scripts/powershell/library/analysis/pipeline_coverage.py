@@ -49,7 +49,7 @@ def require_modelled_effect(shell: PSState, stage: PipelineStage) -> None:
 
 def _settle(shell: PSState, stage: PipelineStage) -> None:
     """Record what a command has done with one input object. Without proof or `-WhatIf`, it counts as missed."""
-    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    evidence, point = shell.get_evidence(stage), stage.call.point
     if stage.is_harmless or (stage.is_proved and not stage.failure_reason):
         evidence.execute(point)
         if stage.is_harmless and stage.command_name not in ("Import-Module", "program"):
@@ -69,7 +69,7 @@ def _settle(shell: PSState, stage: PipelineStage) -> None:
 def record_unrun_blocks(shell: PSState, stage: PipelineStage, codes: tuple[Code, ...], why: str) -> None:
     """Record that a command does not run these script blocks."""
     for code in codes:
-        shell.evidence_of(code.source).miss(code.whole.points, why)
+        shell.miss_branch(code.whole, why)
     stage.unrun_code = ()
 
 
@@ -94,7 +94,7 @@ def _follows_state_filter(shell: PSState) -> bool:
 
 def record_command_end(shell: PSState, stage: PipelineStage) -> None:
     """Account for a command that has ended, and for the script blocks that it has not run."""
-    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    evidence, point = shell.get_evidence(stage), stage.call.point
     is_cmdlet = stage.command_name != "program"
 
     if stage.code is not None:  # a function, script block or script
@@ -124,7 +124,7 @@ def record_command_end(shell: PSState, stage: PipelineStage) -> None:
 
 def _finish_function(shell: PSState, stage: PipelineStage, process: Code | None) -> None:
     """Account for a function call. Without input, its `process` block is missed if it could change something."""
-    evidence, point = shell.evidence[stage.call.source], stage.call.point
+    evidence, point = shell.get_evidence(stage), stage.call.point
     if stage.has_taken_input or process is None:
         if stage.unrun_code:
             evidence.miss(point, "failsim did not run the function")
@@ -140,5 +140,5 @@ def _finish_function(shell: PSState, stage: PipelineStage, process: Code | None)
 
 def _miss_without_input(shell: PSState, stage: PipelineStage, blocks: tuple[Code, ...]) -> None:
     why = Reason("the command received no pipeline input", DESCRIBE_INPUT, NO_ELEMENTS)
-    shell.evidence[stage.call.source].miss(stage.call.point, why)
+    shell.get_evidence(stage).miss(stage.call.point, why)
     record_unrun_blocks(shell, stage, blocks, why)

@@ -16,7 +16,7 @@ from failsim.scripts.powershell.library.analysis.tallies import (
 )
 from failsim.scripts.powershell.library.analysis.traits import QUIET, ScriptTraits, Trait, get_traits, walk_all
 from failsim.scripts.powershell.runtime import identities, values
-from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import get_constant_name, strip_scope_prefix
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
 from failsim.syntax.powershell import nodes as ast
@@ -92,7 +92,7 @@ def _tests_progress(loop: Node, traits: ScriptTraits, changed: frozenset[str]) -
         return {strip_scope_prefix(ast.written_name(part)) for part in _walk_with_functions(node, traits)} - {""}
 
     def is_varying(node: Node) -> bool:
-        if any(isinstance(part, ast.Command) and not ast.constant_name(part.name) for part in node.walk()):
+        if any(isinstance(part, ast.Command) and not get_constant_name(part) for part in node.walk()):
             return True  # `& $isLate` may read anything
         return Trait.READS_CLOCK in traits.of([node]).traits or bool(find_words(node) & varying)
 
@@ -108,7 +108,7 @@ def _tests_progress(loop: Node, traits: ScriptTraits, changed: frozenset[str]) -
                         target = target.receiver
                     varying |= find_words(target)
             elif isinstance(node, ast.Command) and any(map(is_varying, node.arguments)):
-                for function in traits.get_definitions(ast.constant_name(node.name)):
+                for function in traits.get_definitions(get_constant_name(node)):
                     varying.update(["args"], find_varying_parameters(function, node))
     deciding = _walk_with_functions(loop, traits, skips_logs=True)
     return any(is_varying(test) for node in deciding for test in _list_tests(node, traits, changed))
@@ -119,7 +119,7 @@ def _walk_with_functions(root: Node, traits: ScriptTraits, *, skips_logs: bool =
     nodes = list(root.walk())
     called: set[str] = set()
     for node in nodes:  # the list grows
-        if isinstance(node, ast.Command) and (name := ast.constant_name(node.name)) not in called:
+        if isinstance(node, ast.Command) and (name := get_constant_name(node)) not in called:
             if skips_logs and not _acts(node, traits):
                 continue
             called.add(name)

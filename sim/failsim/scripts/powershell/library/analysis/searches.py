@@ -10,10 +10,14 @@ only precision: the script is then checked with an unknown row.
 from collections.abc import Sequence
 from enum import Enum, auto
 
-from failsim.commands.cmdlet_specs import ALIASES
 from failsim.scenario.script_protocol import RoleUse
 from failsim.scripts.powershell.library.analysis.traits import sets_matches
-from failsim.scripts.powershell.runtime.command_sites import list_statements, strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import (
+    get_constant_name,
+    list_statements,
+    resolve_alias,
+    strip_scope_prefix,
+)
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.private_properties import seeks_only
@@ -63,7 +67,7 @@ class _Uses:
     def __init__(self, shell: PSState, stage: PipelineStage, names: Sequence[str] = ()) -> None:
         self.shell = shell
         self.names = names
-        self.inventory = shell.evidence[stage.call.source].source.inventory
+        self.inventory = shell.get_evidence(stage).source.inventory
         self.others = [each.source.inventory for key, each in shell.evidence.items() if key != stage.call.source]
         self.program = self.inventory.points[stage.call.point.bit_length() - 1].node
         self.nodes = list(self.inventory.script.walk())
@@ -123,9 +127,9 @@ class _Uses:
                 return shape is not _Shape.PARTS and self._ignores(parent, _Shape.LINE)
             case ast.Binary(operators=["eq" | "ne"]) if "$null" in map(_get_name, parent.operands):
                 return self._ignores(parent, shape)
-            case ast.MethodCall(arguments=[block]) if ast.constant_name(parent.name) == "where":
+            case ast.MethodCall(arguments=[block]) if get_constant_name(parent) == "where":
                 return not shape.is_text and self._rejects_row(block)
-            case ast.MethodCall(arguments=[]) if shape.is_text and ast.constant_name(parent.name) != "split":
+            case ast.MethodCall(arguments=[]) if shape.is_text and get_constant_name(parent) != "split":
                 return _get_converted(parent) is node and self._ignores(parent, shape)
         return _get_converted(parent) is node and self._ignores(parent, _Shape.PARTS)
 
@@ -250,7 +254,7 @@ class _Uses:
         match expression:
             case ast.Statement() | ast.Command() | ast.Increment():
                 return False
-            case ast.MethodCall() if ast.constant_name(expression.name) not in (*_CONVERSIONS, *_SEARCH_METHODS):
+            case ast.MethodCall() if get_constant_name(expression) not in (*_CONVERSIONS, *_SEARCH_METHODS):
                 return False
         if sets_matches(expression) and "$matches" in self.inventory.uses and not self._find_search(expression):
             return False
@@ -266,12 +270,10 @@ class _Uses:
                 is_negated = bool(found[1])
                 if isinstance(subject, ast.Constant) and name.endswith(("eq", "ne", "in")):
                     subject, pattern = pattern, subject
-            case ast.MethodCall(receiver=subject, arguments=[pattern]) if (
-                ast.constant_name(node.name) in _SEARCH_METHODS
-            ):
+            case ast.MethodCall(receiver=subject, arguments=[pattern]) if get_constant_name(node) in _SEARCH_METHODS:
                 pass
             case ast.MethodCall(receiver=ast.TypeName(name=name), arguments=[subject, pattern]):
-                if name.lower() != "regex" or ast.constant_name(node.name) not in ("match", "matches", "ismatch"):
+                if name.lower() != "regex" or get_constant_name(node) not in ("match", "matches", "ismatch"):
                     return None
             case _:
                 return None
@@ -350,7 +352,7 @@ class RoleUses(_Uses):
     def _ignores_operand(self, parent: ast.Node, node: ast.Node, shape: _Shape) -> bool:
         match parent:
             case ast.Member() if shape is _Shape.ROWS:
-                name = ast.constant_name(parent.name)
+                name = get_constant_name(parent)
                 if name == "name" or (name == "ownernode" and self.allowed >= RoleUse.OWNER):
                     return True
             case ast.Binary(operators=["eq" | "ne"]) if "env:computername" in map(ast.written_name, parent.operands):
@@ -374,8 +376,8 @@ def _get_name(node: ast.Node) -> str:
         case ast.Variable() | ast.Splat():
             return f"${strip_scope_prefix(node.name)}"
         case ast.Command():
-            name = ast.constant_name(node.name)
-            return ALIASES.get(name, name).lower().removesuffix(".exe")
+            name = get_constant_name(node)
+            return resolve_alias(name).removesuffix(".exe")
     return ""
 
 
@@ -403,7 +405,7 @@ def _get_converted(node: ast.Node) -> ast.Node | None:
     match node:
         case ast.Unary(operator="split", operand=text) | ast.Binary(operators=["split"], operands=[text, _]):
             return text
-        case ast.MethodCall() if ast.constant_name(node.name) in _CONVERSIONS:
+        case ast.MethodCall() if get_constant_name(node) in _CONVERSIONS:
             return node.receiver
     return None
 

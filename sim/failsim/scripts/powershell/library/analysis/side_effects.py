@@ -7,14 +7,20 @@ narrows the result for modelled cmdlets with a known target: a file is not a key
 from collections.abc import Callable, Sequence
 
 from failsim.commands import cmdlets, services, side_effects
-from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.harmless_methods import has_local_settings
 from failsim.commands.parse import PROGRAMS
 from failsim.scripts.powershell.library import external, modules
 from failsim.scripts.powershell.library.declared import CMDLETS
 from failsim.scripts.powershell.library.providers.paths import LOCATION_CMDLETS, is_in_registry, resolve_key
 from failsim.scripts.powershell.runtime import builtin_methods, opaque_types
-from failsim.scripts.powershell.runtime.command_sites import COMMAND, METHOD, STATEMENT, Site
+from failsim.scripts.powershell.runtime.command_sites import (
+    COMMAND,
+    METHOD,
+    STATEMENT,
+    Site,
+    get_constant_name,
+    resolve_alias,
+)
 from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
@@ -52,7 +58,7 @@ RUNS_BLOCKS = ("Invoke-Command", "Start-Job", "Measure-Command")
 
 def cmdlet_name(name: str) -> str:
     """Return the canonical name of a supported cmdlet or alias, or "" for any other command."""
-    known = CMDLETS.get(ALIASES.get(name.lower(), name).lower().rpartition("\\")[2])
+    known = CMDLETS.get(resolve_alias(name).rpartition("\\")[2])
     return "" if known is None else known.name
 
 
@@ -234,7 +240,7 @@ def can_ast_change_state(shell: PSState, node: ast.Command, lookup: Lookup, *, p
 
 
 def method_may_change(node: ast.MethodCall, receiver: PSValue = None) -> bool:
-    target, called = node.receiver, ast.constant_name(node.name)
+    target, called = node.receiver, get_constant_name(node)
     if called == "foreach":  # its argument may be the name of a method
         return not node.arguments or not isinstance(node.arguments[0], ast.ScriptBlock)
     kind = to_ps_string(TypeLiteral(target.name)) if node.static and isinstance(target, ast.TypeName) else ""
@@ -261,7 +267,7 @@ def assigns_cluster_property(node: Node) -> bool:
 def is_changing_property(target: ast.Member) -> bool:
     """Return whether an assignment to this property could change the cluster or the registry."""
     if not target.static:
-        return ast.constant_name(target.name) in SETTABLE
+        return get_constant_name(target) in SETTABLE
     return not (isinstance(target.receiver, ast.TypeName) and has_local_settings(target.receiver.name))
 
 
@@ -276,7 +282,7 @@ def can_site_change_state(shell: PSState, point: Site, lookup: Lookup) -> bool:
 
 def get_called_name(node: Node) -> str:
     """Return a command's name in lower case, or "" if it is computed at run time."""
-    return ast.constant_name(node.name) if isinstance(node, ast.Command) else ""
+    return get_constant_name(node) if isinstance(node, ast.Command) else ""
 
 
 def find_changing_sites(shell: PSState, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:

@@ -26,6 +26,7 @@ from failsim.scripts.powershell.library.analysis import pipeline_coverage, side_
 from failsim.scripts.powershell.library.providers.paths import forget_location, resolve_key
 from failsim.scripts.powershell.library.sql_server import smo, smo_objects
 from failsim.scripts.powershell.runtime import builtin_methods, opaque_types, values
+from failsim.scripts.powershell.runtime.command_sites import get_constant_name
 from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage, Scope, end_parallel
 from failsim.scripts.powershell.runtime.members import QUERY
@@ -38,6 +39,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     first_unknown,
     has_member,
+    to_lower_string,
     to_ps_string,
 )
 from failsim.syntax.powershell import nodes as ast
@@ -212,7 +214,7 @@ class EffectAnalysis:
             receiver = self._get_receiver(node)
             if opaque_types.is_harmless(receiver, "tostring") and not smo_objects.is_smo(receiver):
                 return  # an opaque object (`tostring` is harmless on every one), whose state is not modelled
-            if smo_objects.is_smo(receiver) or ast.constant_name(node.name) in ("", *smo.SETTABLE):
+            if smo_objects.is_smo(receiver) or get_constant_name(node) in ("", *smo.SETTABLE):
                 self._record_change(node)  # a later Alter() would save it
 
         # Descend to the variable at the root: `$a.b[0] = 1` changes `$a`.
@@ -227,7 +229,7 @@ class EffectAnalysis:
                 self._record_target(element)
 
     def _may_set_query(self, node: ast.Member) -> bool:
-        name, receiver = ast.constant_name(node.name), self._get_receiver(node)
+        name, receiver = get_constant_name(node), self._get_receiver(node)
         return name == QUERY.lower() or (not name and has_member(receiver, QUERY))
 
     def _get_receiver(self, node: ast.Member | ast.MethodCall) -> PSValue:
@@ -236,7 +238,7 @@ class EffectAnalysis:
         return opaque_types.resolve_element(value, "tostring")
 
     def _walk_method_call(self, node: ast.MethodCall) -> None:
-        name, receiver = ast.constant_name(node.name), self._get_receiver(node)
+        name, receiver = get_constant_name(node), self._get_receiver(node)
         if name in builtin_methods.MUTATING:
             self._record_target(node.receiver)
         elif name == "throwterminatingerror":
@@ -248,7 +250,7 @@ class EffectAnalysis:
     def _walk_command(self, node: ast.Command, *, is_output: bool, piped: bool) -> None:
         name, parts = node.name, node.values
         called = side_effects.evaluate_statically(name, self._get_variable)
-        function = None if type(called) is Unknown else self.scope.function(to_ps_string(called).lower())
+        function = None if type(called) is Unknown else self.scope.function(to_lower_string(called))
         if function is not None and self._depth > _MAX_DEPTH:  # not analyzed, so it may change anything
             self._record_change(node)
             self.hands |= is_output
@@ -489,7 +491,7 @@ def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: P
     # Code that would run for the unknown value is analyzed. A cmdlet is reported if it could change something.
     if stage.command_name == "function":
         assert stage.code is not None
-        shell.evidence[stage.call.source].cover(stage.call.point)
+        shell.get_evidence(stage).cover(stage.call.point)
         stage.unrun_code = ()
         _skip_statements(shell, shell.run_frame(), unknown, stage.code.whole, stage.out, stage.code)
         return
@@ -528,7 +530,7 @@ def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: P
 def _may_change(shell: PSState, stage: PipelineStage, item: PSValue, blocks: Sequence[Code]) -> bool:
     """Return whether a cmdlet with an unknown argument could change something."""
     if stage.command_name in side_effects.RUNS_BLOCKS and blocks:
-        return any(code.whole.points & shell.evidence_of(code.source).suspects for code in blocks)
+        return any(shell.has_suspects(code.whole) for code in blocks)
     given = [(name, element) for name, value in stage.arguments.items() for element in values.unroll(value)]
     piped = [] if item is NOTHING else [("", item)]
     return side_effects.command_may_change(shell, stage.command_name, [*piped, *given], piped=False)

@@ -18,7 +18,7 @@ from failsim.scripts.powershell.library.analysis.traits import (
     get_traits,
     walk_all,
 )
-from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import get_constant_name, strip_scope_prefix
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
 from failsim.syntax.powershell import nodes as ast
@@ -69,7 +69,7 @@ def _list_flows(traits: ScriptTraits) -> Iterator[tuple[set[str], Node]]:
         elif isinstance(node, ast.Switch):
             yield {"_"}, node.subject
         elif isinstance(node, ast.Command):
-            for function in traits.get_definitions(ast.constant_name(node.name)):
+            for function in traits.get_definitions(get_constant_name(node)):
                 yield find_varying_parameters(function, node), node
 
 
@@ -93,7 +93,7 @@ def _is_reduction(node: Node) -> bool:
 
 
 def _is_size(node: Node) -> bool:
-    return isinstance(node, ast.Member) and ast.constant_name(node.name) in _SIZES
+    return isinstance(node, ast.Member) and get_constant_name(node) in _SIZES
 
 
 def find_compared_counters(loop: Sequence[Node]) -> list[str]:
@@ -173,7 +173,7 @@ def _list_grown(loop: Sequence[Node]) -> Iterator[tuple[str, str]]:
     collections = find_counters(loop)
     for node in walk_all(loop):
         match node:
-            case ast.MethodCall(receiver=ast.Variable(name=name)) if ast.constant_name(node.name) in ADDS:
+            case ast.MethodCall(receiver=ast.Variable(name=name)) if get_constant_name(node) in ADDS:
                 collections.append(name.lower())
             case ast.Increment(target=target) | ast.Assignment(target=target) if member := _split_member(target):
                 variable, _ = member

@@ -16,11 +16,10 @@ from enum import Flag, auto
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
-from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.side_effects import can_change_state
 from failsim.scripts.powershell.library.analysis.constant_arguments import list_reachable
 from failsim.scripts.powershell.runtime import builtin_methods, opaque_types
-from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import get_constant_name, resolve_alias, strip_scope_prefix
 from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.syntax import lazy_re as re
@@ -142,7 +141,7 @@ class ScriptTraits:
 
     def list_called(self, nodes: Iterable[Node]) -> list[ast.Script]:
         """Return the script's functions that the commands among these nodes call."""
-        names = (ast.constant_name(node.name) for node in nodes if isinstance(node, ast.Command))
+        names = (get_constant_name(node) for node in nodes if isinstance(node, ast.Command))
         return [function for name in names for function in self.get_definitions(name)]
 
     def of(self, nodes: Iterable[Node]) -> Summary:
@@ -178,7 +177,7 @@ class ScriptTraits:
                 own = self._summarize_command(node)
             case ast.MethodCall():
                 own = Summary(_classify_method(node))
-            case ast.Member() if ast.constant_name(node.name) in _CLOCK_MEMBERS:
+            case ast.Member() if get_constant_name(node) in _CLOCK_MEMBERS:
                 own = Summary(Trait.READS_CLOCK)
             case ast.Assignment() | ast.Increment():
                 name = _assigned_name(node.target)
@@ -204,14 +203,14 @@ class ScriptTraits:
         return _merge([inner, own])
 
     def _summarize_command(self, node: ast.Command) -> Summary:
-        written = ast.constant_name(node.name)  # empty if the name is computed
+        written = get_constant_name(node)  # empty if the name is computed
         parameters = [argument.name.lower() for argument in node.arguments if isinstance(argument, ast.NamedArgument)]
         if not written or node.operator == "." or any(map(_SETS_VARIABLE.fullmatch, parameters)):
             return Summary(Trait.OTHER)
         if written in self._functions:
             return self._summarize_call(written, node)
 
-        name = ALIASES.get(written, written).lower()
+        name = resolve_alias(written)
         # Writing a file counts as logging, unless the script may read it back.
         if name in _WRITES_FILE or (name == "new-item" and self._creates_file(node)):
             if self.reads_files and name != "new-item" and not _names_log_file(node):
@@ -308,7 +307,7 @@ class ScriptTraits:
     def _is_message(self, node: Node) -> bool:
         if not isinstance(node, ast.Command):
             return False
-        return Trait.DISPLAYS in self._summarize_command(node).traits or ast.constant_name(node.name) == "write-output"
+        return Trait.DISPLAYS in self._summarize_command(node).traits or get_constant_name(node) == "write-output"
 
 
 def _list_words(node: Node) -> Iterator[str]:
@@ -347,7 +346,7 @@ def _assigned_name(target: Node) -> str:
 
 
 def _classify_method(node: ast.MethodCall) -> Trait:
-    name = ast.constant_name(node.name)
+    name = get_constant_name(node)
     kind = node.receiver.name.lower() if node.static and isinstance(node.receiver, ast.TypeName) else ""
     if kind.endswith("thread") and name == "sleep":
         return Trait.WAITS

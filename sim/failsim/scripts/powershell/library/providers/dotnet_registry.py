@@ -35,6 +35,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     Unknown,
     is_object,
+    to_lower_string,
     to_ps_string,
 )
 from failsim.scripts.questions import new_identity
@@ -44,7 +45,7 @@ from failsim.syntax.reason import unsupported
 def accepts_unknown(of: PSValue, method: str) -> bool:
     """Whether a method, named in lower case, takes unknown arguments. It raises UnknownValueError if it cannot."""
     if isinstance(of, values.TypeLiteral):
-        return to_ps_string(of).lower().endswith("win32.registry") and method == "setvalue"
+        return to_lower_string(of).endswith("win32.registry") and method == "setvalue"
     return isinstance(of, PSObject) and method not in _READS and needs_registry(of, method)
 
 
@@ -90,7 +91,7 @@ def _write_value(
     if not given:
         overload = 'Cannot find an overload for "SetValue" and the argument count: "1".'
         raise ScriptError("MethodCountCouldNotFindBest", overload, "System.Management.Automation.MethodException")
-    kind = KINDS.get(to_ps_string(given[1]).lower()) if len(given) > 1 else None
+    kind = KINDS.get(to_lower_string(given[1])) if len(given) > 1 else None
     value = infer_value(given[0]) if kind is None else registry_values.to_registry_type(given[0], None, kind)
     if value is None:
         mismatch = "The type of the value object did not match the specified RegistryValueKind."
@@ -112,7 +113,7 @@ def _value_of_then(shell: PSState, frame: CallFrame, key: KeyPath, name: str, de
 
 def open_base_key(shell: PSState, name: str, given: list[PSValue]) -> PSObject:
     """Call `RegistryKey.OpenRemoteBaseKey(HIVE, MACHINE)` or `OpenBaseKey(HIVE, VIEW)`. Raises ScriptError."""
-    words = [to_ps_string(argument).lower() for argument in given]
+    words = [to_lower_string(argument) for argument in given]
     is_remote = name.lower() == "openremotebasekey"
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
         why: str = unsupported(f"method {name}()", " with these arguments")
@@ -156,7 +157,7 @@ def call_key_method(
         return
     if method == "opensubkey":
         # The second argument is a Boolean or a RegistryKeyPermissionCheck, whose ReadWriteSubTree is 2.
-        writable = len(given) > 1 and to_ps_string(given[1]).lower() in ("true", "1", "2", "readwritesubtree")
+        writable = len(given) > 1 and to_lower_string(given[1]) in ("true", "1", "2", "readwritesubtree")
         frame.push(None)
         send_query(shell, query_values(subkey, node), _opened_then, frame, subkey, node, writable)
         return

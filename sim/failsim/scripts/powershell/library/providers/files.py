@@ -143,7 +143,7 @@ def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
     disks = shell.disks
     for name in _get_written_paths(stage):
         written = WrittenFile(text, unknown.why if unknown else "", varies=_varies(shell, stage.scratch))
-        _write(shell, name, written, appends=bool(stage.get("Append")) or stage.command_name == "Add-Content")
+        _write(shell, name, written, appends=stage.is_set("Append") or stage.command_name == "Add-Content")
     if shell.preference(stage.error_action) != "continue":
         doubt_changes(shell, stage, disks)
 

@@ -31,6 +31,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     first_unknown,
     has_member,
+    to_lower_string,
     to_ps_string,
     unroll,
 )
@@ -106,7 +107,7 @@ def normalize_key(text: str) -> KeyPath:
 
 def is_other_root(path: PSValue) -> bool:
     """Return whether a path is under a registry root other than HKLM, such as HKCU."""
-    text = to_ps_string(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
+    text = to_lower_string(path).removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
     return text.startswith(_OTHER_ROOTS)
 
 

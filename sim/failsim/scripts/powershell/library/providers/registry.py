@@ -135,7 +135,7 @@ def _selected_value(shell: PSState, stage: PipelineStage) -> str | None:
     """
     if stage.command_name not in ("Get-Item", "Get-ItemProperty", "Get-ItemPropertyValue"):
         return None
-    member = shell.evidence[stage.call.source].source.selected.get(stage.call.point)
+    member = shell.get_evidence(stage).source.selected.get(stage.call.point)
     if stage.command_name == "Get-Item":
         return member if member == "getvalue" else None  # that method sends its own query
     name = stage.get("Name", member)
@@ -371,7 +371,7 @@ def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
     if stage.what_if:
         return
 
-    is_new, force = stage.command_name == "New-ItemProperty", bool(stage.get("Force"))
+    is_new, force = stage.command_name == "New-ItemProperty", stage.is_set("Force")
     has_output = (is_new or stage.get("PassThru")) and stage.out is not None
     for name, value in reversed(changes):
         request = SetValue(paths.target(key), name, value, creates_key=False, may_exist=not is_new or force)
@@ -501,7 +501,7 @@ def _get_item_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: Cm
 
 
 def _get_child_item(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    recurse = bool(stage.get("Recurse"))
+    recurse = stage.is_set("Recurse")
     for path in reversed(get_cmdlet_paths(stage, item) or [shell.current_path]):
         key = _resolve_modelled_key(shell, stage, path)
         if key is None:

@@ -23,6 +23,7 @@ from failsim.scripts.powershell.runtime.values import (
     PSValue,
     ScriptError,
     Unknown,
+    to_lower_string,
     to_ps_string,
     unroll,
 )
@@ -205,8 +206,8 @@ def value_from_args(stage: PipelineStage, before: Value | None) -> Value:
         identity = repr([to_placeholder(argument) for argument in (type_name, *unroll(value))])
         return placeholders.unknown_value(Type.SZ if before is None else before.type, identity, format_argument(value))
 
-    if type_name is not None and to_ps_string(type_name).lower() != "unknown":
-        kind = KINDS.get(to_ps_string(type_name).lower())
+    if type_name is not None and to_lower_string(type_name) != "unknown":
+        kind = KINDS.get(to_lower_string(type_name))
         if kind is None:
             text = f'Cannot convert value "{to_ps_string(type_name)}" to type "Microsoft.Win32.RegistryValueKind".'
             raise ScriptError("CannotConvertArgumentNoMessage", text, BINDING)

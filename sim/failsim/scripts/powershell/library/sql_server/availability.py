@@ -163,7 +163,7 @@ def _build_command(stage: PipelineStage, view: ClusterView, connection: Connecti
         return set_modes(view, connection, name, text, replica=member, modes=_list_modes(stage))
     if verb in ("Suspend", "Resume"):
         return set_data_movement(view, connection, name, text, verb=verb, database=member)
-    is_forced = bool(stage.get("AllowDataLoss" if stage.command_name == _SWITCH else "Force"))
+    is_forced = stage.is_set("AllowDataLoss" if stage.command_name == _SWITCH else "Force")
     return fail_over(view, connection, name, text, is_forced=is_forced)
 
 

@@ -30,6 +30,7 @@ from failsim.scripts.sql_routes import ConnectError, Connection
 from failsim.sql_server import settings, unknown_parameters
 from failsim.sql_server.settings import SETTINGS
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 Edits = Iterator[settings.SettingEdit]
 ListEdits = Callable[[Arguments, Connection], Edits]
@@ -137,7 +138,7 @@ def _listen_only_on(endpoints: list[str], connection: Connection) -> Edits:
         ipv6, ipv6_port, ipv4, ipv4_port = match.groups("")
         ports.setdefault(_find_address(connection, ipv6 or ipv4), ipv6_port or ipv4_port)
 
-    for address in dict.fromkeys((*list_addresses(connection), *ports)):
+    for address in distinct((*list_addresses(connection), *ports)):
         yield address_settings(address)["Enabled"].edit(int(address in ports))
         if (port := ports.get(address)) is not None:
             yield from settings.static_port([port], address) if port else settings.dynamic_port(address)

@@ -27,6 +27,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     Unknown,
     first_unknown,
+    to_lower_string,
     to_ps_string,
     unroll,
 )
@@ -66,7 +67,7 @@ def start(shell: PSState, stage: PipelineStage) -> None:
     """Run the query on each instance in turn."""
     is_sqlcmd = command_name(to_ps_string(stage.call.name)) == _SQLCMD.name.lower()
     given, unmodelled, _ = bind(shell, stage.call, _SQLCMD if is_sqlcmd else _DBATOOLS)
-    stage.error_action = to_ps_string(given.get("ErrorAction")).lower()
+    stage.error_action = to_lower_string(given.get("ErrorAction"))
     try:
         _require_texts(unmodelled)  # raises if there is an unmodelled parameter
         interpreters = _prepare(shell, stage, given, is_sqlcmd=is_sqlcmd)
@@ -133,7 +134,7 @@ def _prepare(
     variables = None
     if is_sqlcmd and not given.get("DisableVariables"):
         if isinstance(listed := given.get("Variable"), Hashtable):
-            variables = {to_ps_string(name).lower(): " ".join(_require_texts(value)) for name, value in listed.pairs()}
+            variables = {to_lower_string(name): " ".join(_require_texts(value)) for name, value in listed.pairs()}
         else:
             variables = parse_variables(_require_texts(listed))
 

@@ -28,6 +28,7 @@ from failsim.scripts.powershell.runtime.values import (
     UnknownValueError,
     has_member,
     not_modelled_error,
+    to_lower_string,
     to_ps_string,
     unroll,
 )
@@ -80,7 +81,7 @@ def get_objects(shell: PSState, stage: PipelineStage) -> None:
     given, unmodelled, _ = bind(shell, stage.call, QUERIES[stage.command_name])
     if unmodelled:
         raise UnknownValueError(unmodelled)
-    stage.error_action = to_ps_string(given.get("ErrorAction")).lower()
+    stage.error_action = to_lower_string(given.get("ErrorAction"))
     _select(shell, stage, given, stage.out)
 
 
@@ -215,7 +216,7 @@ def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> 
         if type(table := stage.get("Arguments")) is Unknown:
             raise UnknownValueError(table)
         if isinstance(table, values.Hashtable) and (method := _find_method(of, name)):
-            names = sorted(to_ps_string(key).lower() for key, _ in table.pairs())
+            names = sorted(to_lower_string(key) for key, _ in table.pairs())
             if names != sorted(map(str.lower, method.parameters)):
                 raise _arguments_error(method)
             arguments = [table.get(parameter) for parameter in method.parameters]
