@@ -12,7 +12,7 @@ from failsim.scripts.powershell.library.analysis.tallies import locate_endless_w
 from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.library.jobs import record_early_output, stretch_sleep
 from failsim.scripts.powershell.library.output import find_argument
-from failsim.scripts.powershell.runtime import dates, opaque_types, operators, values
+from failsim.scripts.powershell.runtime import dates, opaque_types, operators
 from failsim.scripts.powershell.runtime.binding import (
     BINDING,
     COMMON,
@@ -27,21 +27,36 @@ from failsim.scripts.powershell.runtime.state import SILENT_ACTIONS, STOP_ACTION
 from failsim.scripts.powershell.runtime.statics import STOPWATCH
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    TIME_UNITS,
+    UNKNOWN_DETAILS,
+    UNKNOWN_MESSAGE,
+    Array,
+    Assumed,
     Date,
+    PSObject,
     PSValue,
     ScriptError,
+    TimeSpan,
     Unknown,
+    UnknownValueError,
     convert,
     expect,
+    find_assumed,
+    has_member,
+    has_type_suffix,
+    is_object,
+    not_modelled_error,
     to_lower_string,
     to_ps_string,
+    truth,
+    unroll,
 )
 from failsim.scripts.questions import ask_condition, report_handler, report_logged
 from failsim.syntax.reason import Reason
 
 
 def _write_output(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    shell.write(values.unroll(stage.get("InputObject", [])) if item is NOTHING else [item], stage.out)
+    shell.write(unroll(stage.get("InputObject", [])) if item is NOTHING else [item], stage.out)
 
 
 def _begin_output(shell: PSState, stage: PipelineStage) -> None:
@@ -56,7 +71,7 @@ def _begin_output(shell: PSState, stage: PipelineStage) -> None:
             if kind != "parameter":
                 objects.append(value)
         elif "noenumerate".startswith(low):
-            no_enumerate = kind == "parameter" or values.truth(value)
+            no_enumerate = kind == "parameter" or truth(value)
         elif low in COMMON:
             if kind == "parameter":
                 del rest[:1]  # skip its value
@@ -66,7 +81,7 @@ def _begin_output(shell: PSState, stage: PipelineStage) -> None:
     # A single list is output element by element, unless -NoEnumerate is given.
     if not no_enumerate and len(objects) == 1 and isinstance(objects[0], list):
         objects = objects[0]
-    stage.arguments = {"InputObject": values.Array(objects)}
+    stage.arguments = {"InputObject": Array(objects)}
 
 
 def _begin_host(shell: PSState, stage: PipelineStage) -> None:
@@ -84,7 +99,7 @@ def _begin_host(shell: PSState, stage: PipelineStage) -> None:
 def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge_stream(shell, stage)
     report_logged(stage.text)
-    if values.has_member(item, values.UNKNOWN_DETAILS):  # `2>&1 | Write-Host` shows the error
+    if has_member(item, UNKNOWN_DETAILS):  # `2>&1 | Write-Host` shows the error
         report_logged(item.text or "")
     # A message that only a failure leads to shows that the script has noticed it.
     report_handler(at=shell.location())
@@ -96,9 +111,9 @@ def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 def get_message(value: PSValue) -> str:
     """Return an error's text, or a placeholder if it is unknown, so that the error is still raised."""
     try:
-        return values.find_assumed([value]) or to_ps_string(value)
-    except values.UnknownValueError as error:
-        return values.Assumed(values.UNKNOWN_MESSAGE, error.value.why)
+        return find_assumed([value]) or to_ps_string(value)
+    except UnknownValueError as error:
+        return Assumed(UNKNOWN_MESSAGE, error.value.why)
 
 
 def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -108,7 +123,7 @@ def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     shell.complained |= action not in SILENT_ACTIONS
     report_handler(REPORTED if action == "continue" else None, shell.location())
     record = stage.get_first("ErrorRecord", "Message")
-    if values.is_object(record, "System.Management.Automation.ErrorRecord") and _keeps_record(shell, stage):
+    if is_object(record, "System.Management.Automation.ErrorRecord") and _keeps_record(shell, stage):
         shell.add_to_error_variables(record, shell.frames)
         shell.then(PSState.complain_remote, record, stage.error_action)
         return
@@ -146,7 +161,7 @@ def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     action = to_lower_string(given[0])
     report_handler(None if action in SILENT_ACTIONS else REPORTED, shell.location())
     error = shell.variable("_")
-    is_in_handler = values.has_type_suffix(error, "ErrorRecord")
+    is_in_handler = has_type_suffix(error, "ErrorRecord")
     shell.complained |= shell.has_caught and is_in_handler and action not in SILENT_ACTIONS
     if action == "stop":
         text = "The command stopped because the warning action is set to Stop."
@@ -157,7 +172,7 @@ def _sleep(shell: PSState, stage: PipelineStage, _: object) -> None:
     length = 0.0
     for name, unit in (("Seconds", 1_000_000), ("Milliseconds", 1000), ("Duration", 1_000_000)):
         value = stage.get(name)  # $null converts to 0
-        length += value.length if isinstance(value, values.TimeSpan) else expect(convert("double", value), float) * unit
+        length += value.length if isinstance(value, TimeSpan) else expect(convert("double", value), float) * unit
     if not 0 <= length <= 2**52:
         raise invalid_argument("The Start-Sleep duration is out of range.")
     record_early_output(shell)
@@ -193,12 +208,12 @@ def push_time(shell: PSState, which: str, of: PSValue = None) -> None:
     now = shell.reply.now
     result: PSValue = Date(now - now % 86_400_000_000 if which == "today" else now)
     if which == "watch":
-        result = values.PSObject(STOPWATCH, Started=result, IsRunning=True)
+        result = PSObject(STOPWATCH, Started=result, IsRunning=True)
     elif which.startswith("elapsed"):
-        started = expect(of, values.PSObject).get("Started")
+        started = expect(of, PSObject).get("Started")
         if not isinstance(started, Date):
-            raise values.not_modelled_error("a stopwatch whose start time was replaced")
-        length = values.TimeSpan(now - started.at)
+            raise not_modelled_error("a stopwatch whose start time was replaced")
+        length = TimeSpan(now - started.at)
         result = length if which == "elapsed" else get(length, "TotalMilliseconds")
     shell.run_frame().top = result
 
@@ -208,11 +223,11 @@ def _new_span(shell: PSState, stage: PipelineStage, _: object) -> None:
         shell.then(_span_then, stage, ask=None if len(ends) == 2 else TimeQuery())
         return
 
-    units = values.TIME_UNITS.items()  # one that is not given converts to 0
+    units = TIME_UNITS.items()  # one that is not given converts to 0
     length = sum(expect(convert("double", stage.get(unit.title())), float) * size for unit, size in units)
     if not math.isfinite(length):
         raise ScriptError("CannotConvertArgumentNoMessage", "The New-TimeSpan length is not a finite number.", BINDING)
-    shell.emit(stage, values.TimeSpan(round(length)))
+    shell.emit(stage, TimeSpan(round(length)))
 
 
 def _span_then(shell: PSState, stage: PipelineStage) -> None:

@@ -20,7 +20,6 @@ from failsim.scenario.script_protocol import Execute, Note, Pause, Skipped
 from failsim.scripts.powershell.library.analysis import polling
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.output import has_switch
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
@@ -29,7 +28,11 @@ from failsim.scripts.powershell.runtime.values import (
     Array,
     PSObject,
     PSValue,
+    ScriptError,
     Unknown,
+    expect,
+    is_object,
+    to_int,
     to_lower_string,
     to_ps_string,
     unroll,
@@ -89,17 +92,17 @@ def get_running_job(shell: PSState) -> PSObject:
 def keep_error(shell: PSState, record: PSObject) -> PSObject:
     """Keep an error of the running job for `Receive-Job`, and return the job."""
     job = get_running_job(shell)
-    values.expect(job.get("*errors"), Array).append(record)
+    expect(job.get("*errors"), Array).append(record)
     return job
 
 
 def _receive_errors(shell: PSState, stage: PipelineStage, job: PSObject) -> None:
     """Report a job's errors as errors of `Receive-Job`. Raises Unwind."""
-    records = values.expect(job.get("*errors"), Array)
+    records = expect(job.get("*errors"), Array)
     if not stage.get("Keep"):
         job.put("*errors", Array())
     for record in reversed(records):  # the last one scheduled runs first
-        shell.then(PSState.complain_remote, values.expect(record, PSObject), stage.error_action)
+        shell.then(PSState.complain_remote, expect(record, PSObject), stage.error_action)
     if not records and job.get(MAY_FAIL):
         shell.fails(stage)
 
@@ -131,7 +134,7 @@ def _selected_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> list[
 
 
 def _selects(selector: PSValue, job: PSObject) -> bool:
-    if values.is_object(selector, JOB):  # several jobs may have its name
+    if is_object(selector, JOB):  # several jobs may have its name
         return selector.get("Id") == job.get("Id")
     text = to_lower_string(selector)
     return text == str(job.get("Id")) or fnmatchcase(to_lower_string(job), text)
@@ -161,7 +164,7 @@ def _decide_state(shell: PSState, job: PSObject, text: str) -> None:
 
 def read_state(shell: PSState, job: PSObject) -> None:
     """Update `$job.State`. A late job outlasts `_MAX_POLLS` readings. Then it ends, and so does an unlimited wait."""
-    polls = values.to_int(job.get("*polls"))
+    polls = to_int(job.get("*polls"))
     if not job.has("*final"):
         _decide_state(shell, job, f"wait for {to_ps_string(job)}")
     elif not job.get("*ended"):
@@ -199,13 +202,13 @@ def refresh(shell: PSState, of: PSValue, name: str) -> None:
     """Prepare for reading a property of a value or a list, which may show whether a job or a process has ended."""
     name = name.lower()
     for item in unroll(of) if name in ("state", "jobstateinfo", "hasmoredata", "hasexited", "exitcode") else ():
-        if values.is_object(item, JOB):
+        if is_object(item, JOB):
             read_state(shell, item)
             item.put("JobStateInfo", PSObject("JobStateInfo", text=item.get_text("State"), State=item.get("State")))
             # A running job always has more data. After its end, that may include messages, which are not simulated.
             unread = False if item.get("*received") else Unknown("depends on the output of a background job")
             item.put("HasMoreData", item.get("State") == "Running" or unread)
-        elif values.is_object(item, PROCESS) and isinstance(job := item.get("*job"), PSObject):
+        elif is_object(item, PROCESS) and isinstance(job := item.get("*job"), PSObject):
             if name == "hasexited" and job.get("*changes"):
                 read_state(shell, job)
                 item.put("HasExited", job.get("State") != "Running")
@@ -228,7 +231,7 @@ def await_process(process: PSObject) -> None:
 
 def ends_in_time(shell: PSState, job: PSObject, text: str) -> bool:
     """Return the result of a wait with a timeout, such as `$process.WaitForExit(5000)`."""
-    if not job.get("*changes") or values.to_int(job.get("*polls")) < _MAX_LATE:
+    if not job.get("*changes") or to_int(job.get("*polls")) < _MAX_LATE:
         _decide_state(shell, job, text)
     read_state(shell, job)
     return job.get("State") != "Running"
@@ -237,7 +240,7 @@ def ends_in_time(shell: PSState, job: PSObject, text: str) -> bool:
 def _wait_process(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Wait-Process`. It counts as a wait if it gets a started process or its ID. A timeout is an error."""
     given = [item, *stage.get_list("Id"), *stage.get_list("InputObject")]
-    ids = [value.get("Id") if values.is_object(value, PROCESS) else value for value in given]
+    ids = [value.get("Id") if is_object(value, PROCESS) else value for value in given]
     for process_id, job in enumerate(shell.jobs, FIRST_PROCESS_ID + 1):
         if process_id not in ids:
             continue
@@ -245,18 +248,16 @@ def _wait_process(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
             _mark_ended(job)
         elif job.get("*changes") and not ends_in_time(shell, job, f"wait for process {process_id}"):
             text = "The process is not stopped in the specified time-out."
-            shell.complain(
-                values.ScriptError("ProcessNotTerminated", text, "System.TimeoutException"), stage.error_action
-            )
+            shell.complain(ScriptError("ProcessNotTerminated", text, "System.TimeoutException"), stage.error_action)
             return
     shell.fails(stage)
 
 
 def _receive_early(stage: PipelineStage, job: PSObject) -> list[PSValue]:
     """Return what a running job wrote before its last change or sleep. The first poll finds nothing."""
-    if values.to_int(job.get("*polls")) <= 1:
+    if to_int(job.get("*polls")) <= 1:
         return []
-    written, count = list(unroll(job.get("*output"))), values.to_int(job.get("*early"))
+    written, count = list(unroll(job.get("*output"))), to_int(job.get("*early"))
     if not stage.get("Keep"):
         job.put("*output", Array(written[count:]))
         job.put("*early", 0)
@@ -318,7 +319,7 @@ def report_abandoned(shell: PSState, *, failed: bool) -> list[Note]:
                 "a background command may not have made its change when its job, session or script ends",
                 "wait for it with Wait-Job or -Wait; after a timeout, stop the script with an error",
             )
-            location, text = Location(values.to_int(place[0])), to_ps_string(place[1])
+            location, text = Location(to_int(place[0])), to_ps_string(place[1])
             notes.append(Note(Entry(Status.UNRESOLVED, location, text, why, get_remedy(why))))
     return notes
 
@@ -333,7 +334,7 @@ def _find_jobs_to_end(shell: PSState, stage: PipelineStage, item: PSValue) -> li
     selectors = _list_selectors(shell, stage, item)
     is_any = any(isinstance(value, str) and value.lower() == "running" for value in selectors)
     if item is NOTHING or stage.command_name == "Stop-Job":  # not `Get-Job -State Failed | Remove-Job`
-        is_any |= not all(isinstance(value, str | int) or values.is_object(value, JOB) for value in selectors)
+        is_any |= not all(isinstance(value, str | int) or is_object(value, JOB) for value in selectors)
     return _selected_jobs(shell, stage, "*" if is_any else selectors)
 
 

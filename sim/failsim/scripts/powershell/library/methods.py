@@ -19,7 +19,7 @@ from failsim.scripts.powershell.library import conditions, external, host, jobs,
 from failsim.scripts.powershell.library.analysis import pipeline_coverage, skipped
 from failsim.scripts.powershell.library.providers import dotnet_registry, files
 from failsim.scripts.powershell.library.sql_server import smo, wmi, wmi_provider
-from failsim.scripts.powershell.runtime import builtin_methods, members, opaque_types, process, statics, values
+from failsim.scripts.powershell.runtime import builtin_methods, members, opaque_types, process, statics
 from failsim.scripts.powershell.runtime.automatic import is_elevated
 from failsim.scripts.powershell.runtime.frames import CallFrame, Scope
 from failsim.scripts.powershell.runtime.identities import derive
@@ -28,18 +28,34 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unknown_results import call as call_on_unknown
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal
 from failsim.scripts.powershell.runtime.values import (
+    CMDLET,
+    CUSTOM,
     NOTHING,
+    OUTSIDE_REGISTRY,
+    UNKNOWN_DETAILS,
+    Array,
+    ArrayList,
+    Date,
+    Hashtable,
+    Instance,
+    Nothing,
     PSObject,
     PSValue,
     ScriptBlock,
     ScriptError,
+    TimeSpan,
     TypeLiteral,
     Unknown,
+    collected,
     first_unknown,
     has_member,
     is_object,
+    is_unknown_exception,
+    to_int,
     to_lower_string,
     to_ps_string,
+    truth,
+    unroll,
     unsupported_error,
 )
 from failsim.syntax.reason import depends_on_unsupported, unsupported
@@ -49,7 +65,7 @@ _PURE_TYPES = ("string", "math", "convert", "int32", "version", "io.path", "rege
 
 _WRITES = ("appendalltext", "appendalllines", "writealltext", "writealllines", "writeallbytes")
 
-_MUST_RUN = values.Instance()  # None cannot serve, because a method may return $null
+_MUST_RUN = Instance()  # None cannot serve, because a method may return $null
 
 
 def _accepts_unknown(of: PSValue, method: str) -> bool:
@@ -61,7 +77,7 @@ def _is_outside_registry(of: PSValue, method: str) -> bool:
     """Whether this is a method of a certificate, or one that sets the permissions of a file."""
     if type(of) is Unknown:
         drive = of.begins  # all that is known of an item from Get-Item, such as `C:` or `Cert:`
-        is_file = method == "setaccesscontrol" and values.OUTSIDE_REGISTRY.match(drive) is not None
+        is_file = method == "setaccesscontrol" and OUTSIDE_REGISTRY.match(drive) is not None
         return is_file or (drive.lower() == "cert:" and method in ("export", "import", "reset"))
     return method == "setaccesscontrol" and is_object(of, "System.IO.FileInfo")
 
@@ -99,7 +115,7 @@ def call_method(
         # In `catch { [Console]::WriteLine($_) }`, the error's text may be unknown. Pass that text instead of the
         # error, so that the rules for unknown arguments apply.
         given = [
-            argument.get(values.UNKNOWN_DETAILS) or argument if isinstance(argument, PSObject) else argument
+            argument.get(UNKNOWN_DETAILS) or argument if isinstance(argument, PSObject) else argument
             for argument in given
         ]
 
@@ -116,9 +132,9 @@ def call_method(
         if len(given) > 1 and not first_only:
             raise unsupported_error(f"method .{name}()", " with these arguments")
         # Only a generic List has an element type (`.of`). Its own ForEach() hides the one that PowerShell adds.
-        if type(of) is values.ArrayList and of.of and low == "foreach":
+        if type(of) is ArrayList and of.of and low == "foreach":
             raise unsupported_error("method .ForEach() of a generic List")
-        _invoke_for_each(shell, frame, low, given[0], [] if of is None else values.unroll(of), first_only)
+        _invoke_for_each(shell, frame, low, given[0], [] if of is None else unroll(of), first_only)
     elif static and isinstance(of, TypeLiteral):
         _call_static(shell, frame, of, name, given, kind, text)
     else:
@@ -201,7 +217,7 @@ def _call_with_unknown(
         return NOTHING if opaque_types.is_void(low) else Unknown(why)
 
     # A known collection can hold an unknown value: `$list.Add($unknown)`
-    if isinstance(of, list | values.Hashtable) and low in builtin_methods.MUTATING:
+    if isinstance(of, list | Hashtable) and low in builtin_methods.MUTATING:
         return _MUST_RUN
 
     # Only the variables of the process are simulated, so known data would not help.
@@ -216,7 +232,7 @@ def _call_static(
 ) -> None:
     low = name.lower()
     if kind == "threading.thread" and low == "sleep" and len(given) == 1:
-        length = given[0].length if isinstance(given[0], values.TimeSpan) else values.to_int(given[0]) * 1000
+        length = given[0].length if isinstance(given[0], TimeSpan) else to_int(given[0]) * 1000
         if length < 0:
             raise unsupported_error("Thread.Sleep() with an infinite timeout")
         frame.push(NOTHING)
@@ -252,7 +268,7 @@ def _call_instance(shell: PSState, frame: CallFrame, of: PSValue, name: str, giv
         # elements that are not simulated.
         element = members.get_by_index(of, to_ps_string(given[0]))
         frame.push(element if type(element) is Unknown else True)
-    elif is_object(of, values.CMDLET):
+    elif is_object(of, CMDLET):
         frame.push(_call_pscmdlet(shell, low, given))
     elif isinstance(of, list) and low not in builtin_methods.LIST_METHODS and PSObject in map(type, of):
         results: list[PSValue] = []
@@ -263,7 +279,7 @@ def _call_instance(shell: PSState, frame: CallFrame, of: PSValue, name: str, giv
         dotnet_registry.call_key_method(shell, frame, of, low, given, text)
     elif isinstance(of, PSObject) and of.kind != members.KEY:
         frame.push(_call_unmodelled(shell, of, name, given, text))
-    elif isinstance(of, values.Date) and low == "tostring":
+    elif isinstance(of, Date) and low == "tostring":
         frame.push(shell.mark_time(of, builtin_methods.call(of, name, given)))
     else:
         frame.push(builtin_methods.call(of, name, given))
@@ -277,7 +293,7 @@ def _reject_lost_method(of: PSValue, name: str) -> None:
         raise wmi_provider.refusal(needs_edit_reason(why, "call it in the script block that gets the object"))
 
 
-def _call_pscmdlet(shell: PSState, name: str, given: list[PSValue]) -> bool | values.Nothing | Unknown:
+def _call_pscmdlet(shell: PSState, name: str, given: list[PSValue]) -> bool | Nothing | Unknown:
     """Call a `$PSCmdlet` method. `ShouldProcess` is true unless -WhatIf is set. Raises ScriptError."""
     record = given[0] if given else None
     if name == "throwterminatingerror" and is_object(record, "System.Management.Automation.ErrorRecord"):
@@ -290,7 +306,7 @@ def _call_pscmdlet(shell: PSState, name: str, given: list[PSValue]) -> bool | va
     if name == "shouldcontinue":
         return Unknown("depends on the answer to a prompt, which is unknown", single=True)
     if name == "shouldprocess":
-        return not values.truth(shell.variable("whatifpreference"))
+        return not truth(shell.variable("whatifpreference"))
     if name in ("writeverbose", "writedebug", "writewarning", "writeprogress", "writeinformation"):
         return NOTHING
     if name.startswith("get"):
@@ -301,12 +317,12 @@ def _call_pscmdlet(shell: PSState, name: str, given: list[PSValue]) -> bool | va
 def _call_unmodelled(shell: PSState, of: PSObject, name: str, given: list[PSValue], text: str) -> PSValue:
     """Call a method of an object that is not modelled. Unsupported methods are reported as skipped."""
     low = name.lower()
-    if low == "gettype" and values.is_unknown_exception(of):
+    if low == "gettype" and is_unknown_exception(of):
         return Unknown("depends on the type of an error, which is unknown", single=True)
     if low == "isinrole" and not is_elevated(shell):
         identity = derive("role", [shell.here, *map(to_ps_string, given)])
         return Unknown("depends on the user's roles, which are unknown", identity=identity, expression=text)
-    if low in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == values.CUSTOM:
+    if low in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == CUSTOM:
         return builtin_methods.call(of, name, given)
     if low == "waitforexit" and not given:
         jobs.await_process(of)
@@ -328,7 +344,7 @@ def _invoke_block(shell: PSState, frame: CallFrame, method: str, block: ScriptBl
     """Run `$block.Invoke(1)`, which always returns a collection, or `InvokeReturnAsIs`, which unwraps one result."""
     # Both take `params object[]`, so `Invoke(@(1, 2))` passes two arguments. An `[int[]]` or a list is one argument.
     only = given[0] if len(given) == 1 else None
-    if isinstance(only, values.Array) and only.of.lower().removeprefix("system.") in ("object", "string"):
+    if isinstance(only, Array) and only.of.lower().removeprefix("system.") in ("object", "string"):
         given = list(only)
 
     results: list[PSValue] = []
@@ -368,15 +384,15 @@ def write_method_result(
 def _method_result_then(shell: PSState, frame: CallFrame, depth: int, out: Any) -> None:
     results = frame.values[depth:]
     del frame.values[depth:]
-    shell.write([item for result in results for item in values.unroll(result)], out)
+    shell.write([item for result in results for item in unroll(result)], out)
 
 
 def _push_array(_: PSState, frame: CallFrame, results: list[PSValue]) -> None:
-    frame.push(values.Array(results))
+    frame.push(Array(results))
 
 
 def _push_collected(_: PSState, frame: CallFrame, results: list[PSValue]) -> None:
-    frame.push(values.collected(results))
+    frame.push(collected(results))
 
 
 def _keep_if_then(shell: PSState, item: PSValue, results: list[PSValue], test_output: list[PSValue], text: str) -> None:

@@ -10,19 +10,31 @@ from itertools import combinations, pairwise, product
 from typing import NamedTuple
 
 from failsim.scripts.powershell.library.declared import Phase, declare
-from failsim.scripts.powershell.runtime import members, operators, values
+from failsim.scripts.powershell.runtime import members, operators
 from failsim.scripts.powershell.runtime.binding import cmdlet, invalid_argument
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
     Array,
+    Assumed,
     Hashtable,
     PSObject,
     PSValue,
+    ScriptBlock,
     ScriptError,
+    Unknown,
+    as_list,
+    collected,
+    find_assumed,
+    format_nested_value,
     is_object,
+    not_modelled_error,
+    parse_number,
     to_lower_string,
     to_ps_string,
+    truth,
+    unroll,
 )
 from failsim.scripts.questions import ask_condition
 
@@ -58,9 +70,9 @@ def _compute_keys(shell: PSState, stage: PipelineStage) -> None:
         for wanted in stage.get_list("Property") or [None]:
             name = _get_expression(wanted)
             if isinstance(name, str) and ("*" in name or "?" in name):
-                raise values.not_modelled_error("-Property with a wildcard")
+                raise not_modelled_error("-Property with a wildcard")
             output: list[PSValue] = []
-            if isinstance(name, values.ScriptBlock):
+            if isinstance(name, ScriptBlock):
                 blocks.append(Continuation(_compute_key, (name, item, output)))
             else:
                 output.append(item if name is None else members.get(item, to_ps_string(name)))
@@ -68,13 +80,13 @@ def _compute_keys(shell: PSState, stage: PipelineStage) -> None:
     shell.frames += [Continuation(_keyed_then, (stage, keys)), *reversed(blocks)]
 
 
-def _compute_key(shell: PSState, block: values.ScriptBlock, item: PSValue, output: list[PSValue]) -> None:
+def _compute_key(shell: PSState, block: ScriptBlock, item: PSValue, output: list[PSValue]) -> None:
     shell.call_block(block, item, output, own=True)
 
 
 def _keyed_then(shell: PSState, stage: PipelineStage, keys: list[list[list[PSValue]]]) -> None:
     rows = [
-        _Row([values.collected(output) if output else None for output in outputs], item)
+        _Row([collected(output) if output else None for output in outputs], item)
         for outputs, item in zip(keys, stage.scratch, strict=True)
     ]
     is_sort = stage.command_name == "Sort-Object"
@@ -108,7 +120,7 @@ def _sort_rows(stage: PipelineStage, rows: list[_Row]) -> None:
     # With keys such as '10', 9 and '2', comparisons contradict each other, so the order depends on the algorithm.
     is_mixed = len(rows) > 2 and len({tuple(map(type, row.keys)) for row in rows}) > 1
     if is_mixed and any(compare(one, other) > 0 or compare(other, one) < 0 for one, other in combinations(rows, 2)):
-        raise values.not_modelled_error("sorting values of different types")
+        raise not_modelled_error("sorting values of different types")
     if stage.get("Unique"):
         rows[1:] = [row for previous, row in pairwise(rows) if compare(previous, row) != 0]
 
@@ -119,7 +131,7 @@ def _descends(wanted: PSValue, stage: PipelineStage) -> bool:
         for key, value in wanted.pairs():
             initial = to_lower_string(key)[:1]
             if initial in ("a", "d"):
-                return values.truth(value) == (initial == "d")
+                return truth(value) == (initial == "d")
     return stage.is_set("Descending")
 
 
@@ -127,7 +139,7 @@ def _order(one: PSValue, other: PSValue) -> int:
     try:
         return -operators.order(other, one)  # the earlier operand determines the type of the comparison
     except ScriptError:
-        return operators.compare_strings(values.format_nested_value(one), values.format_nested_value(other))
+        return operators.compare_strings(format_nested_value(one), format_nested_value(other))
 
 
 def _group_rows(stage: PipelineStage, rows: list[_Row]) -> list[PSValue]:
@@ -153,8 +165,8 @@ def _require_plain_numbers(compared: list[PSValue]) -> None:
     """Raise UnknownValueError if a text such as `01` may equal a number, although their string forms differ."""
     numbers = [value for value in compared if isinstance(value, int | float)]
     for text in compared:
-        if type(text) is str and (number := values.parse_number(text)) in numbers and to_ps_string(number) != text:
-            raise values.not_modelled_error(f"Compare-Object with a number and the text '{text}'")
+        if type(text) is str and (number := parse_number(text)) in numbers and to_ps_string(number) != text:
+            raise not_modelled_error(f"Compare-Object with a number and the text '{text}'")
 
 
 def _require_no_conversion(left: list[list[PSValue]], right: list[list[PSValue]]) -> None:
@@ -162,14 +174,14 @@ def _require_no_conversion(left: list[list[PSValue]], right: list[list[PSValue]]
     for one, other in product(left, right):
         different = [(a, b) for a, b in zip(one, other, strict=True) if _make_comparable(a) != _make_comparable(b)]
         if all({type(a), type(b)} == {bool, int} for a, b in different):
-            raise values.not_modelled_error("Compare-Object with a number and a Boolean")
+            raise not_modelled_error("Compare-Object with a number and a Boolean")
 
 
 def _make_comparable(value: PSValue) -> tuple[str, bool] | None:
     """Return what Compare-Object matches. `$null` and a placeholder do not match text that looks the same."""
     if value is None:
         return None
-    return "" if is_object(value, values.CUSTOM) else to_lower_string(value), type(value) is values.Assumed
+    return "" if is_object(value, CUSTOM) else to_lower_string(value), type(value) is Assumed
 
 
 def _compare(shell: PSState, stage: PipelineStage) -> None:
@@ -178,7 +190,7 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
     reference, difference = given.get("ReferenceObject"), given.get("DifferenceObject", stage.scratch)
     if "DifferenceObject" not in given and not difference:  # an empty pipeline
         return
-    if None in values.as_list(reference) or None in values.as_list(given.get("DifferenceObject", [])):
+    if None in as_list(reference) or None in as_list(given.get("DifferenceObject", [])):
         raise invalid_argument("Cannot bind argument because it is null.")
 
     def list_compared(item: PSValue) -> list[tuple[str, PSValue]]:
@@ -190,10 +202,10 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
     def make_key(item: PSValue) -> list[tuple[str, bool] | None]:
         return list(map(_make_comparable, list_values([item])))
 
-    left, only_right = values.unroll(reference), []
+    left, only_right = unroll(reference), []
     unmatched = dict(enumerate(map(make_key, left)))
     equal: dict[tuple[int, bool], PSValue] = {}
-    for right_at, item in enumerate(values.unroll(difference)):
+    for right_at, item in enumerate(unroll(difference)):
         key = make_key(item)
         left_at = next((at for at, left_key in unmatched.items() if left_key == key), None)
         if left_at is None:
@@ -210,27 +222,27 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
         _require_no_conversion(
             [list_values([item]) for item in only_left], [list_values([item]) for item in only_right]
         )
-    if only_left and only_right and (assumed := values.find_assumed(different)):
-        shell.emit(stage, values.Unknown(assumed.why))
+    if only_left and only_right and (assumed := find_assumed(different)):
+        shell.emit(stage, Unknown(assumed.why))
         return
 
     if equal and given.get("ExcludeDifferent") and not given.get("IncludeEqual"):  # only PowerShell 7 implies it
-        raise values.not_modelled_error("-ExcludeDifferent without -IncludeEqual")
+        raise not_modelled_error("-ExcludeDifferent without -IncludeEqual")
     sides = {"==": [equal[order] for order in sorted(equal)]} if given.get("IncludeEqual") else {}
     if not given.get("ExcludeDifferent"):
         sides |= {"=>": only_right, "<=": only_left}
     rows = ((*list_compared(item), ("SideIndicator", side)) for side, items in sides.items() for item in items)
-    shell.write([PSObject(values.CUSTOM, row) for row in rows], stage.out)
+    shell.write([PSObject(CUSTOM, row) for row in rows], stage.out)
 
 
 def _read_compared_names(stage: PipelineStage) -> list[str]:
     """Return the names in -Property. Raises ScriptError unless all are plain."""
     wanted = stage.get_list("Property")
-    if any(isinstance(name, values.ScriptBlock | Hashtable) for name in wanted):
+    if any(isinstance(name, ScriptBlock | Hashtable) for name in wanted):
         raise ScriptError("NotFollowed", "calculated properties in Compare-Object are not supported")
     names = list(map(to_ps_string, wanted))
     if any("*" in name or "?" in name for name in names):
-        raise values.not_modelled_error("-Property with a wildcard")
+        raise not_modelled_error("-Property with a wildcard")
     return names
 
 

@@ -11,24 +11,37 @@ from collections.abc import Callable
 from typing import TypeGuard
 
 from failsim.commands import harmless_methods
-from failsim.scripts.powershell.runtime import dates, members, operators, values
+from failsim.scripts.powershell.runtime import dates, members, operators
 from failsim.scripts.powershell.runtime.formatting import format_number
 from failsim.scripts.powershell.runtime.members import MORE, WRITABLE, unknown_property
 from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
+    KEYS,
     NOTHING,
+    TIME_UNITS,
     Array,
     ArrayList,
+    Char,
     Date,
     Hashtable,
     Nothing,
+    Number,
     PSMethod,
     PSObject,
     PSValue,
+    Queue,
+    ScriptBlock,
     ScriptError,
+    Stack,
     Unknown,
     UnknownValueError,
+    as_number,
+    collected,
+    convert,
+    find_assumed,
     get_full_type_name,
     is_object,
+    mark_assumed,
     missing_method_error,
     to_int,
     to_lower_string,
@@ -54,10 +67,10 @@ def call(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
         return Unknown(error.value.why)
 
     # What is computed from placeholder text, such as the user name, differs on a real server too.
-    assumed = values.find_assumed((of, *given))
+    assumed = find_assumed((of, *given))
     if assumed is None or not (isinstance(of, str) or name.lower() == "tostring"):
         return result
-    return Unknown(assumed.why) if isinstance(result, bool | int) else values.mark_assumed(result, assumed)
+    return Unknown(assumed.why) if isinstance(result, bool | int) else mark_assumed(result, assumed)
 
 
 def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
@@ -65,7 +78,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     low = name.lower()
     if receiver is None:
         raise ScriptError("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
-    if isinstance(receiver, values.Queue) and low not in _QUEUE_METHODS[type(receiver)].split():
+    if isinstance(receiver, Queue) and low not in _QUEUE_METHODS[type(receiver)].split():
         raise missing_method_error(type_name(receiver), name)
     if low == "gettype":
         full_name = get_full_type_name(receiver)
@@ -86,7 +99,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     tables: tuple[tuple[type | tuple[type, ...], dict[str, PSMethod]], ...] = (
         (str, _TEXT),
         (Hashtable, _TABLE),
-        (values.Queue, _QUEUE),
+        (Queue, _QUEUE),
         (ArrayList, _ARRAY_LIST),
         (list, _ARRAY),
         (Date, _DATE),
@@ -112,7 +125,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
 def apply_method(method: PSMethod, name: str, given: list[PSValue], *of: PSValue) -> PSValue:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
     not_simulated = unsupported_error(f"method .{name}()", " with these arguments")
-    if any(isinstance(argument, values.ScriptBlock) for argument in given) and name.lower() not in MUTATING:
+    if any(isinstance(argument, ScriptBlock) for argument in given) and name.lower() not in MUTATING:
         raise not_simulated
     try:
         return method(*of, *given)
@@ -123,9 +136,9 @@ def apply_method(method: PSMethod, name: str, given: list[PSValue], *of: PSValue
         raise ScriptError("MethodException", text, _INVOCATION) from None
 
 
-def to_number(argument: PSValue) -> values.Number:
+def to_number(argument: PSValue) -> Number:
     """Convert the argument of a method that `apply_method` calls."""
-    if (number := values.as_number(argument)) is None:
+    if (number := as_number(argument)) is None:
         raise TypeError
     return number
 
@@ -136,7 +149,7 @@ def _is_number(value: object) -> TypeGuard[int | float]:
 
 def _are_same(one: PSValue, other: PSValue) -> bool:
     """Compare as `Object.Equals` does, without conversion: 1 is not '1'. Raises UnknownValueError."""
-    if is_object(one, values.CUSTOM):
+    if is_object(one, CUSTOM):
         return one is other
     kinds = {type_name(one), type_name(other)}
     return operators.equal(one, other, True) and len(kinds) == 1
@@ -156,7 +169,7 @@ def _call_each(of: list[PSValue], name: str, given: list[PSValue]) -> PSValue:
     """Call a method on each element of an array (member-access enumeration)."""
     if not of or name.lower() in _ARRAY_LIST:  # an array has these, but its size is fixed
         raise missing_method_error(get_full_type_name(of), name)
-    return values.collected([result for item in of for result in unroll(call(item, name, given))])
+    return collected([result for item in of for result in unroll(call(item, name, given))])
 
 
 def _split(text: str, *arguments: PSValue) -> Array:
@@ -222,7 +235,7 @@ def fold_case(text: PSValue, more: tuple[PSValue, ...]) -> str:
     """Return the string, in lowercase if the extra argument (a StringComparison or `$true`) ignores case."""
     if not more:
         return to_ps_string(text)
-    comparison = more[0] if isinstance(more[0], bool) else values.convert("StringComparison", more[0])
+    comparison = more[0] if isinstance(more[0], bool) else convert("StringComparison", more[0])
     ignores_case = to_int(comparison) % 2  # the odd members of StringComparison do
     return to_lower_string(text) if ignores_case else to_ps_string(text)
 
@@ -266,7 +279,7 @@ _TEXT: dict[str, PSMethod] = {
     "remove": lambda text, place, count=None: (
         _substring(text, 0, place) + ("" if count is None else _substring(text, place + count))
     ),
-    "tochararray": lambda text: Array(map(values.Char, text), "char"),
+    "tochararray": lambda text: Array(map(Char, text), "char"),
     "tostring": _to_string,
     **dict.fromkeys(("normalize", "clone"), lambda text: text),
 }
@@ -306,7 +319,7 @@ def entries(table: Hashtable) -> Array:
 
 
 def _add(items: ArrayList, item: PSValue) -> int | Nothing:
-    items.append(item if not items.of or type(item) is Unknown else values.convert(items.of, item))
+    items.append(item if not items.of or type(item) is Unknown else convert(items.of, item))
     operators.check_length(len(items))
     return NOTHING if items.of else len(items) - 1  # only an ArrayList returns the new index
 
@@ -328,7 +341,7 @@ def _add_range(items: ArrayList, more: PSValue) -> Nothing:
 
 def find_item_index(items: list[PSValue], wanted: PSValue) -> int:
     kind = getattr(items, "of", "")
-    wanted = values.convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
+    wanted = convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
     return next((at for at, item in enumerate(items) if _are_same(item, wanted)), -1)
 
 
@@ -344,7 +357,7 @@ _ARRAY: dict[str, PSMethod] = {
     "indexof": find_item_index,
     "getvalue": lambda items, place: items[place],
     "clone": lambda items: (
-        Array(items, "object" if items.of == values.KEYS else items.of) if type(items) is Array else ArrayList(items)
+        Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else ArrayList(items)
     ),
     "getenumerator": lambda items: Array(items),  # noqa: PLW0108 - it takes no other argument
     "getupperbound": lambda items, _: len(items) - 1,
@@ -365,7 +378,7 @@ _ARRAY_LIST: dict[str, PSMethod] = {
 
 def _enqueue(items: ArrayList, item: PSValue) -> Nothing:
     _add(items, item)
-    if type(items) is values.Stack:
+    if type(items) is Stack:
         items.insert(0, items.pop())
     return NOTHING
 
@@ -378,8 +391,8 @@ _QUEUE: dict[str, PSMethod] = {
     "peek": lambda items: items[0],
 }
 _QUEUE_METHODS = {
-    values.Queue: "enqueue dequeue peek clear contains toarray",
-    values.Stack: "push pop peek clear contains toarray",
+    Queue: "enqueue dequeue peek clear contains toarray",
+    Stack: "push pop peek clear contains toarray",
 }
 
 
@@ -388,7 +401,7 @@ def _date_adder(unit: int) -> Callable[[Date, PSValue], Date]:
 
 
 _DATE: dict[str, PSMethod] = {
-    **{f"add{name}": _date_adder(unit) for name, unit in values.TIME_UNITS.items()},
+    **{f"add{name}": _date_adder(unit) for name, unit in TIME_UNITS.items()},
     "add": lambda date, span: Date(date.at + span.length),
     "subtract": operators.subtract,
     "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.format_assumed(date, to_ps_string(form)),

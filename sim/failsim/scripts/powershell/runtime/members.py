@@ -9,22 +9,40 @@ Sources:  about_Properties, about_Arrays, about_Hash_Tables, about_Member-Access
 
 from failsim.commands.reasons import CORRECT_NAME, get_remedy
 from failsim.registry import NATIVE
-from failsim.scripts.powershell.runtime import dates, values
+from failsim.scripts.powershell.runtime import dates
 from failsim.scripts.powershell.runtime.values import (
     CUSTOM,
+    KEYS,
     NOTHING,
     OPAQUE,
+    TIME_UNITS,
     Array,
+    ArrayList,
+    Assumed,
+    Char,
     Date,
     Hashtable,
+    Int64,
     PSObject,
     PSValue,
+    Queue,
+    Reference,
+    ScriptBlock,
     ScriptError,
+    Switch,
     TimeSpan,
+    TypeLiteral,
     Unknown,
     UnknownValueError,
+    collected,
+    convert,
+    get_full_type_name,
     has_member,
+    not_modelled_error,
+    to_int,
     to_ps_string,
+    type_name,
+    unroll,
     unsupported_error,
 )
 from failsim.syntax.powershell.enumerations import EnumMember
@@ -84,21 +102,21 @@ def get(of: PSValue, name: str) -> PSValue:
             return _get_object_property(of, name)
         case EnumMember() if low == "value__":
             return of.number
-        case values.Assumed(marks=False) if low == "length":
+        case Assumed(marks=False) if low == "length":
             return Unknown(of.why)
-        case str() if low == "length" and not isinstance(of, values.Char):
+        case str() if low == "length" and not isinstance(of, Char):
             return len(of)
         case Date() if not is_size:
             return _get_date_part(of, low)
         case TimeSpan() if not is_size:
             return _get_timespan_part(of, low)
-        case values.TypeLiteral() if low in ("name", "fullname"):
+        case TypeLiteral() if low in ("name", "fullname"):
             return to_ps_string(of) if low == "fullname" else to_ps_string(of).rpartition(".")[2]
-        case values.TypeLiteral() | values.ScriptBlock() if not is_size:
+        case TypeLiteral() | ScriptBlock() if not is_size:
             return _unmodelled(of, name)
-        case values.Switch() if low == "ispresent":
+        case Switch() if low == "ispresent":
             return of.on
-        case values.Reference() if low == "value":
+        case Reference() if low == "value":
             return of.variables.get(of.name)
     return 1 if is_size else None  # a scalar counts as a collection of one
 
@@ -124,12 +142,12 @@ _OWNER = "*owner"
 
 
 def _unmodelled(of: PSValue, name: str) -> Unknown:
-    return Unknown(depends_on_unsupported(f"the {name} property of [{values.type_name(of)}]"))
+    return Unknown(depends_on_unsupported(f"the {name} property of [{type_name(of)}]"))
 
 
 def _get_intrinsic(of: PSValue, name: str) -> PSValue:
     if name == "pstypenames":
-        return values.ArrayList([_unmodelled(of, "PSTypeNames")], "string")
+        return ArrayList([_unmodelled(of, "PSTypeNames")], "string")
     if name == "psobject" and isinstance(of, PSObject):
         return PSObject(
             "PSObject", text="", Properties=_list_properties(of), TypeNames=_get_intrinsic(of, "pstypenames")
@@ -201,11 +219,11 @@ def unknown_property(of: PSObject, name: str) -> Unknown:
 
 def _get_list_property(of: list[PSValue], name: str) -> PSValue:
     low = name.lower()
-    if isinstance(of, values.Queue) and low != "count":
+    if isinstance(of, Queue) and low != "count":
         return _unmodelled(of, name)
     mark_listed(of)
     if low in ("count", "length", "longlength"):
-        has_unknown_keys = getattr(of, "of", "") == values.KEYS and of and type(of[0]) is Unknown
+        has_unknown_keys = getattr(of, "of", "") == KEYS and of and type(of[0]) is Unknown
         return of[0] if has_unknown_keys else len(of)
     return _unmodelled(of, name) if low in _OF_COLLECTIONS else _get_from_elements(of, name)
 
@@ -216,10 +234,10 @@ def _get_from_elements(items: list[PSValue], name: str) -> PSValue:
     for item in items:
         if isinstance(item, list):
             nested = _get_from_elements(item, name)
-            results += [] if nested is None else values.unroll(nested)
+            results += [] if nested is None else unroll(nested)
         elif item is not None and _may_have_property(item, name):
-            results += values.unroll(get_member_or_key(item, name))
-    return values.collected(results) if results else None
+            results += unroll(get_member_or_key(item, name))
+    return collected(results) if results else None
 
 
 def _may_have_property(item: PSValue, name: str) -> bool:
@@ -260,26 +278,26 @@ def _get_date_part(of: Date, name: str) -> PSValue:
     if name in parts:
         return parts[name]
     if name == "dayofweek":
-        return values.convert("DayOfWeek", moment.isoweekday() % 7)
+        return convert("DayOfWeek", moment.isoweekday() % 7)
     if name == "timeofday":
         return TimeSpan(of.at % 86_400_000_000)
     if name == "date":
         return Date(of.at - of.at % 86_400_000_000)
-    return values.Int64(of.at * 10) if name == "ticks" else _unmodelled(of, name)
+    return Int64(of.at * 10) if name == "ticks" else _unmodelled(of, name)
 
 
 def _get_timespan_part(of: TimeSpan, name: str) -> PSValue:
     unit = name.removeprefix("total")
-    if unit not in values.TIME_UNITS:
+    if unit not in TIME_UNITS:
         return _unmodelled(of, name)
 
     length = int(of.length)
     if name.startswith("total"):
-        return length / values.TIME_UNITS[unit]
+        return length / TIME_UNITS[unit]
 
     # `Minutes` is only the part that does not make up a whole hour, and so on.
     modulus = {"days": 10**18, "hours": 24, "minutes": 60, "seconds": 60, "milliseconds": 1000}[unit]
-    part = abs(length) // values.TIME_UNITS[unit] % modulus
+    part = abs(length) // TIME_UNITS[unit] % modulus
     return -part if length < 0 else part
 
 
@@ -292,7 +310,7 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
     match of:
         case Hashtable():
             of.put(name, value)
-        case values.Reference() if name.lower() == "value":
+        case Reference() if name.lower() == "value":
             of.variables[of.name] = value
         case PSObject() if name.lower() == "value" and isinstance(owner := of.get(_OWNER), PSObject):
             if owner.kind != CUSTOM:
@@ -321,8 +339,8 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
 
 
 def _check_indexing(of: PSValue, index: PSValue) -> None:
-    if isinstance(of, values.Queue):
-        raise values.not_modelled_error("an index into a queue or stack")
+    if isinstance(of, Queue):
+        raise not_modelled_error("an index into a queue or stack")
     if of is None:
         raise ScriptError("NullArray", "Cannot index into a null array.")
     if index is None:
@@ -335,7 +353,7 @@ def get_by_index(of: PSValue, index: PSValue) -> PSValue:
     if isinstance(of, Hashtable):
         return _get_entry(of, index)
 
-    if isinstance(of, Array) and of.of == values.KEYS:  # it has no indexer, so it counts as one object
+    if isinstance(of, Array) and of.of == KEYS:  # it has no indexer, so it counts as one object
         return of if index in (0, -1) else None
     if isinstance(of, Array) and of.of in ("Group", "PSNoteProperty") and isinstance(index, str):
         return next((item for item in of if _get_name(item).lower() == index.lower()), None)
@@ -343,13 +361,13 @@ def get_by_index(of: PSValue, index: PSValue) -> PSValue:
         return _get_named_element(of, index)
     if isinstance(index, list):
         if isinstance(of, list) and None in of:  # omit only the positions outside the array
-            return Array(of[place] for place in map(values.to_int, index) if -len(of) <= place < len(of))
+            return Array(of[place] for place in map(to_int, index) if -len(of) <= place < len(of))
         return Array(item for position in index if (item := get_by_index(of, position)) is not None)
     if isinstance(of, str | list):
-        place = values.to_int(index)
+        place = to_int(index)
         if not -len(of) <= place < len(of):
             return None
-        return values.Char(of[place]) if isinstance(of, str) else of[place]
+        return Char(of[place]) if isinstance(of, str) else of[place]
     if has_member(of, ELEMENT):
         return of.get(ELEMENT)
     if isinstance(of, PSObject) and (isinstance(index, str) or of.has(OPAQUE)):
@@ -408,11 +426,11 @@ def set_by_index(of: PSValue, index: PSValue, value: PSValue) -> None:
         of.put(index, value)
         return
     if isinstance(of, list):
-        place = values.to_int(index)
+        place = to_int(index)
         if -len(of) <= place < len(of):
             kind = getattr(of, "of", "object")
-            of[place] = value if kind in ("object", "") or type(value) is Unknown else values.convert(kind, value)
+            of[place] = value if kind in ("object", "") or type(value) is Unknown else convert(kind, value)
             return
         text = "Index was outside the bounds of the array."
         raise ScriptError("IndexOutOfRange", text, "System.IndexOutOfRangeException")
-    raise ScriptError("CannotIndex", f"Unable to index into an object of type {values.get_full_type_name(of)}.")
+    raise ScriptError("CannotIndex", f"Unable to index into an object of type {get_full_type_name(of)}.")

@@ -5,11 +5,25 @@ Sources:  about_Functions_Advanced_Parameters, about_Functions.
 
 from typing import NamedTuple
 
-from failsim.scripts.powershell.runtime import identities, values
+from failsim.scripts.powershell.runtime import identities
 from failsim.scripts.powershell.runtime.compiler import Code, Parameter
 from failsim.scripts.powershell.runtime.frames import Scope
 from failsim.scripts.powershell.runtime.parameter_sets import find_possible_sets, is_in_set
-from failsim.scripts.powershell.runtime.values import PSValue, ScriptError, Unknown, nothing_to_null
+from failsim.scripts.powershell.runtime.values import (
+    CMDLET,
+    Array,
+    Hashtable,
+    PSObject,
+    PSValue,
+    Reference,
+    ScriptError,
+    Switch,
+    Unknown,
+    UnknownValueError,
+    convert,
+    nothing_to_null,
+    to_ps_string,
+)
 
 
 class NumberArgument(NamedTuple):
@@ -35,8 +49,8 @@ def convert_lenient(kind: str, value: PSValue) -> PSValue:
     if type(value) is Unknown:
         return identities.cast(kind, value)
     try:
-        return values.convert(kind, nothing_to_null(value))
-    except values.UnknownValueError as error:
+        return convert(kind, nothing_to_null(value))
+    except UnknownValueError as error:
         return Unknown(error.value.why)
 
 
@@ -77,7 +91,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Argument], named: dict
             scope.variables[name] = _accept_argument(code, parameter, argument)
             bound.append(parameter)
         elif is_switch:
-            scope.variables[name] = values.Switch(False)
+            scope.variables[name] = Switch(False)
 
         # The type and the validation attributes also apply to later assignments.
         if not parameter.kind:
@@ -87,16 +101,16 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Argument], named: dict
         if checks := tuple(text for text in parameter.attributes if "validate" in text.partition("(")[0].lower()):
             scope.validators[name] = checks
 
-    extra = values.Array(map(unwrap, loose))
+    extra = Array(map(unwrap, loose))
     if extra and code.bound:
-        text = f"A positional parameter cannot be found that accepts argument '{values.to_ps_string(extra[0])}'."
+        text = f"A positional parameter cannot be found that accepts argument '{to_ps_string(extra[0])}'."
         raise ScriptError("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
     scope.variables["args"] = extra
     if code.parameters:
         pairs = ((parameter.name, scope.variables[parameter.key]) for parameter in bound)
-        scope.variables["psboundparameters"] = values.Hashtable(pairs, generic=True)
+        scope.variables["psboundparameters"] = Hashtable(pairs, generic=True)
     if code.bound:
-        scope.variables["pscmdlet"] = values.PSObject(values.CMDLET, text=values.CMDLET)
+        scope.variables["pscmdlet"] = PSObject(CMDLET, text=CMDLET)
     return bound
 
 
@@ -115,7 +129,7 @@ def convert_argument(parameter: Parameter, value: PSValue) -> PSValue:
     value = identities.identify(value, parameter.name)
     if not parameter.kind:
         return nothing_to_null(value)
-    if parameter.kind.lower() == "ref" and not isinstance(value, values.Reference | Unknown | None):
+    if parameter.kind.lower() == "ref" and not isinstance(value, Reference | Unknown | None):
         raise binding_error(f"the argument for -{parameter.name} must be a reference, such as ([ref]$name)")
     if parameter.kind.lower() == "pscustomobject":  # unlike a cast, a parameter converts no hashtable
         return nothing_to_null(value)

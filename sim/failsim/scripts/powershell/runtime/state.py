@@ -38,7 +38,6 @@ from failsim.commands.reasons import exit_reason, needs_edit_reason, stopped_rea
 from failsim.history.account import Location
 from failsim.scenario.script_protocol import Answer, Note, Print, ScriptEnd, ShellRequest, Skipped
 from failsim.scripts.environment import ScriptEnvironment
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, default_env_var, make_my_invocation
 from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.coverage import ErrorOrigin, SkipCause, SourceCoverage
@@ -76,12 +75,23 @@ from failsim.scripts.powershell.runtime.unwinding import (
 )
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    OUTSIDE_REGISTRY,
+    UNKNOWN_DETAILS,
+    Array,
+    ArrayList,
+    Assumed,
+    Date,
+    Hashtable,
     PSObject,
     PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
+    UnknownValueError,
+    expect,
+    has_type_suffix,
     to_lower_string,
+    to_ps_string,
 )
 from failsim.scripts.questions import ask_condition, has_asked, new_identity, report_handled, report_handler
 from failsim.syntax import lazy_re as re
@@ -106,7 +116,7 @@ _UNKNOWN_TIME = Reason("depends on the time of day, which is unknown", "set it w
 _HIDDEN_EXIT_CODE = Reason(
     "depends on how the script is started, because it assigns $LASTEXITCODE", "assign $global:LASTEXITCODE instead"
 )
-_COPIED_TYPES = frozenset({PSObject, values.Hashtable, values.Array, values.ArrayList, ScriptBlock})
+_COPIED_TYPES = frozenset({PSObject, Hashtable, Array, ArrayList, ScriptBlock})
 ERROR_ACTIONS = ("silentlycontinue", "stop", "continue", "inquire", "ignore")
 STOP_ACTIONS = ("stop", "1")
 SILENT_ACTIONS = ("silentlycontinue", "ignore", "0")
@@ -174,13 +184,13 @@ class PSState:
     evidence: dict[int, SourceCoverage] = field(default_factory=dict)  # for each text that has run, by its identity
 
     def __post_init__(self, collects: bool, initial_errors: Sequence[PSValue], initial_status: PSValue) -> None:
-        code, process = self.code, ShellProcess(status=initial_status, errors=values.ArrayList(initial_errors))
+        code, process = self.code, ShellProcess(status=initial_status, errors=ArrayList(initial_errors))
         process.location = [self.surroundings.folder or SCRIPT_FOLDER]
         self.result = [] if collects else None
         self.processes = {None: process}
         self.frames = [CallFrame(code, self.root, self.result, None, process)]
         self.disks = FileSystem(self.surroundings.names.nodes)
-        self.root.variables["args"] = values.Array()
+        self.root.variables["args"] = Array()
         self.evidence_of(code.source).enter(code.body)
 
     # --- evidence
@@ -217,12 +227,12 @@ class PSState:
     def reads_time(self) -> None:
         """The script reads the time of day, which the scenario may not state. Raises UnknownValueError."""
         if not self.surroundings.knows_time:
-            raise values.UnknownValueError(Unknown(_UNKNOWN_TIME))
+            raise UnknownValueError(Unknown(_UNKNOWN_TIME))
 
-    def mark_time(self, date: values.Date, text: PSValue) -> PSValue:
+    def mark_time(self, date: Date, text: PSValue) -> PSValue:
         """Return a formatted date. Its digits are not known if the time of day is not."""
         is_guess = is_relative_to_run(date) and not self.surroundings.knows_time
-        return values.Assumed(text, _UNKNOWN_TIME, marks=True) if type(text) is str and is_guess else text
+        return Assumed(text, _UNKNOWN_TIME, marks=True) if type(text) is str and is_guess else text
 
     def miss(self, frame: CallFrame, to: int, why: str) -> None:
         """Record that the steps up to `to` are not accounted for."""
@@ -281,7 +291,7 @@ class PSState:
     def location(self) -> Location:
         stage = self.acting()
         if stage is not None:
-            return values.expect(stage.call.location, Location)
+            return expect(stage.call.location, Location)
         frame = next((frame for frame in reversed(self.frames) if type(frame) is CallFrame and frame.at), None)
         return Location(1) if frame is None else frame.source.location(frame.offset)
 
@@ -415,12 +425,12 @@ class PSState:
         return self.processes[None] if frame is None else frame.process
 
     @property
-    def errors(self) -> values.ArrayList:
+    def errors(self) -> ArrayList:
         """`$Error` of the current process."""
         return self.process.errors
 
     @errors.setter
-    def errors(self, errors: values.ArrayList) -> None:
+    def errors(self, errors: ArrayList) -> None:
         self.process.errors = errors
 
     @property
@@ -491,7 +501,7 @@ class PSState:
             return
         if not _COPIED_TYPES.isdisjoint(map(type, items)) and (remote := self.find_remote()):
             depth, block = remote
-            if out is values.expect(self.frames[depth], CallFrame).outs[0]:
+            if out is expect(self.frames[depth], CallFrame).outs[0]:
                 items = [copy_output(item, block.computer) for item in items]
         if isinstance(out, list):
             out.extend(items)
@@ -537,8 +547,8 @@ class PSState:
     def record(self, error: ScriptError) -> PSObject:
         """Build the ErrorRecord for `$_` and `$Error`, and add it to any `-ErrorVariable`."""
         thrown = PSObject(error.kind, text=f"{error.kind}: {error.text}", Message=error.text)
-        if type(error.text) is values.Assumed:
-            thrown.text = values.Assumed(values.to_ps_string(thrown), error.text.why)
+        if type(error.text) is Assumed:
+            thrown.text = Assumed(to_ps_string(thrown), error.text.why)
         if error.name == error.text and error.kind.endswith(".RuntimeException"):  # as from `throw 'text'`
             thrown.put("InnerException", None)
             thrown.put("HResult", -2146233087)
@@ -556,8 +566,8 @@ class PSState:
         # The command is only assumed to fail, so a test of the message or the ID must become a question.
         if error.name == UNKNOWN_ERROR:
             message = identify(Unknown(_UNKNOWN_DETAILS, single=True))
-            thrown.members = PSObject("", (("Message", message), (values.UNKNOWN_DETAILS, message))).members
-            record.put(values.UNKNOWN_DETAILS, message)
+            thrown.members = PSObject("", (("Message", message), (UNKNOWN_DETAILS, message))).members
+            record.put(UNKNOWN_DETAILS, message)
             for name in ("FullyQualifiedErrorId", "ErrorDetails"):
                 record.put(name, identify(Unknown(_UNKNOWN_DETAILS, single=True)))
 
@@ -628,7 +638,7 @@ class PSState:
         """
         self.fault()
         # An error that may follow from the answers of this case is kept for `Receive-Job`. Any other is reported.
-        if action == "job" and (record.has(values.UNKNOWN_DETAILS) or (thrown and has_asked())):
+        if action == "job" and (record.has(UNKNOWN_DETAILS) or (thrown and has_asked())):
             self.fault(True)  # the job has started
             self.fail_job(record)
         elif action == "job":
@@ -683,7 +693,7 @@ class PSState:
         for frame in filter(_is_remote, self._call_frames()):
             depth = self.frames.index(frame)
             if below is None or depth < below:
-                return depth, values.expect(frame.open[0], RemoteBlock)
+                return depth, expect(frame.open[0], RemoteBlock)
         return None
 
     def fail_job(self, record: PSObject) -> None:
@@ -801,7 +811,7 @@ class PSState:
         error = self.variable("_")  # an ErrorRecord inside `catch` or `trap`
         if isinstance(signal, ReturnSignal | ExitSignal) and self.errors and _is_reported(self.errors[0]):
             error = self.errors[0]
-        if values.has_type_suffix(error, "ErrorRecord"):
+        if has_type_suffix(error, "ErrorRecord"):
             why = _explain_error("stopped.after-handler", error, keyword=keyword, where=where)
             return SkipCause(why, known=False)
         if isinstance(signal, LoopSignal) and not any(map(signal.targets, self._loops())):
@@ -929,7 +939,7 @@ class PSState:
             return known
         why = Reason(f"depends on $env:{name}, which the script does not set", f"set it with --env {name}=VALUE")
         # On the real server, it is either not set or has some text.
-        unknown = Unknown(why, among=(None, values.Assumed(name, why)), about=f"env:{name}", single=True)
+        unknown = Unknown(why, among=(None, Assumed(name, why)), about=f"env:{name}", single=True)
         return unknown.named(f"env:{name} on {node}", f"$env:{name}")
 
     def assign(self, name: str, value: PSValue, kind: str | None = None, scope: Scope | None = None) -> PSValue:
@@ -988,7 +998,7 @@ class PSState:
         is_number = isinstance(value, str | int) and str(value) in ("0", "1")
         if is_number and not re.search(r"(?i)erroractionpreference(?!\s*=)", self.code.source.bare):
             return
-        if isinstance(value, str | int | None) and (text := values.to_ps_string(value)).lower() not in ERROR_ACTIONS:
+        if isinstance(value, str | int | None) and (text := to_ps_string(value)).lower() not in ERROR_ACTIONS:
             problem = unsupported(f"the error preference '{text}'")
             why = needs_edit_reason(problem, "use 'Stop', 'Continue' or 'SilentlyContinue'")
             self.pass_over_line("$ErrorActionPreference = ...", why)
@@ -1101,7 +1111,7 @@ def _find_drive(stage: PipelineStage) -> str:
     if stage.command_name == "Get-Acl":  # its arguments are not bound
         path = next((value for _, _, value, _ in stage.call.arguments if value is not None), None)
     text = path.begins if type(path) is Unknown else path
-    drive = values.OUTSIDE_REGISTRY.match(text) if isinstance(text, str) else None
+    drive = OUTSIDE_REGISTRY.match(text) if isinstance(text, str) else None
     return "" if drive is None else drive[0]
 
 
@@ -1123,7 +1133,7 @@ def _pass_through_pipeline(frame: object, error: ErrorSignal) -> None:
 
 def _list_passed_on(outs: list[Any]) -> list[PSValue]:
     """Return the collected output that a jump out of an assignment passes on. `@( )` drops it (recorded)."""
-    return [item for out in takewhile(lambda out: type(out) is not values.Array, outs) for item in out]
+    return [item for out in takewhile(lambda out: type(out) is not Array, outs) for item in out]
 
 
 def holds_assumed_error(items: Sequence[PSValue]) -> bool:
@@ -1132,7 +1142,7 @@ def holds_assumed_error(items: Sequence[PSValue]) -> bool:
     visited: set[int] = set()  # a list or an object may contain itself
     while waiting:
         item = waiting.pop()
-        if isinstance(item, Unknown | values.Assumed) and item.why == _UNKNOWN_DETAILS:
+        if isinstance(item, Unknown | Assumed) and item.why == _UNKNOWN_DETAILS:
             return True
         if id(item) in visited:
             continue
@@ -1141,7 +1151,7 @@ def holds_assumed_error(items: Sequence[PSValue]) -> bool:
             waiting += item
         elif isinstance(item, PSObject):
             waiting += item.members.values()
-        elif isinstance(item, values.Hashtable):
+        elif isinstance(item, Hashtable):
             waiting += item.items.values()
     return False
 
@@ -1151,7 +1161,7 @@ def _is_reported(record: PSValue) -> bool:
     thrown = record.get("Exception") if isinstance(record, PSObject) else None
     if isinstance(thrown, PSObject):
         thrown = thrown.get("SerializedRemoteException") or thrown
-    return values.has_type_suffix(thrown, "WriteErrorException")
+    return has_type_suffix(thrown, "WriteErrorException")
 
 
 def _explain_error(kind: str, record: PSObject, **arguments: object) -> Reason:

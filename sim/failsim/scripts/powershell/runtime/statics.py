@@ -9,22 +9,48 @@ from collections.abc import Callable
 from decimal import Decimal
 from operator import mul
 
-from failsim.scripts.powershell.runtime import builtin_methods, members, opaque_types, operators, values
+from failsim.scripts.powershell.runtime import builtin_methods, members, opaque_types, operators
 from failsim.scripts.powershell.runtime.builtin_methods import to_number
 from failsim.scripts.powershell.runtime.formatting import format_string
 from failsim.scripts.powershell.runtime.values import (
+    ALIASES,
+    CUSTOM,
+    INTEGER_RANGES,
+    INTEGER_TYPES,
+    NOTHING,
+    OPAQUE,
     TIME_UNITS,
+    Array,
+    ArrayList,
+    Assumed,
+    Date,
+    Hashtable,
+    Int64,
+    Number,
     PSMethod,
     PSObject,
     PSValue,
+    Queue,
+    Reference,
+    ScriptBlock,
     ScriptError,
+    Stack,
     TimeSpan,
     TypeLiteral,
+    Unknown,
+    as_list,
     convert,
+    find_assumed,
+    is_list,
     is_object,
+    mark_like,
+    missing_method_error,
     to_int,
+    to_integer,
     to_lower_string,
     to_ps_string,
+    truth,
+    version,
 )
 from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
@@ -35,7 +61,7 @@ from failsim.windows.windows_defaults import TEMP, TEMP_FILE, UNKNOWN_FOLDER
 
 def make_admin_identity() -> PSObject:
     """Return the user (assumed to be an administrator) as both a WindowsIdentity and a WindowsPrincipal."""
-    name = values.Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
+    name = Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
     return PSObject("System.Security.Principal.WindowsPrincipal", text=name, Name=name, IsAuthenticated=True)
 
 
@@ -45,7 +71,7 @@ STOPWATCH = "System.Diagnostics.Stopwatch"
 
 def get_clock_dependency(of: PSValue, name: str) -> str:
     """Return which clock reading a DateTime or Stopwatch property needs, or an empty string for none."""
-    if is_object(of, STOPWATCH) and not of.has(values.OPAQUE):
+    if is_object(of, STOPWATCH) and not of.has(OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
     if not isinstance(of, TypeLiteral):
         return ""
@@ -55,8 +81,8 @@ def get_clock_dependency(of: PSValue, name: str) -> str:
 def get_static_property(of: TypeLiteral, name: str) -> PSValue:
     """Evaluate `[of]::name`."""
     full, low = to_lower_string(of), name.lower()
-    if (kind := values.INTEGER_TYPES.get(full)) and low in ("maxvalue", "minvalue"):
-        return kind(values.INTEGER_RANGES[kind][low == "maxvalue"])
+    if (kind := INTEGER_TYPES.get(full)) and low in ("maxvalue", "minvalue"):
+        return kind(INTEGER_RANGES[kind][low == "maxvalue"])
 
     constants: dict[tuple[str, str], PSValue] = {
         ("string", "empty"): "",
@@ -65,8 +91,8 @@ def get_static_property(of: TypeLiteral, name: str) -> PSValue:
         ("double", "nan"): math.nan,
         ("intptr", "size"): 8,
         ("io.path", "directoryseparatorchar"): "\\",
-        ("datetime", "minvalue"): values.Date(-(10**17)),
-        ("datetime", "maxvalue"): values.Date(10**17),
+        ("datetime", "minvalue"): Date(-(10**17)),
+        ("datetime", "maxvalue"): Date(10**17),
         ("timespan", "zero"): TimeSpan(0),
         ("microsoft.win32.registry", "localmachine"): members.make_hklm_key(),
         ("guid", "empty"): "00000000-0000-0000-0000-000000000000",
@@ -74,7 +100,7 @@ def get_static_property(of: TypeLiteral, name: str) -> PSValue:
     if (full.removeprefix("system."), low) in constants:
         return constants[full.removeprefix("system."), low]
     member = enumerations.member(to_ps_string(of), name)
-    return values.Unknown(Reason.of("unknown-value", what=f"[{of.name}]::{name}")) if member is None else member
+    return Unknown(Reason.of("unknown-value", what=f"[{of.name}]::{name}")) if member is None else member
 
 
 def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSValue:
@@ -88,25 +114,25 @@ def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSVa
     if method is not None:
         try:
             result = builtin_methods.apply_method(method, name, given)
-            return values.mark_like(values.find_assumed(given), result)
+            return mark_like(find_assumed(given), result)
         except ScriptError as error:
             # An unsupported overload of a harmless method has an unknown result, unless it could run a script block.
-            has_block = any(isinstance(argument, values.ScriptBlock) for argument in given)
+            has_block = any(isinstance(argument, ScriptBlock) for argument in given)
             if error.name != "NotFollowed" or not is_harmless or has_block:
                 raise
     elif low == "new":
         return new_object(kind if full.startswith("system.") else of.name, given)
     elif low == "parse" and len(given) == 1 and full != "system.boolean":
         return convert(kind, given[0])
-    elif low == "tryparse" and len(given) == 2 and is_integer and isinstance(given[1], values.Reference):
+    elif low == "tryparse" and len(given) == 2 and is_integer and isinstance(given[1], Reference):
         return _try_parse(kind, to_ps_string(given[0]), given[1])
 
     if is_harmless:
         return opaque_types.method_result(kind, name, given)
-    raise values.missing_method_error(kind, name)
+    raise missing_method_error(kind, name)
 
 
-def _try_parse(kind: str, text: str, into: values.Reference) -> bool:
+def _try_parse(kind: str, text: str, into: Reference) -> bool:
     """`[int]::TryParse(TEXT, [ref]$number)`."""
     try:
         number = convert(kind, text) if re.fullmatch(r"\s*[-+]?[0-9]+\s*", text) else None
@@ -146,21 +172,21 @@ def new_object(kind: str, given: list[PSValue]) -> PSValue:
 
     low = kind.lower()
     first = given[0] if given else None
-    unknown = next((argument.derived() for argument in given if type(argument) is values.Unknown), None)
+    unknown = next((argument.derived() for argument in given if type(argument) is Unknown), None)
 
     inner = kind.partition("[")[2][:-1]
     if _QUEUES.fullmatch(low) and not given:
-        return (values.Queue if "queue" in low else values.Stack)(of=inner)
+        return (Queue if "queue" in low else Stack)(of=inner)
     if "arraylist" in low or "generic.list" in low or low.startswith(("list[", "system.list[")):
-        return unknown or values.ArrayList(first if isinstance(first, list) else (), inner)
+        return unknown or ArrayList(first if isinstance(first, list) else (), inner)
     if _TABLES.fullmatch(low):
-        pairs = first.pairs() if isinstance(first, values.Hashtable) else ()
-        return unknown or values.Hashtable(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
+        pairs = first.pairs() if isinstance(first, Hashtable) else ()
+        return unknown or Hashtable(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
     if low.removeprefix("system.") == "version" and given:
-        return unknown or values.version(".".join(map(to_ps_string, given)))
+        return unknown or version(".".join(map(to_ps_string, given)))
     if low.endswith("exception"):
         text = unknown.why if unknown else to_ps_string(first)
-        name = values.ALIASES.get(low, kind)
+        name = ALIASES.get(low, kind)
         return PSObject(name, text=f"{name}: {text}", Message=unknown or text)
     if low.endswith("windowsprincipal") and unknown is None:
         return make_admin_identity()
@@ -180,13 +206,13 @@ def _new_simple_object(kind: str, given: list[PSValue]) -> PSValue:
     """Create an empty object, a TimeSpan or a string. Any other type that comes with Windows gives an Unknown."""
     low = kind.lower()
     if low.endswith(("psobject", "pscustomobject")) or low == "system.object":
-        return PSObject(values.CUSTOM)
+        return PSObject(CUSTOM)
 
     numbers = [argument for argument in given if isinstance(argument, int)]
     if low.endswith("timespan") and len(given) in _TIMESPAN_UNITS and len(numbers) == len(given):
         return TimeSpan(int(sum(map(mul, numbers, _TIMESPAN_UNITS[len(given)]))))
 
-    if low in ("string", "system.string") and len(given) < 3 and not any(map(values.is_list, given)):
+    if low in ("string", "system.string") and len(given) < 3 and not any(map(is_list, given)):
         text = to_ps_string(given[0]) if given else ""
         return text * to_int(given[1]) if len(given) > 1 else text
 
@@ -202,7 +228,7 @@ def _span_of(unit: int) -> Callable[[PSValue], TimeSpan]:
 def to_dotnet_match(found: re.Match[str] | None) -> PSObject:
     """Convert a Python match to a .NET Match object with its groups."""
     namespace = "System.Text.RegularExpressions"
-    groups = values.Array(of="Group")
+    groups = Array(of="Group")
     text, start = "", 0
 
     if found is not None:
@@ -242,7 +268,7 @@ def _is_cased(options: tuple[PSValue, ...]) -> bool:
 
 def _to_int32(value: PSValue, base: int = 10) -> PSValue:
     # Only the overload for strings takes a base, so PowerShell passes `$null` or a number as text.
-    is_text = isinstance(value, str) or (base != 10 and isinstance(value, values.Number | None))
+    is_text = isinstance(value, str) or (base != 10 and isinstance(value, Number | None))
     number = int(to_ps_string(value), base) if is_text else value
     is_negative = base != 10 and 2**31 <= to_number(number) < 2**32  # two's complement
     return to_int(to_number(number) - 2**32 if is_negative else number)
@@ -250,7 +276,7 @@ def _to_int32(value: PSValue, base: int = 10) -> PSValue:
 
 def _to_boolean(value: PSValue) -> bool:
     if not isinstance(value, str):
-        return values.truth(value)
+        return truth(value)
     return bool(("false", "true").index(value.strip().lower()))
 
 
@@ -270,13 +296,13 @@ def _round(value: PSValue, digits: PSValue = 0) -> float:
 
 def _list_params(given: tuple[PSValue, ...]) -> list[PSValue]:
     """Return the elements of a `params` array, which a script may pass as one array or as separate arguments."""
-    return values.as_list(given[0]) if len(given) == 1 else list(given)
+    return as_list(given[0]) if len(given) == 1 else list(given)
 
 
 def _in_base(value: PSValue, base: int = 10) -> str:
     if base == 10:
         return to_ps_string(value)
-    whole = values.to_integer(value, values.Int64, "System.Int64") % 2 ** (32 if type(value) is int else 64)
+    whole = to_integer(value, Int64, "System.Int64") % 2 ** (32 if type(value) is int else 64)
     return format(whole, "box"[(2, 8, 16).index(base)])
 
 
@@ -303,7 +329,7 @@ _STATIC: dict[tuple[str, str], PSMethod] = {
     ("string", "compare"): _compare,
     ("convert", "toint32"): _to_int32,
     ("convert", "toint64"): lambda value, base=10: (
-        values.Int64(int(to_ps_string(value), base)) if isinstance(value, str) else convert("long", value)
+        Int64(int(to_ps_string(value), base)) if isinstance(value, str) else convert("long", value)
     ),
     ("convert", "tostring"): _in_base,
     ("convert", "toboolean"): _to_boolean,
@@ -315,12 +341,12 @@ _STATIC: dict[tuple[str, str], PSMethod] = {
     ("regex", "escape"): lambda text: re.sub(r"([\\*+?|{\[()^$.# ])", r"\\\1", to_ps_string(text)),
     ("regex", "ismatch"): lambda text, pattern, *how: operators.regex_search(text, pattern, _is_cased(how)) is not None,
     ("regex", "replace"): lambda text, pattern, by, *how: operators.binary(
-        "creplace" if _is_cased(how) else "replace", text, values.Array([pattern, by])
+        "creplace" if _is_cased(how) else "replace", text, Array([pattern, by])
     ),
     ("regex", "match"): lambda text, pattern, *how: to_dotnet_match(
         operators.regex_search(text, pattern, _is_cased(how))
     ),
-    ("regex", "matches"): lambda text, pattern, *how: values.Array(
+    ("regex", "matches"): lambda text, pattern, *how: Array(
         map(
             to_dotnet_match, operators.compile_regex(to_ps_string(pattern), _is_cased(how)).finditer(to_ps_string(text))
         )
@@ -329,7 +355,7 @@ _STATIC: dict[tuple[str, str], PSMethod] = {
         "csplit" if _is_cased(how) else "split", text, pattern
     ),
     ("security.principal.windowsidentity", "getcurrent"): make_admin_identity,
-    ("guid", "newguid"): lambda: values.Assumed(
+    ("guid", "newguid"): lambda: Assumed(
         f"00000000-0000-4000-8000-{new_identity()[1:] or 1:0>12}", "depends on a random GUID", marks=True
     ),
     **{("timespan", f"from{name}"): _span_of(unit) for name, unit in TIME_UNITS.items()},
@@ -338,10 +364,10 @@ _STATIC: dict[tuple[str, str], PSMethod] = {
     ("io.path", "getfilenamewithoutextension"): lambda path: ntpath.splitext(ntpath.basename(to_ps_string(path)))[0],
     ("io.path", "getextension"): lambda path: ntpath.splitext(to_ps_string(path))[1],
     ("io.path", "getdirectoryname"): lambda path: ntpath.dirname(to_ps_string(path)),
-    ("io.path", "gettemppath"): lambda: values.Assumed(f"{TEMP}\\", UNKNOWN_FOLDER),
-    ("io.path", "gettempfilename"): lambda: values.Assumed(TEMP_FILE, UNKNOWN_FOLDER),
+    ("io.path", "gettemppath"): lambda: Assumed(f"{TEMP}\\", UNKNOWN_FOLDER),
+    ("io.path", "gettempfilename"): lambda: Assumed(TEMP_FILE, UNKNOWN_FOLDER),
     ("char", "isdigit"): lambda char: to_ps_string(char).isdigit(),
     ("char", "isletter"): lambda char: to_ps_string(char).isalpha(),
-    ("array", "reverse"): lambda items: items.reverse() or values.NOTHING,
+    ("array", "reverse"): lambda items: items.reverse() or NOTHING,
     ("array", "indexof"): builtin_methods.find_item_index,
 }

@@ -16,7 +16,7 @@ from failsim.scripts.powershell.library import conditions, host
 from failsim.scripts.powershell.library.analysis.skipped import EffectAnalysis, is_create_if_missing
 from failsim.scripts.powershell.library.analysis.traits import get_traits
 from failsim.scripts.powershell.runtime import instructions as ops
-from failsim.scripts.powershell.runtime import members, operators, values
+from failsim.scripts.powershell.runtime import members, operators
 from failsim.scripts.powershell.runtime.command_sites import COMMAND
 from failsim.scripts.powershell.runtime.compiler import SkippedBranch
 from failsim.scripts.powershell.runtime.frames import (
@@ -43,7 +43,28 @@ from failsim.scripts.powershell.runtime.unwinding import (
     SavedVariable,
     is_guard,
 )
-from failsim.scripts.powershell.runtime.values import Array, PSObject, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    UNKNOWN_DETAILS,
+    Array,
+    ArrayList,
+    Hashtable,
+    PSObject,
+    PSValue,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    collected,
+    find_assumed,
+    get_full_type_name,
+    has_type_suffix,
+    pipeline_items,
+    to_int,
+    to_ps_string,
+    truth,
+    unroll,
+)
 from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.questions import report_handled, report_handler, report_logged, report_result_check
@@ -161,12 +182,12 @@ def _set_default(_: PSState, frame: CallFrame, op: ops.DefaultOp) -> None:
 def _write(shell: PSState, frame: CallFrame, op: ops.WriteOp) -> None:
     if not op.keeps_status:
         shell.succeeded = True
-    shell.write(values.pipeline_items(members.mark_listed(frame.pop())), frame.out)
+    shell.write(pipeline_items(members.mark_listed(frame.pop())), frame.out)
 
 
 def _end_collect(_: PSState, frame: CallFrame, op: ops.EndCollectOp) -> None:
     items = frame.outs.pop()
-    result = values.collected(items)
+    result = collected(items)
     is_counted = type(result) is not Unknown or result.single
     frame.push(Array(items) if op.as_array and is_counted else result)
 
@@ -201,7 +222,7 @@ def _set_succeeded(shell: PSState, _: CallFrame, _op: ops.SetSucceededOp) -> Non
 def _check_enumeration(shell: PSState, frame: CallFrame, op: ops.CheckEnumerationOp) -> None:
     """Report a loop that modifies the hashtable or list that it enumerates, which is an error in PowerShell."""
     collection = shell.variable(op.name)
-    is_mutable = isinstance(collection, values.ArrayList) or (op.entries and isinstance(collection, values.Hashtable))
+    is_mutable = isinstance(collection, ArrayList) or (op.entries and isinstance(collection, Hashtable))
     if is_mutable and op.name.lower() in EffectAnalysis(shell, frame.scope).of(op.body).sets:
         why = f"the loop modifies ${op.name} while enumerating it, which PowerShell does not allow"
         shell.pass_over_line(f"${op.name}", needs_edit_reason(why, "loop over a copy made with @(...)"))
@@ -213,7 +234,7 @@ def _iterate(shell: PSState, frame: CallFrame, op: ops.IterateOp) -> None:
     if op.null_is_item:  # a `switch` tests its subject
         shell.notice_error(collection)
     if type(collection) is not Unknown:
-        items: list[values.PSValue] = [] if collection is None and not op.null_is_item else values.unroll(collection)
+        items: list[PSValue] = [] if collection is None and not op.null_is_item else unroll(collection)
         members.mark_listed(collection)
     else:
         unknown_items = branches.list_items(shell, frame, collection, op.body, op.after)
@@ -253,7 +274,7 @@ def _take_next(shell: PSState, frame: CallFrame, op: ops.NextOp) -> None:
 
 
 def _call_test(shell: PSState, frame: CallFrame, op: ops.CallTestOp) -> None:
-    shell.call_block(values.ScriptBlock(op.code, ""), values.NOTHING, frame.out, own=True)
+    shell.call_block(ScriptBlock(op.code, ""), NOTHING, frame.out, own=True)
 
 
 def _test_case(shell: PSState, frame: CallFrame, op: ops.CaseOp) -> None:
@@ -262,7 +283,7 @@ def _test_case(shell: PSState, frame: CallFrame, op: ops.CaseOp) -> None:
     iteration: Iteration = frame.top
     item = frame.scope.variables.get("_")  # an earlier clause may have changed it
     if op.flags is not None:
-        if isinstance(test, values.ScriptBlock):
+        if isinstance(test, ScriptBlock):
             what = "a switch test that is a script block in a variable, or has parameters or named blocks,"
             shell.pass_over_line(op.body.quote_test(), unsupported(what))
         item, test = _hide_assumed(item), _hide_assumed(test)
@@ -277,15 +298,15 @@ def _test_case(shell: PSState, frame: CallFrame, op: ops.CaseOp) -> None:
         iteration.matched = True
 
 
-def _hide_assumed(value: values.PSValue) -> values.PSValue:
+def _hide_assumed(value: PSValue) -> PSValue:
     """Replace placeholder text with an Unknown, so that no comparison relies on its content."""
-    assumed = values.find_assumed([value])
+    assumed = find_assumed([value])
     return Unknown(assumed.why) if assumed else value
 
 
-def _matches(frame: CallFrame, op: ops.CaseOp, item: values.PSValue, test: values.PSValue) -> bool:
+def _matches(frame: CallFrame, op: ops.CaseOp, item: PSValue, test: PSValue) -> bool:
     if op.flags is None:
-        return values.truth(test)
+        return truth(test)
     if test is None:
         return item is None
     is_cased = any(flag.startswith("c") for flag in op.flags)  # -CaseSensitive
@@ -330,7 +351,7 @@ def _run_pipeline(shell: PSState, frame: CallFrame, op: ops.RunOp) -> None:
     if op.has_input:
         given = members.mark_listed(frame.pop())
         # Like `foreach`, the pipeline sees assignments to later elements of an array.
-        first = given if type(given) is Array and not given.gaps else values.pipeline_items(given)
+        first = given if type(given) is Array and not given.gaps else pipeline_items(given)
     stages = [PipelineStage(call, frame.out) for call in calls]
     for stage, following in pairwise(stages):
         stage.out = following
@@ -356,10 +377,10 @@ def _return(shell: PSState, signal: ReturnSignal) -> None:
 def _exit(shell: PSState, frame: CallFrame, _op: ops.ExitOp) -> None:
     status, shell.succeeded = 0, True
     try:
-        status = values.to_int(frame.pop_or_null())
+        status = to_int(frame.pop_or_null())
     except ScriptError:
         pass  # a value that is not a number gives exit code 0
-    except values.UnknownValueError as error:
+    except UnknownValueError as error:
         shell.succeeded = error.value  # makes the exit code of a called script unknown
     shell.leave(ExitSignal(status))
 
@@ -369,7 +390,7 @@ def _find_handled_error(shell: PSState) -> PSObject | None:
     for frame in reversed(shell.open_calls()):
         saved = (block.value for block in reversed(frame.open) if isinstance(block, SavedVariable))
         for value in (frame.scope.variables.get("_"), *saved):
-            if values.has_type_suffix(value, "ErrorRecord"):
+            if has_type_suffix(value, "ErrorRecord"):
                 return value
     return None
 
@@ -383,9 +404,9 @@ def _throw(shell: PSState, frame: CallFrame, op: ops.ThrowOp) -> None:
             shell.pass_over_line("throw", unsupported("rethrowing an error that is no longer in $_"))
             return
 
-    if values.has_type_suffix(value, "ErrorRecord"):
+    if has_type_suffix(value, "ErrorRecord"):
         record = value
-    elif values.has_type_suffix(value, "Exception"):
+    elif has_type_suffix(value, "Exception"):
         text = host.get_message(value.get("Message"))
         record = shell.record(ScriptError(text, text, value.kind))
     else:
@@ -407,12 +428,12 @@ def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSO
     """Return whether a `catch` or `trap` with these types handles an error."""
     if not kinds or any(members.matches_catch(record.get("Exception"), kind) for kind in kinds):
         return True
-    if record.has(values.UNKNOWN_DETAILS):
+    if record.has(UNKNOWN_DETAILS):
         text = f"{statement} [{'], ['.join(kinds)}] matches the error"
         if (matches := conditions.ask(shell, Unknown(""), text)) is not None:
             return matches
 
-    thrown = values.get_full_type_name(record.get("Exception"))
+    thrown = get_full_type_name(record.get("Exception"))
     for kind in kinds:
         if thrown == REMOTE_EXCEPTION and not kind.lower().endswith("actionpreferencestopexception"):
             continue
@@ -427,7 +448,7 @@ def _take_error(shell: PSState, record: PSObject, *, prints: bool) -> None:
     shell.remember(record)
     report_handler(record.text, shell.location())
     shell.failure_asked = False
-    shell.has_caught = shell.complained or record.has(values.UNKNOWN_DETAILS)
+    shell.has_caught = shell.complained or record.has(UNKNOWN_DETAILS)
     shell.complained = False
     if prints:
         report_logged(record.text or "")

@@ -19,18 +19,24 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.providers import unknown_registry
 from failsim.scripts.powershell.library.providers.unknown_registry import get_existence_identity, to_placeholder
 from failsim.scripts.powershell.library.providers.wildcards import has_wildcards, is_pattern
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.automatic import wrap_path
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import Args, PSState, Then
 from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    Assumed,
     PSObject,
     PSValue,
     ScriptError,
     Unknown,
+    UnknownValueError,
+    find_assumed,
     first_unknown,
     has_member,
+    mark_like,
+    not_modelled_error,
+    nothing_to_null,
     to_lower_string,
     to_ps_string,
     unroll,
@@ -90,7 +96,7 @@ def _resolve_unknown_key(shell: PSState, path: Unknown) -> KeyPath:
     known, separator, _ = path.begins.rpartition("\\")
     key = resolve_key(shell, known) if separator and ABSOLUTE.match(known) else None
     if key is None or has_wildcards(key):
-        raise values.UnknownValueError(path)
+        raise UnknownValueError(path)
     return key / to_placeholder(path)
 
 
@@ -179,7 +185,7 @@ def get_cmdlet_paths(stage: PipelineStage, item: PSValue) -> list[PSValue]:
         return unroll(given)
     if has_member(item, "Path") and not item.has("PSPath"):
         return unroll(item.get("Path"))  # bound by property name
-    return [] if item is values.NOTHING else [item]
+    return [] if item is NOTHING else [item]
 
 
 # --- path and location cmdlets ---
@@ -196,8 +202,8 @@ def _join(parent: PSValue, child: PSValue) -> str | Unknown:
     unknown = first_unknown((parent, child))
     joined = to_placeholder(parent).rstrip("\\") + "\\" + to_placeholder(child).lstrip("\\")
     if unknown is None:
-        assumed = values.find_assumed((parent, child))
-        return values.Assumed(joined, assumed.why, assumed.marks) if assumed else joined
+        assumed = find_assumed((parent, child))
+        return Assumed(joined, assumed.why, assumed.marks) if assumed else joined
     begins = unknown.begins if unknown is parent else joined.rpartition("\\")[0] + "\\"
     return Unknown(unknown.why, begins, identity=joined, expression=unknown.expression)
 
@@ -208,7 +214,7 @@ def _split_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         drive, _, rest = to_ps_string(path).partition("\\")
         parts = {"Qualifier": drive, "NoQualifier": f"\\{rest}", "Leaf": leaf}
         part = next((part for switch, part in parts.items() if stage.get(switch)), parent)
-        shell.emit(stage, values.mark_like(path, part))
+        shell.emit(stage, mark_like(path, part))
 
 
 LOCATION_CMDLETS = ("Set-Location", "Push-Location", "Pop-Location")
@@ -223,7 +229,7 @@ def is_in_registry(shell: PSState) -> bool:
 
 def forget_location(shell: PSState, why: str) -> None:
     """Mark the location as unknown after a skipped change of location, until the script uses a full path."""
-    process, unknown = shell.process, values.Assumed(SCRIPT_FOLDER, why)
+    process, unknown = shell.process, Assumed(SCRIPT_FOLDER, why)
     process.location = [unknown] * len(process.location)
     process.named_stacks = {name: (unknown,) * len(stack) for name, stack in process.named_stacks.items()}
 
@@ -235,7 +241,7 @@ def _move(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if key is None:
         _update_location(shell, stage, item)
     elif is_pattern(stage, paths[0], key):
-        raise values.not_modelled_error(f"a wildcard in {stage.command_name}")
+        raise not_modelled_error(f"a wildcard in {stage.command_name}")
     else:
         peek_key(shell, target(key), _move_then, stage, item, key)
 
@@ -282,7 +288,7 @@ def _update_location(shell: PSState, stage: PipelineStage, item: PSValue) -> Non
 
 def _make_full_path(shell: PSState, path: PSValue) -> str:
     key, here = resolve_key(shell, path), shell.current_path
-    if type(here) is values.Assumed and not ABSOLUTE.match(to_ps_string(path)):  # the location stays unknown
+    if type(here) is Assumed and not ABSOLUTE.match(to_ps_string(path)):  # the location stays unknown
         return here
     if key is not None:
         return f"HKLM:\\{key}"
@@ -296,12 +302,12 @@ def _make_full_path(shell: PSState, path: PSValue) -> str:
 
 def make_path_info(path: str) -> PSObject:
     """Return the object that `Resolve-Path` and `Get-Location` output."""
-    return wrap_path(path if ABSOLUTE.match(path) else values.Assumed(path, UNKNOWN_FOLDER))
+    return wrap_path(path if ABSOLUTE.match(path) else Assumed(path, UNKNOWN_FOLDER))
 
 
 def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
-    for given_name in unroll(stage.get("Name", values.nothing_to_null(item))):
+    for given_name in unroll(stage.get("Name", nothing_to_null(item))):
         name, root = to_ps_string(given_name), stage.get_text("Root")
         is_bare_key = ":" not in root and stage.get_text("PSProvider").lower().endswith("registry")
         path = f"Registry::{root}" if is_bare_key else root
