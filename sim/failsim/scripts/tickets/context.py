@@ -48,6 +48,7 @@ from failsim.scripts.tickets.items import (
     has_literal_dollar,
     select_commands,
 )
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.missed_changes import MissedLine, find_missed_lines
 from failsim.scripts.tickets.node_mentions import ANY, OUTSIDE
 from failsim.scripts.tickets.pasted.failed_output import is_success
@@ -178,8 +179,10 @@ class TicketContext:
         if not is_reported:
             for at in range(self.at, after):
                 changes = Counter(find_changes(self.page.at(at)))
-                if not (self.page.is_title(at) or self.page.at(at).endswith(":")):  # these describe the steps below
-                    changes.update(list_calls(self.page.at(at), self.programs.writers))
+                calls = list_calls(self.page.at(at), self.programs.writers)
+                # A title or a caption only describes the steps below it.
+                if calls and not (self.page.is_title(at) or ends_with_colon(self.page.at(at))):
+                    changes.update(calls)
                 if changes - self.heard:  # the line has a command that no handler has marked with `hear`
                     if self.not_run is not None and at in self.plan:
                         self.aside(at, f"{self.page.step(at)} {CONTINGENCY_TAG}")

@@ -8,6 +8,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from failsim.commands.side_effects import is_declared_harmless
+from failsim.scenario.script_protocol import Inputs
 from failsim.syntax import lazy_re as re
 
 # `Start` and `call` need a file name, because they also take a role or a person.
@@ -48,6 +49,10 @@ class DeclaredPrograms(NamedTuple):
 
 
 NO_PROGRAMS = DeclaredPrograms()
+
+
+def collect_programs(inputs: Inputs) -> DeclaredPrograms:
+    return DeclaredPrograms(tuple(option.partition("=")[0] for option in inputs.writes), inputs.harmless)
 
 
 def starts_program(command: str, programs: Collection[str]) -> bool:

@@ -60,7 +60,7 @@ from failsim.scripts.questions import ask_backout, has_assumed_failure, list_fai
 from failsim.scripts.tickets.ambiguity import check_ambiguity
 from failsim.scripts.tickets.clauses import split_clauses
 from failsim.scripts.tickets.context import Backout, ParsedTicket
-from failsim.scripts.tickets.declared_programs import DeclaredPrograms
+from failsim.scripts.tickets.declared_programs import collect_programs
 from failsim.scripts.tickets.document.attachments import extract_reg_files
 from failsim.scripts.tickets.document.layout import RESTARTS, TicketLayout, get_ticket_layout
 from failsim.scripts.tickets.entities import Entity, NodeNames
@@ -533,8 +533,7 @@ def prose(text: str, surroundings: ScriptEnvironment) -> TicketRunner | None:
     body, files, file_lines = extract_reg_files(text)
     surroundings = replace(surroundings, files={**surroundings.files, **files})
     names = surroundings.names
-    writers = tuple(option.partition("=")[0] for option in surroundings.inputs.writes)
-    programs = DeclaredPrograms(writers, surroundings.inputs.harmless)
+    programs = collect_programs(surroundings.inputs)
     parsed = parse_ticket(body, names, surroundings.registry or EMPTY, file_lines, programs)
     if parsed is None:
         return None
