@@ -206,8 +206,8 @@ def runbook(
     - `any_owner`: if the script passes only because of which node owns a role, return the scenario with the other owner
       instead. Running it fails, as `--any-owner` does.
 
-    Results list `arguments`, `call`, `env`, `harmless` and `writes` under `assumptions`. Raises `ValueError` for an
-    invalid option, and `failsim.ScenarioError` with the location for an invalid script.
+    Results list `arguments`, `call`, `env`, and any used `harmless` or `writes` under `assumptions`.
+    Raises `ValueError` for an invalid option, and `failsim.ScenarioError` with the location for an invalid script.
     """
     from failsim.scripts.runbook.procedure import Procedure  # noqa: PLC0415 - the shells load slowly
 
