@@ -19,11 +19,20 @@ from itertools import pairwise
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.transcript import COMMENT
 from failsim.scripts.tickets.cluster_actions import has_cluster_action
-from failsim.scripts.tickets.context import REGISTRY_EDIT, ParsedTicket
+from failsim.scripts.tickets.context import ParsedTicket
 from failsim.scripts.tickets.document.layout import TicketLayout
-from failsim.scripts.tickets.items import Instruction, ParsedStep, Precondition, UnparsedInstruction, select_commands
+from failsim.scripts.tickets.items import (
+    REGISTRY_EDIT,
+    Instruction,
+    ParsedStep,
+    Precondition,
+    UnparsedInstruction,
+    select_commands,
+)
+from failsim.scripts.tickets.lexicon import is_introduction
 from failsim.scripts.tickets.node_mentions import OWNER, find_target_nodes, has_owner_or_passive_ref
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import group_by
 
 _MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
 _ANOTHER = re.compile_nocase(
@@ -108,14 +117,13 @@ class _AmbiguityChecker:
         self.claims += [claim for step in steps for claim in step.given]
 
         self.prose = {line: "" if line in self.apart else text for line, text in enumerate(page.lines, 1)}
-        self.by_line: dict[int, list[Instruction]] = {}
+        self.by_line = group_by(self.commands, lambda command: command.line)
         for command in self.commands:
-            self.by_line.setdefault(command.line, []).append(command)
             code = _TRAILING_COMMENT.sub("", command.text).strip()
             self.prose[command.line] = self.prose[command.line].replace(code, " ")
 
         self.command_lines = sorted(self.by_line)
-        self.edits = sorted({command.line for command in self.commands if REGISTRY_EDIT.match(command.text)})
+        self.edits = sorted({command.line for command in self.commands if command.is_edit})
         acts = {command.line for command in self.commands if has_cluster_action(command.text)}
         self.acts = sorted(acts.difference(self.edits))
 
@@ -124,7 +132,7 @@ class _AmbiguityChecker:
         edits: dict[int, Instruction] = {}  # the last one on each line
         nodes_by_line: dict[int, set[str]] = {}
         for command in self.commands:
-            if REGISTRY_EDIT.match(command.text) and command.line not in self.reported:
+            if command.is_edit and command.line not in self.reported:
                 edits[command.line] = command
                 nodes_by_line.setdefault(command.line, set()).update(command.nodes or (default,))
         mentions = {node: dict(self._find_other_nodes(node)) for node in sorted(set().union(*nodes_by_line.values()))}
@@ -200,7 +208,7 @@ class _AmbiguityChecker:
     def _is_caption(self, line: int) -> bool:
         """Return whether a line is the caption of the next command."""
         text = self.prose[line]
-        return text.rstrip("* ").endswith(":") or COMMENT.match(text) is not None or self.page.is_heading(line - 1)
+        return is_introduction(text) or COMMENT.match(text) is not None or self.page.is_heading(line - 1)
 
     def _announced_commands(self, line: int) -> list[str]:
         """Return the commands that a line contains or announces."""

@@ -27,12 +27,15 @@ from failsim.scripts.tickets.command_text import is_performed_by
 from failsim.scripts.tickets.commentary import is_command_lead_in, is_commentary, is_commentary_by_form
 from failsim.scripts.tickets.commentary_classifier import find_set_value_names
 from failsim.scripts.tickets.contingency import ContingencyPlan
+from failsim.scripts.tickets.declared_programs import NO_PROGRAMS, DeclaredPrograms, list_calls, starts_program
 from failsim.scripts.tickets.document.boilerplate import is_boilerplate
 from failsim.scripts.tickets.document.layout import TicketLayout
-from failsim.scripts.tickets.entities import Entity, select_entities, select_hosted, tokenize
+from failsim.scripts.tickets.entities import Entity, NodeNames, select_entities, select_hosted, tokenize
 from failsim.scripts.tickets.items import (
+    REGISTRY_EDIT,
     TSQL_CALL,
     ClassifierGuess,
+    Conditions,
     Instruction,
     ParsedStep,
     Precondition,
@@ -45,6 +48,7 @@ from failsim.scripts.tickets.items import (
     has_literal_dollar,
     select_commands,
 )
+from failsim.scripts.tickets.lexicon import ends_with_colon
 from failsim.scripts.tickets.missed_changes import MissedLine, find_missed_lines
 from failsim.scripts.tickets.node_mentions import ANY, OUTSIDE
 from failsim.scripts.tickets.pasted.failed_output import is_success
@@ -52,20 +56,10 @@ from failsim.scripts.tickets.registry_edits import RegeditState
 from failsim.scripts.tickets.routine import TEST_HEADING, is_routine, is_summary, may_act
 from failsim.scripts.tickets.state_claims import parse_outage, parse_preconditions, stays_offline
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 _EXPECTED_RESULT = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """An expected result after a command: `reg query ... -> 104`."""
-
-# Line 1 rules out a comment or an `echo`, and skips any text that does not start a remote command. The other lines
-# are reg.exe (unless its key starts with `\\NODE`) and `regedit /s`; cmdlets, their aliases and .NET; and a step in
-# Configuration Manager as `sql_tools` describes it.
-REGISTRY_EDIT = re.compile_nocase(
-    r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
-    r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
-    r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue"
-    r"|\AConfiguration Manager: (?:set|add|remove|change) )"
-)
-"""A command that edits the local registry, even after a pipe, a condition or `cmd /c`."""
 
 _CLUSTER_WIDE = re.compile(r"\w+-Cluster(?:Checkpoint|Group|Resource)|cluster(?:\.exe)?\s+(?:res|group)")
 
@@ -153,17 +147,20 @@ class TicketContext:
     `plans`: the contingency plans so far. `open_plan`: the one that gets the skipped lines; None for a counterexample.
     """
 
-    def __init__(self, page: TicketLayout, names: ClusterNames, tree: KeyTree) -> None:
+    def __init__(
+        self, page: TicketLayout, names: ClusterNames, tree: KeyTree, programs: DeclaredPrograms = NO_PROGRAMS
+    ) -> None:
         self.page = page
+        self.programs = programs
         self.names = names
         self.at = 0
-        self.where: tuple[str, ...] = ()
+        self.where: NodeNames = ()
         self.editor = RegeditState(tree)
         self.editing = False
         self.server = ""
         self.about: tuple[Entity, ...] = ()
         self.not_run: str | None = None
-        self.given: tuple[Precondition, ...] = ()
+        self.given: Conditions = ()
         self.out: list[ParsedStep] = []
         self.talk: list[UnclassifiedClause] = []
         self.apart: set[int] = set()
@@ -182,6 +179,10 @@ class TicketContext:
         if not is_reported:
             for at in range(self.at, after):
                 changes = Counter(find_changes(self.page.at(at)))
+                calls = list_calls(self.page.at(at), self.programs.writers)
+                # A title or a caption only describes the steps below it.
+                if calls and not (self.page.is_title(at) or ends_with_colon(self.page.at(at))):
+                    changes.update(calls)
                 if changes - self.heard:  # the line has a command that no handler has marked with `hear`
                     if self.not_run is not None and at in self.plan:
                         self.aside(at, f"{self.page.step(at)} {CONTINGENCY_TAG}")
@@ -211,7 +212,7 @@ class TicketContext:
 
     def hear(self, text: str) -> None:
         """Mark the commands in a text as handled."""
-        self.heard.update(find_changes(text))
+        self.heard.update(find_changes(text) + list_calls(text, self.programs.writers))
 
     def skip_contingency(self, at: int, text: str) -> None:
         """Record a contingency step as skipped."""
@@ -222,7 +223,7 @@ class TicketContext:
         self,
         at: int,
         text: str,
-        nodes: tuple[str, ...] | None = None,
+        nodes: NodeNames | None = None,
         *,
         powershell: bool | None = None,
         sql: SqlStep | SqlQuery | None = None,
@@ -245,7 +246,8 @@ class TicketContext:
             hosts = self.names.list_hosts(self.page.step(at) if sql else text, is_sql=sql is not None)
             named = " ".join(self.page.lines[: at + 1]).upper()
             where = tuple(node for node in where if node in hosts or node.upper() in named)
-        if REGISTRY_EDIT.match(text):
+        is_writer = starts_program(text.strip(), self.programs.writers)
+        if is_writer or REGISTRY_EDIT.match(text):
             if where in ((ANY,), (OUTSIDE,)):
                 self.report_line(at, _UNKNOWN_NODE_REASONS[where[0]])
             elif not set(where) <= set(self.names.nodes) and self.has_moved(at):
@@ -258,7 +260,7 @@ class TicketContext:
             sql = SqlQuery(self.server)
         if powershell is None and has_literal_dollar(text, self.page.lines[: at + 1]):
             powershell = False
-        self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given, sql))
+        self.out.append(Instruction(at + 1, text.rstrip(), where, powershell, self.given, sql, is_writer))
 
     def take_edit(self, at: int, command: str) -> None:
         """Record an edit that is described in prose, unless its number may be hexadecimal."""
@@ -302,7 +304,7 @@ class TicketContext:
         """Return whether a text names a value of the key that is open in regedit, or gives data for one."""
         return any(map(self.editor.knows, re.findall(r"\b[A-Z]\w+", text))) or _HAS_DATA.search(text) is not None
 
-    def places(self, text: str) -> tuple[tuple[str, ...], ...]:
+    def places(self, text: str) -> tuple[NodeNames, ...]:
         """Return the node sets where an edit could run: the current one, and the one that the text names."""
         last = next((item.nodes for item in reversed(self.out) if isinstance(item, Instruction)), ())
         here = self.where or last
@@ -324,7 +326,7 @@ class TicketContext:
     @cached_property
     def subjects(self) -> tuple[Entity, ...]:
         """The only role and the only resource that the whole ticket names; empty if it names two of a kind."""
-        named = tuple(dict.fromkeys(select_hosted(tokenize(self.page.text, self.names))))
+        named = distinct(select_hosted(tokenize(self.page.text, self.names)))
         return named if len({entity.kind for entity in named}) == len(named) else ()
 
     def settled(self, backouts: tuple[Backout, ...] = ()) -> ParsedTicket:
@@ -381,7 +383,7 @@ class TicketContext:
         # A backout is checked, so only its own commentary is ignored.
         checked = {line for backout in backouts for line in backout.own_lines}
         talk = [item for item in talk if not (item.line in checked and item.clause.endswith(CONTINGENCY_TAG))]
-        talk += dict.fromkeys(item for backout in backouts for item in backout.reading.talk)
+        talk += distinct(item for backout in backouts for item in backout.reading.talk)
         talk.sort(key=lambda item: item.line)
         apart = frozenset(self.apart | self.spared)
         return ParsedTicket(steps, talk, apart, tuple(guesses), guessed, tuple(overlooked), backouts)
@@ -437,7 +439,7 @@ class TicketContext:
     @property
     def has_change(self) -> bool:
         """Whether any command or step in a SQL Server tool changes something."""
-        return bool(find_changes(self.every)) or any(command.sql for command in self.commands)
+        return bool(find_changes(self.every)) or any(command.sql or command.is_writer for command in self.commands)
 
     @property
     def commands(self) -> list[Instruction]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from failsim.commands import certutil_exe
 from failsim.json_types import Frozen
 from failsim.scripts.tickets.commentary_classifier import CommandContext
-from failsim.scripts.tickets.entities import Entity
+from failsim.scripts.tickets.entities import Entity, NodeNames
 from failsim.sql_server.display_names import SqlTool
 from failsim.sql_server.settings import SettingEdit
 from failsim.syntax import lazy_re as re
@@ -19,7 +19,7 @@ class UnparsedInstruction(Frozen):
     line: int
     text: str
     why: str
-    given: tuple[Precondition, ...] = ()
+    given: Conditions = ()
     remedy: str = ""
 
 
@@ -41,6 +41,10 @@ class Precondition(UnparsedInstruction, kw_only=True):
         return f"{self.thing.name} is {state}" + (f" on {owner}" if owner else "")
 
 
+Conditions = tuple[Precondition, ...]
+"""States that must all be true."""
+
+
 class UnclassifiedClause(UnparsedInstruction, kw_only=True):
     """A clause to classify once all of the ticket's commands are known.
 
@@ -51,7 +55,7 @@ class UnclassifiedClause(UnparsedInstruction, kw_only=True):
     clause: str
     behind: str = ""
     title: bool = False
-    places: tuple[tuple[str, ...], ...] = ()
+    places: tuple[NodeNames, ...] = ()
     value: bool = False
 
     def commands(self, every: str) -> CommandContext:
@@ -64,7 +68,7 @@ class ClassifierGuess(Frozen):
 
     line: int
     text: str
-    places: tuple[tuple[str, ...], ...] = ()
+    places: tuple[NodeNames, ...] = ()
 
 
 class ParameterEdit(Frozen):
@@ -104,14 +108,21 @@ class Instruction(Frozen):
 
     `nodes` is empty if the ticket names no node, and `powershell` is None if it names no shell.
     `sql`: it is T-SQL, or a step in a SQL Server tool that `text` only describes.
+    `is_writer`: it starts a program that `--writes` declares.
     """
 
     line: int
     text: str
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     powershell: bool | None = None
-    given: tuple[Precondition, ...] = ()
+    given: Conditions = ()
     sql: SqlStep | SqlQuery | None = None
+    is_writer: bool = False
+
+    @property
+    def is_edit(self) -> bool:
+        """Whether it edits the local registry."""
+        return self.is_writer or REGISTRY_EDIT.match(self.text) is not None
 
 
 ParsedStep = Instruction | UnparsedInstruction
@@ -130,8 +141,19 @@ _VERBS = (
     "Add|Clear|Copy|Disable|Enable|Enter|Exit|Export|ForEach|Format|Get|Import|Invoke|Move|New|Out|Remove|Rename|Restart"
     "|Resume|Select|Set|Start|Stop|Suspend|Test|Update|Wait|Where|Write|Connect|Install"
 )
-TSQL_CALL = re.compile_nocase(r"exec(?:ute)?\s+(?:@\w+\s*=\s*)?[\w.\[\]]*?\b(?:xp_\w*reg|sp_set_sqlagent)\w+")
-"""A call of a procedure that reads or writes the registry."""
+# `sp_configure` with its arguments, or RECONFIGURE. The first statement of a batch needs no EXEC.
+_SETS_OPTION = (
+    r"(?:(?:exec(?:ute)?\s+)?(?:\[?master\]?\.)?(?:\[?(?:sys|dbo)\]?\.|\.)?\[?sp_configure\b\]?"
+    r"(?:\s*(?:N?'[^']*'|\x22[^\x22]*\x22|-?\d+|@\w+|[=,]))*+|reconfigure(?:\s+with\s+override)?)"
+)
+# The T-SQL interpreter would take English after these statements for harmless SQL, so only a comment or another EXEC
+# may follow them. Without capitals, an argument or an option, their name is only a word of a sentence.
+TSQL_CALL = re.compile_nocase(
+    r"exec(?:ute)?\s+(?:@\w+\s*=\s*)?[\w.\[\]]*?\b(?:xp_\w*reg|sp_set_sqlagent)\w+"
+    r"|(?=exec|\S*sp_configure\]?\s*(?:N?'|[@\x22])|(?-i:RECONFIGURE)|reconfigure\s+with)"
+    rf"(?:{_SETS_OPTION}[;\s]*)++(?=--|exec\s|[.\x22]*\Z)"
+)
+"""A call of a procedure that reads or writes the registry, or a statement that sets a server option."""
 
 # An optional folder, and then a program with enough of its arguments to tell it from an English word: `net stop x`,
 # `copy C:\a D:\b`; but not `copy C:\a to the share`. `reg add ^` continues on the next line.
@@ -160,9 +182,10 @@ COMMAND = re.compile_nocase(
 """The start of a command, strict enough that no sentence matches."""
 
 LIKE_A_COMMAND = re.compile(
-    r"""(?:[a-z][\w.]*\s+(?:\S+\s+){0,4}?[-/][A-Za-z]\w*(?:[\s:=]|\Z)|"?\S*\w\.(?:exe|cmd|bat|ps1|msi)"?(?:\s|\Z))"""
+    r"""(?:(?!(?:(?:then|now|please)\s+)*(?:(?:re)?run|launch|invoke|execute)\s)[a-z][\w.]*\s+(?:\S+\s+){0,4}?[-/][A-Za-z]\w*(?:[\s:=]|\Z)"""
+    r"""|"?\S*\w\.(?:exe|cmd|bat|ps1|msi)"?(?:\s|\Z))"""
 )
-"""An unknown program, such as `tool /x` or `setup.exe`. Sentences do not start in lowercase."""
+"""An unknown program, such as `tool /x` or `setup.exe`. Only a sentence such as `run tool /x` starts in lowercase."""
 
 # Only the name is matched, because `find_changes` counts names. The lookaheads require arguments, which tell a
 # command from a mention: `reg add HKLM\X` and `Stop-Service Spooler` match, `reg add fails` and `Stop-Service is slow`
@@ -187,6 +210,17 @@ _CHANGING = re.compile_nocase(
     re.VERBOSE,
 )
 """A command that changes a registry, a service or the cluster. Its name alone does not match."""
+
+# Line 1 rules out a comment or an `echo`, and skips any text that does not start a remote command. The other lines
+# are reg.exe (unless its key starts with `\\NODE`) and `regedit /s`; cmdlets, their aliases and .NET; and a step in
+# Configuration Manager as `sql_tools` describes it.
+REGISTRY_EDIT = re.compile_nocase(
+    r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
+    r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
+    r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue"
+    r"|\AConfiguration Manager: (?:set|add|remove|change) )"
+)
+"""A command that edits the local registry, even after a pipe, a condition or `cmd /c`."""
 
 _WORDS = (
     "echo rem exit goto call set setlocal endlocal shift pause timeout ping cd pushd popd type del copy title cls if"

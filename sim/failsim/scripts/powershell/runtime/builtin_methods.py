@@ -11,25 +11,40 @@ from collections.abc import Callable
 from typing import TypeGuard
 
 from failsim.commands import harmless_methods
-from failsim.scripts.powershell.runtime import dates, members, operators, values
+from failsim.scripts.powershell.runtime import dates, members, operators
 from failsim.scripts.powershell.runtime.formatting import format_number
 from failsim.scripts.powershell.runtime.members import MORE, WRITABLE, unknown_property
 from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
+    KEYS,
     NOTHING,
+    TIME_UNITS,
     Array,
     ArrayList,
+    Char,
     Date,
     Hashtable,
     Nothing,
+    Number,
+    PSMethod,
     PSObject,
     PSValue,
+    Queue,
+    ScriptBlock,
     ScriptError,
+    Stack,
     Unknown,
     UnknownValueError,
+    as_number,
+    collected,
+    convert,
+    find_assumed,
     get_full_type_name,
     is_object,
+    mark_assumed,
     missing_method_error,
     to_int,
+    to_lower_string,
     to_ps_string,
     type_name,
     unroll,
@@ -52,10 +67,10 @@ def call(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
         return Unknown(error.value.why)
 
     # What is computed from placeholder text, such as the user name, differs on a real server too.
-    assumed = values.find_assumed((of, *given))
+    assumed = find_assumed((of, *given))
     if assumed is None or not (isinstance(of, str) or name.lower() == "tostring"):
         return result
-    return Unknown(assumed.why) if isinstance(result, bool | int) else values.mark_assumed(result, assumed)
+    return Unknown(assumed.why) if isinstance(result, bool | int) else mark_assumed(result, assumed)
 
 
 def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
@@ -63,7 +78,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     low = name.lower()
     if receiver is None:
         raise ScriptError("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
-    if isinstance(receiver, values.Queue) and low not in _QUEUE_METHODS[type(receiver)].split():
+    if isinstance(receiver, Queue) and low not in _QUEUE_METHODS[type(receiver)].split():
         raise missing_method_error(type_name(receiver), name)
     if low == "gettype":
         full_name = get_full_type_name(receiver)
@@ -81,10 +96,10 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     if isinstance(receiver, Hashtable):
         _check_table(receiver, low, given)
 
-    tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., PSValue]]], ...] = (
+    tables: tuple[tuple[type | tuple[type, ...], dict[str, PSMethod]], ...] = (
         (str, _TEXT),
         (Hashtable, _TABLE),
-        (values.Queue, _QUEUE),
+        (Queue, _QUEUE),
         (ArrayList, _ARRAY_LIST),
         (list, _ARRAY),
         (Date, _DATE),
@@ -107,10 +122,10 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     raise missing_method_error(get_full_type_name(receiver), name)
 
 
-def apply_method(method: Callable[..., PSValue], name: str, given: list[PSValue], *of: PSValue) -> PSValue:
+def apply_method(method: PSMethod, name: str, given: list[PSValue], *of: PSValue) -> PSValue:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
     not_simulated = unsupported_error(f"method .{name}()", " with these arguments")
-    if any(isinstance(argument, values.ScriptBlock) for argument in given) and name.lower() not in MUTATING:
+    if any(isinstance(argument, ScriptBlock) for argument in given) and name.lower() not in MUTATING:
         raise not_simulated
     try:
         return method(*of, *given)
@@ -121,9 +136,9 @@ def apply_method(method: Callable[..., PSValue], name: str, given: list[PSValue]
         raise ScriptError("MethodException", text, _INVOCATION) from None
 
 
-def to_number(argument: PSValue) -> values.Number:
+def to_number(argument: PSValue) -> Number:
     """Convert the argument of a method that `apply_method` calls."""
-    if (number := values.as_number(argument)) is None:
+    if (number := as_number(argument)) is None:
         raise TypeError
     return number
 
@@ -134,7 +149,7 @@ def _is_number(value: object) -> TypeGuard[int | float]:
 
 def _are_same(one: PSValue, other: PSValue) -> bool:
     """Compare as `Object.Equals` does, without conversion: 1 is not '1'. Raises UnknownValueError."""
-    if is_object(one, values.CUSTOM):
+    if is_object(one, CUSTOM):
         return one is other
     kinds = {type_name(one), type_name(other)}
     return operators.equal(one, other, True) and len(kinds) == 1
@@ -154,7 +169,7 @@ def _call_each(of: list[PSValue], name: str, given: list[PSValue]) -> PSValue:
     """Call a method on each element of an array (member-access enumeration)."""
     if not of or name.lower() in _ARRAY_LIST:  # an array has these, but its size is fixed
         raise missing_method_error(get_full_type_name(of), name)
-    return values.collected([result for item in of for result in unroll(call(item, name, given))])
+    return collected([result for item in of for result in unroll(call(item, name, given))])
 
 
 def _split(text: str, *arguments: PSValue) -> Array:
@@ -179,7 +194,7 @@ def _split(text: str, *arguments: PSValue) -> Array:
         parts[max_parts - 1 :] = [text[start:]]
 
     flags = (option for option in options if not isinstance(option, int) or option != max_parts)
-    if any("removeempty" in to_ps_string(flag).lower() or flag == 1 for flag in flags):
+    if any("removeempty" in to_lower_string(flag) or flag == 1 for flag in flags):
         parts = [part for part in parts if part]
     return Array(parts, "string")
 
@@ -187,7 +202,7 @@ def _split(text: str, *arguments: PSValue) -> Array:
 def _split_at_strings(text: str, separators: list[PSValue], options: PSValue) -> Array:
     """The overload for whole strings. It requires the options, so any other call raises TypeError."""
     pieces = re.split("|".join(re.escape(to_ps_string(separator)) for separator in separators if separator), text)
-    return Array((piece for piece in pieces if piece or to_ps_string(options).lower() in ("none", "0")), "string")
+    return Array((piece for piece in pieces if piece or to_lower_string(options) in ("none", "0")), "string")
 
 
 def _substring(text: str, start: PSValue, length: PSValue = None) -> str:
@@ -220,9 +235,9 @@ def fold_case(text: PSValue, more: tuple[PSValue, ...]) -> str:
     """Return the string, in lowercase if the extra argument (a StringComparison or `$true`) ignores case."""
     if not more:
         return to_ps_string(text)
-    comparison = more[0] if isinstance(more[0], bool) else values.convert("StringComparison", more[0])
+    comparison = more[0] if isinstance(more[0], bool) else convert("StringComparison", more[0])
     ignores_case = to_int(comparison) % 2  # the odd members of StringComparison do
-    return to_ps_string(text).lower() if ignores_case else to_ps_string(text)
+    return to_lower_string(text) if ignores_case else to_ps_string(text)
 
 
 def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
@@ -239,12 +254,12 @@ def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
 def _to_string(text: str, *form: PSValue) -> str | Unknown:
     if not form or not isinstance(text, EnumMember):
         return str(text)
-    if to_ps_string(form[0]).lower() == "d":
+    if to_lower_string(form[0]) == "d":
         return str(text.number)
     return Unknown(depends_on_unsupported("a format string for an enum"))
 
 
-_TEXT: dict[str, Callable[..., PSValue]] = {
+_TEXT: dict[str, PSMethod] = {
     "split": _split,
     "replace": _replace,
     "substring": _substring,
@@ -264,7 +279,7 @@ _TEXT: dict[str, Callable[..., PSValue]] = {
     "remove": lambda text, place, count=None: (
         _substring(text, 0, place) + ("" if count is None else _substring(text, place + count))
     ),
-    "tochararray": lambda text: Array(map(values.Char, text), "char"),
+    "tochararray": lambda text: Array(map(Char, text), "char"),
     "tostring": _to_string,
     **dict.fromkeys(("normalize", "clone"), lambda text: text),
 }
@@ -284,7 +299,7 @@ def _remove_entry(table: Hashtable, key: PSValue) -> bool | Nothing | Unknown:
     return (table.unknown or had) if table.generic else NOTHING
 
 
-_TABLE: dict[str, Callable[..., PSValue]] = {
+_TABLE: dict[str, PSMethod] = {
     **dict.fromkeys(("contains", "containskey"), Hashtable.has),
     "containsvalue": lambda table, wanted: any(_are_same(value, wanted) for _, value in table.pairs()),
     "add": _add_entry,
@@ -304,7 +319,7 @@ def entries(table: Hashtable) -> Array:
 
 
 def _add(items: ArrayList, item: PSValue) -> int | Nothing:
-    items.append(item if not items.of or type(item) is Unknown else values.convert(items.of, item))
+    items.append(item if not items.of or type(item) is Unknown else convert(items.of, item))
     operators.check_length(len(items))
     return NOTHING if items.of else len(items) - 1  # only an ArrayList returns the new index
 
@@ -326,7 +341,7 @@ def _add_range(items: ArrayList, more: PSValue) -> Nothing:
 
 def find_item_index(items: list[PSValue], wanted: PSValue) -> int:
     kind = getattr(items, "of", "")
-    wanted = values.convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
+    wanted = convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
     return next((at for at, item in enumerate(items) if _are_same(item, wanted)), -1)
 
 
@@ -337,18 +352,18 @@ def _remove_item(items: ArrayList, wanted: PSValue) -> bool | Nothing:
     return (place >= 0) if items.of else NOTHING  # only a generic List says whether it had the item
 
 
-_ARRAY: dict[str, Callable[..., PSValue]] = {
+_ARRAY: dict[str, PSMethod] = {
     "contains": lambda items, wanted: find_item_index(items, wanted) >= 0,
     "indexof": find_item_index,
     "getvalue": lambda items, place: items[place],
     "clone": lambda items: (
-        Array(items, "object" if items.of == values.KEYS else items.of) if type(items) is Array else ArrayList(items)
+        Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else ArrayList(items)
     ),
     "getenumerator": lambda items: Array(items),  # noqa: PLW0108 - it takes no other argument
     "getupperbound": lambda items, _: len(items) - 1,
     "tostring": get_full_type_name,
 }
-_ARRAY_LIST: dict[str, Callable[..., PSValue]] = {
+_ARRAY_LIST: dict[str, PSMethod] = {
     "add": _add,
     "addrange": _add_range,
     "remove": _remove_item,
@@ -363,12 +378,12 @@ _ARRAY_LIST: dict[str, Callable[..., PSValue]] = {
 
 def _enqueue(items: ArrayList, item: PSValue) -> Nothing:
     _add(items, item)
-    if type(items) is values.Stack:
+    if type(items) is Stack:
         items.insert(0, items.pop())
     return NOTHING
 
 
-_QUEUE: dict[str, Callable[..., PSValue]] = {
+_QUEUE: dict[str, PSMethod] = {
     "enqueue": _enqueue,
     "push": _enqueue,
     "dequeue": lambda items: items.pop(0),
@@ -376,8 +391,8 @@ _QUEUE: dict[str, Callable[..., PSValue]] = {
     "peek": lambda items: items[0],
 }
 _QUEUE_METHODS = {
-    values.Queue: "enqueue dequeue peek clear contains toarray",
-    values.Stack: "push pop peek clear contains toarray",
+    Queue: "enqueue dequeue peek clear contains toarray",
+    Stack: "push pop peek clear contains toarray",
 }
 
 
@@ -385,8 +400,8 @@ def _date_adder(unit: int) -> Callable[[Date, PSValue], Date]:
     return lambda date, count: Date(date.at + round(to_number(count) * unit))
 
 
-_DATE: dict[str, Callable[..., PSValue]] = {
-    **{f"add{name}": _date_adder(unit) for name, unit in values.TIME_UNITS.items()},
+_DATE: dict[str, PSMethod] = {
+    **{f"add{name}": _date_adder(unit) for name, unit in TIME_UNITS.items()},
     "add": lambda date, span: Date(date.at + span.length),
     "subtract": operators.subtract,
     "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.format_assumed(date, to_ps_string(form)),
@@ -399,9 +414,9 @@ _DATE: dict[str, Callable[..., PSValue]] = {
 
 
 def _get_value(key: PSObject, name: PSValue, default: PSValue = None, *options: PSValue) -> PSValue:
-    is_raw = any(to_ps_string(option).lower().startswith("donotexpand") for option in options)
+    is_raw = any(to_lower_string(option).startswith("donotexpand") for option in options)
     contents = key.get(members.RAW if is_raw else members.VALUES)
-    wanted = to_ps_string(name).lower()
+    wanted = to_lower_string(name)
     if isinstance(contents, Hashtable) and contents.has(wanted):
         return contents.get(wanted)
     return unknown_property(key, to_ps_string(name)) if key.has(MORE) else default
@@ -436,7 +451,7 @@ def _is_in_role(principal: PSObject, role: PSValue) -> bool | Unknown:
     return Unknown(f"depends on whether the user is a member of {to_ps_string(role)}, which is unknown")
 
 
-_OBJECT: dict[str, Callable[..., PSValue]] = {
+_OBJECT: dict[str, PSMethod] = {
     "isinrole": _is_in_role,
     "getvalue": _get_value,
     "getvaluekind": _get_value_kind,
