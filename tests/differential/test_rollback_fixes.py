@@ -10,7 +10,7 @@ import pytest
 
 import failsim
 from failsim.scripts.runbook.fix import find_correction
-from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, insert_routine
+from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, VARIANTS, insert_routine
 from failsim.scripts.runbook.result import Correction
 from tests.differential.equivalence import CHECKPOINTS, lost
 from tests.differential.generator import NAMES, Script
@@ -282,3 +282,37 @@ def test_a_batch_rollback_is_corrected_although_its_copy_can_fail() -> None:
     fix = find_correction(text, lambda new: failsim.runbook("change.cmd", CLUSTER.load(), text=new))
     assert fix.verdict.passed, fix.refusal
     assert r"reg add \\%%Z\HKLM" in fix.text.partition("\n:undo")[2]
+
+
+def call_variant(variant: set[str], owner: str, pending_polls: int) -> str:
+    """Roll back on NODE1 while the resource has failed on `owner`. Return the actions with their nodes."""
+    stubs = f"""
+        $global:polls = 0
+        function Start-Sleep {{ }}
+        function Get-ClusterResource {{
+            $state = if ($global:polls++ -lt {pending_polls}) {{ 'Pending' }} else {{ 'Failed' }}
+            $role = [pscustomobject]@{{ State = $state }}
+            [pscustomobject]@{{ State = 'Failed'; OwnerGroup = $role; OwnerNode = @{{ Name = '{owner}' }} }}
+        }}
+        function Stop-ClusterResource {{ [Stubs.World]::Observe('offline', '', '') }}
+        function Start-ClusterResource {{ [Stubs.World]::Observe('online', '', '') }}
+    """
+    options = " -StopFailed" * ("pause" in variant) + " -CopyValues 'Port'" * ("copy" in variant)
+    call = f"Invoke-WithoutCheckpoint {RESOURCE} '{NAMES['subkey']}' {{ {STATEMENTS['edit']} }}{options}"
+    text = insert_routine(
+        f"{stubs}\n{call}\nif ($script:checkpointFailed) {{ exit 1 }}", 0, FUNCTION, {"cmdlets", *variant}
+    )
+    effects = run(text)
+    return " ".join(f"{each.action}{each.node}" for each in effects) + f" {effects[-1].subject}"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("variant", VARIANTS, ids=lambda variant: "-".join(sorted(variant)))
+def test_each_variant_in_real_powershell(variant: set[str]) -> None:
+    require_pwsh()
+    copy = " setNODE2" if "copy" in variant else ""
+    stop, start = ("offline ", " online") if "pause" in variant else ("", "")
+    assert call_variant(variant, "NODE1", 0) == f"{stop}remove-checkpoint setNODE1 add-checkpoint{start} exit 0"
+    assert call_variant(variant, "NODE2", 5) == f"{stop}remove-checkpoint setNODE1{copy} add-checkpoint{start} exit 0"
+    if "pause" in variant:  # a role that never settles keeps its checkpoint
+        assert call_variant(variant, "NODE1", 999) == "error setNODE1 add-checkpoint exit 1"

@@ -24,7 +24,7 @@ THREE = (
         f"$key = {OPEN}.OpenSubKey('SOFTWARE\\Lark\\Quotes', $true)\n$key.SetValue('Port', 1)\n$key.Close()",
         f"reg add \\\\$n\\{KEY} {ADD}",
         f"(Get-ClusterNode).Name -ne $env:COMPUTERNAME | ForEach-Object {{\nicm $_ {{ {PORT} }}\n}}",
-        f"icm $n {{\nNew-Item {QUOTES}\\Limits\nSet-ItemProperty {QUOTES}\\Limits Size 2\n}}",
+        f"$s = New-PSSession $n\nicm -Session $s {{\nNew-Item {QUOTES}\\A\nSet-ItemProperty {QUOTES}\\A Size 2\n}}",
     ],
 )
 def test_a_staged_edit_is_copied_without_removing_the_checkpoint(edit):
@@ -36,6 +36,33 @@ def test_a_staged_edit_is_copied_without_removing_the_checkpoint(edit):
     lines = [line.strip() for line in found.text.split("\n")]
     assert set(text.split("\n")) <= set(lines)
     assert max(map(len, found.text.split("\n"))) <= 120
+
+
+@pytest.mark.parametrize("choice", ["$n = 'BIRCH'", "$n = (Get-ClusterNode)[1].Name", "param($n = 'BIRCH')"])
+def test_a_staged_edit_goes_to_the_owner_in_one_line_if_that_is_enough(choice):
+    text = f"{choice}\nInvoke-Command -ComputerName $n {{ {PORT} }}\n{MOVE}"
+    found = fix("a.ps1", text)
+    assert found.text == text.replace("-ComputerName $n", "-ComputerName (Get-ClusterResource 'Quotes').OwnerNode.Name")
+    assert (found.verdict.passed, found.side_effect) == (True, "")
+
+
+@pytest.mark.parametrize(
+    ("handler", "lines"),
+    [
+        ("Move-ClusterGroup 'Quotes Role' -Node ALDER", (4,)),
+        ("Write-Warning 'Not moved'", ()),
+        ("# Move-ClusterGroup 'Quotes Role' -Node ALDER", ()),
+    ],
+)
+def test_a_fix_warns_that_moving_back_no_longer_undoes_the_change(handler, lines):
+    found = fix("a.ps1", f"icm BIRCH {{ {PORT} }}\ntry {{ {MOVE} -ErrorAction Stop }}\ncatch {{\n{handler}\n}}")
+    assert (found.verdict.passed, found.moves_back) == (True, lines)
+    assert ("line 4 does not undo the change" in found.side_effect) == bool(lines)
+
+
+def test_a_refusal_names_its_line():
+    found = fix("a.ps1", f"Stop-ClusterResource Quotes\n$Holder = Read-Host\n{PORT}\nStart-ClusterResource Quotes")
+    assert (found.subject, "remove the checkpoint, make the edit" in found.refusal) == (" for line 3", True)
 
 
 @pytest.mark.parametrize("key", [f"\\\\BIRCH\\{KEY}", "%KEY%"])

@@ -40,7 +40,7 @@ LOGS = (
         ("a.txt", f"1. On BIRCH: reg export {KEY} a.reg /y\n2. On BIRCH: {PORT}", {}, OWNER),
         ("a.txt", f"1. On BIRCH, back up the registry key.\n2. On BIRCH: {PORT}", {}, OWNER),
         ("a.ps1", f"param($N)\nicm $N {{ {SET} x }}", {"arguments": ["BIRCH"]}, "for every node, with its name as -N"),
-        ("a.ps1", f"icm $args[0] {{ {PORT} }}", {"arguments": ["BIRCH"]}, "as $args"),
+        ("a.ps1", f"icm $args[0] {{ {SET} x }}", {"arguments": ["BIRCH"]}, "as $args"),
         ("a.ps1", f"foreach ($n in (Get-ClusterNode).Name) {{\n  icm $n {{ {SET} x }}\n  break\n}}", {}, "skips the"),
         (
             "a.ps1",
@@ -85,9 +85,9 @@ def test_an_edit_that_depends_on_its_node_gets_a_manual_fix(file, text, options,
         ("a.ps1", DOT_NET.format("Quotes"), {"on": "BIRCH"}),
     ],
 )
-def test_an_edit_on_a_node_that_the_script_chooses_is_copied_to_the_owner(file, text, options):
+def test_an_edit_on_a_node_that_the_script_chooses_reaches_the_owner(file, text, options):
     found = fix(file, text, **options)
-    assert found.summary[0].startswith("copy the edit")
+    assert found.summary[0].endswith("to the owner node")
     assert found.verdict.passed
 
 

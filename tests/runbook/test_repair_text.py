@@ -88,7 +88,7 @@ def test_code_that_refers_to_its_own_block_is_not_enclosed(code):
 @pytest.mark.parametrize("template", [FUNCTION, SUBROUTINE], ids=["function", "subroutine"])
 @pytest.mark.parametrize("tool", ["cmdlets", "program"])
 def test_the_routine_is_inserted_once_in_short_lines(template, tool):
-    features = {"lookup", "switch", "pause", "copy", "deletion", "subkey", "owner", f"owner_{tool}"}
+    features = {"lookup", "switch", "pause", "copy", "subkey", "owner", f"owner_{tool}"}
     features |= {"wait", f"wait_{tool}"}
     plain, full = (insert_routine("last", 0, template, {tool, *more}) for more in ((), features))
     assert insert_routine(plain, 0, template, {tool, *features}) == insert_routine(full, 0, template, {tool}) == full

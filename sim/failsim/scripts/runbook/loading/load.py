@@ -143,9 +143,11 @@ def taken_for_talk(scenario: Scenario) -> dict[int, str]:
     script = scenario.steps[0].act
     if not isinstance(script, Script) or script.shell != "prose":
         return {}
-    from failsim.scripts.tickets.reader import find_commentary  # noqa: PLC0415 - only where a text is read
+    from failsim.scripts.tickets.declared_programs import collect_programs  # noqa: PLC0415 - only where a text is read
+    from failsim.scripts.tickets.reader import find_commentary  # noqa: PLC0415
 
-    return find_commentary(script.text, collect_cluster_names(scenario.cluster), _registry(scenario, script.node))
+    names = collect_cluster_names(scenario.cluster)
+    return find_commentary(script.text, names, _registry(scenario, script.node), collect_programs(script.inputs))
 
 
 def _registry(cluster: Scenario, computer: str) -> KeyTree:

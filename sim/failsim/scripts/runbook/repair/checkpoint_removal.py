@@ -485,7 +485,7 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
     nodes = "%CHECKPOINT_NODES%" if is_guarded else " ".join(barriers.nodes)
     opening = f"if not errorlevel 1 for %%Z in ({nodes}) do {others}("
     why = "    rem The role may have moved, so the other nodes need the edit too."
-    return [opening, why, *(f"    {copy} >nul" for copy in copies), ")"]
+    return [opening, why, *(f"    {copy} >nul || {batch_exits.SET_FLAG}" for copy in copies), ")"]
 
 
 def _find_batch_loop(barriers: FixBarriers, group: Sequence[int]) -> range | None:

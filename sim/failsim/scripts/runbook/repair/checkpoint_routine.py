@@ -53,7 +53,7 @@ function Invoke-WithoutCheckpoint {
         }><pause:
         if ($isLiveRun -and $StopFailed) {  # A role that has failed to start must not move while it has no checkpoint.
             $calmPolls = 3
-            for ($pollsLeft = 600; $pollsLeft; $pollsLeft--) {  # Wait for up to 20 minutes until the cluster has stopped retrying.
+            for ($pollsLeft = 600; $pollsLeft; $pollsLeft--) {  # Wait for up to 20 minutes until it has settled.
                 $isRolePending = (Get-ClusterResource $Holder).OwnerGroup.State -eq 'Pending'
                 if ($isRolePending) { $calmPolls = 0 }
                 if ($calmPolls++ -eq 3) { break }
@@ -99,8 +99,9 @@ function Invoke-WithoutCheckpoint {
                 if ($addExitCode) { throw 'cluster.exe failed' }
             }>
         } catch { $script:checkpointFailed = $true; Write-Error "Checkpoint not added: $_" -ErrorAction Continue }<pause:
-        try { if ($failedResources) { $null = $failedResources | Start-ClusterResource -Wait 600 -ErrorAction Continue } }
-        catch { Write-Error $_ -ErrorAction Continue }>
+        try {
+            if ($failedResources) { $null = $failedResources | Start-ClusterResource -Wait 600 -ErrorAction Continue }
+        } catch { Write-Error $_ -ErrorAction Continue }>
     }
 }
 """  # noqa: E501 - the tags are not printed
