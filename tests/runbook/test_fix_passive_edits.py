@@ -38,12 +38,20 @@ def test_a_staged_edit_is_copied_without_removing_the_checkpoint(edit):
     assert max(map(len, found.text.split("\n"))) <= 120
 
 
-@pytest.mark.parametrize("choice", ["$n = 'BIRCH'", "$n = (Get-ClusterNode)[1].Name", "param($n = 'BIRCH')"])
+@pytest.mark.parametrize("choice", ["$n = 'BIRCH'", "$n = (Get-ClusterNode)[1].Name"])
 def test_a_staged_edit_goes_to_the_owner_in_one_line_if_that_is_enough(choice):
     text = f"{choice}\nInvoke-Command -ComputerName $n {{ {PORT} }}\n{MOVE}"
     found = fix("a.ps1", text)
     assert found.text == text.replace("-ComputerName $n", "-ComputerName (Get-ClusterResource 'Quotes').OwnerNode.Name")
     assert (found.verdict.passed, found.side_effect) == (True, "")
+
+
+def test_a_node_that_the_user_names_still_gets_the_edit():
+    text = f"param($n = 'BIRCH')\nInvoke-Command $n {{ {PORT} }}\n{MOVE}"
+    both = "($n, (Get-ClusterResource 'Quotes').OwnerNode.Name | Select-Object -Unique)"
+    found = fix("a.ps1", text)
+    assert found.text == text.replace("Invoke-Command $n", f"Invoke-Command {both}")
+    assert {write.node for write in found.verdict.writes} == {"ALDER", "BIRCH"}
 
 
 @pytest.mark.parametrize(

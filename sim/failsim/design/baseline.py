@@ -23,6 +23,7 @@ from failsim.design.results import CAN_STAY_DOWN, Answer, Cell, Survival, Surviv
 from failsim.design.targets import find_targets, list_lossless_targets
 from failsim.registry import KeyPath, as_typed, physical
 from failsim.report.survival.comparison import Change, Comparison, Difference
+from failsim.syntax.sequences import distinct
 
 SLOWER_BY, SLOWER_FACTOR = 5 * SECOND, 1.2
 """A downtime is clearly longer if it exceeds both margins."""
@@ -90,7 +91,7 @@ def _list_notes(new: Survival, old: Survival, *, has_requirement: bool) -> list[
     notes = *(note for note in new.notes if note.is_warning or note.key not in deciding), *deciding.values()
     lines = (note.brief if note.is_assumption and note.key not in newly_assumed else note.text for note in notes)
     known -= {note.text for note in new.all_warnings if new.is_strict}
-    return [line for line in dict.fromkeys(lines) if line and line not in known]
+    return [line for line in distinct(lines) if line and line not in known]
 
 
 def _compare_cells(

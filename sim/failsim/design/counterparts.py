@@ -10,6 +10,7 @@ from itertools import product
 
 from failsim.design.failures import Combination, Failure, Kind, Order, list_combinations
 from failsim.design.model import Design
+from failsim.syntax.sequences import distinct
 
 
 def find_baseline(design: Design, baselines: Sequence[Design]) -> Design:
@@ -44,7 +45,7 @@ class Counterparts:
 
         self.predecessors: dict[str, list[str]] = {}
         self.moved: set[tuple[str, str]] = set()
-        for role, was in dict.fromkeys([*self.names["role"].items(), *roles]):
+        for role, was in distinct([*self.names["role"].items(), *roles]):
             self.predecessors.setdefault(role, []).append(was)
             if self.names[Kind.NODE].get(plan.first_owner(role)) != old_plan.first_owner(was):
                 self.moved.add((role, was))

@@ -20,6 +20,7 @@ from failsim.design.model import Design
 from failsim.driver.time_limit import MAX_OVERTIME
 from failsim.json_types import Frozen, JsonObject
 from failsim.scenario.times import format_time
+from failsim.syntax.sequences import distinct
 
 MEMBERSHIP_BEATS = ("heartbeat", "reservation_renewal", "witness_check")
 POLLS, POLL_INTERVALS = ("looks_alive", "is_alive"), ("LooksAlivePollInterval", "IsAlivePollInterval")
@@ -193,7 +194,7 @@ def list_combinations(design: Design) -> Iterator[Combination]:
     Storage is in no pair, because what it holds is lost already. A network is paired only with another, at once.
     """
     failures = list(_list_failures(design))
-    yield from (Combination((failure,)) for failure in (*failures, *dict.fromkeys(_list_local_failures(design))))
+    yield from (Combination((failure,)) for failure in (*failures, *distinct(_list_local_failures(design))))
 
     # A site that has only the witness would repeat the pairs of the witness.
     paired = [failure for failure in failures if failure.kind in (Kind.LINK, Kind.WITNESS) or failure.stops - {WITNESS}]

@@ -30,6 +30,7 @@ from failsim.explore.parts.influence import (
 )
 from failsim.json_types import Frozen
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 FAIL_RESOURCES = frozenset({Kind.RESOURCE, Kind.STORAGE, Kind.NETWORK, Kind.CABLE})
 
@@ -212,7 +213,7 @@ def split_with_writers(scenario: Scenario) -> dict[str, Part]:
 def _build_parts(scenario: Scenario, needed: dict[str, frozenset[str]]) -> dict[str, Part]:
     parts = {
         groups: Part(scenario, groups, [name for name in needed if needed[name] == groups])
-        for groups in dict.fromkeys(needed.values())
+        for groups in distinct(needed.values())
     }
     return {group: parts[groups] for group, groups in needed.items()}
 

@@ -12,6 +12,7 @@ from failsim.history.notes import ScenarioNote
 from failsim.judge.findings.missed_limits import Limit, warn_of_missed_limits
 from failsim.judge.result import combine_results
 from failsim.report.account import describe_failing_warnings
+from failsim.syntax.sequences import distinct
 
 CLASSES = (
     *(name.replace("_", "-") for name in SUMMARY),
@@ -123,7 +124,7 @@ def list_unmet(survival: Survival, classes: Sequence[str], limit: int | None) ->
 
 
 def _list_strict_failures(survival: Survival) -> Iterator[tuple[bool | None, str]]:
-    if rules := ", ".join(dict.fromkeys(risk.rule for risk in survival.risks if risk.fails_strict)):
+    if rules := ", ".join(distinct(risk.rule for risk in survival.risks if risk.fails_strict)):
         yield False, f"these findings are not accepted (--strict): {rules}"
     if not all(cell.is_complete for cell in survival.cells if cell.combination.order is Order.SINGLE):
         yield None, "findings may be missing (--strict), because a single failure has no definite answer"

@@ -30,6 +30,7 @@ from failsim.judge.outages.estimate import DowntimeRange, Estimate
 from failsim.judge.outages.parts import Part, Phrase, list_kinds
 from failsim.judge.wording import format_clock
 from failsim.scenario.client_waits import list_failover_waits
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_writer import write
 
 SUMMARY = {"one_node": Order.SINGLE, "one_then_another": Order.THEN, "two_at_once": Order.TOGETHER}
@@ -57,7 +58,7 @@ def format_bound(downtime: int, rows: Iterable[SlowRow] = (), word: Callable[[in
     """Format microseconds as whole seconds, rounded up to remain a bound. Slower `rows` make it a range."""
     ends = downtime, max([downtime, *(row.top for row in rows)])
     words = ("indefinite" if end == inf else word(ceil(end / 1_000_000) * 1_000_000) for end in ends)
-    return " to ".join(dict.fromkeys(words))
+    return " to ".join(distinct(words))
 
 
 def worst(answers: Iterable[Survives]) -> Survives:

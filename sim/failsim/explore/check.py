@@ -131,6 +131,7 @@ from failsim.scenario.loading.expectations import add_default_labels
 from failsim.scenario.model import Fault, Scenario
 from failsim.simulated.run import start_run
 from failsim.syntax.reason import with_arguments
+from failsim.syntax.sequences import distinct
 
 ALONE = 500
 """Up to this many schedules are explored without starting worker processes."""
@@ -874,7 +875,7 @@ def _with_availability(
             search.add_run(run)
 
     reasons = incomplete_reasons(0, search.reasons, at_most, stop_reason) if is_expected or interrupted else ()
-    unfinished = tuple(dict.fromkeys(checked.unfinished + reasons))
+    unfinished = distinct(checked.unfinished + reasons)
     failing = dict(_find_worst_example(checked.job, *each) for each in search.failures().items())
     availability = search.result()
     if checked.unresolved:
@@ -949,9 +950,9 @@ def _with_alternatives(checked: Check, check_variant: Callable[[Scenario], Check
         unresolved=unresolved,
         assumptions=(*checked.assumptions, *uncertainty.assumptions),
         uncertainty=uncertainty,
-        temporary=tuple(dict.fromkeys(temporary)),
-        warnings=tuple(dict.fromkeys(warnings)),
-        loss_windows=tuple(dict.fromkeys(windows)),
+        temporary=distinct(temporary),
+        warnings=distinct(warnings),
+        loss_windows=distinct(windows),
         hints=replace(checked.hints, bounds={}) if others else checked.hints,
         availability=availability.proven_in(None) if availability and unfinished else availability,
     )
@@ -959,7 +960,7 @@ def _with_alternatives(checked: Check, check_variant: Callable[[Scenario], Check
 
 def replay_examples(scenario: Scenario, examples: Iterable[Shown]) -> Iterator[Verdict]:
     """Rerun each distinct schedule among these."""
-    for token in dict.fromkeys(shown.replay for shown in examples if shown.replay):
+    for token in distinct(shown.replay for shown in examples if shown.replay):
         yield replay_recipe(decode_token(token, scenario), scenario).verdict()
 
 
@@ -1127,7 +1128,7 @@ def _build_result(
     if (part.beyond or stop_reason) and stop_reason != SAMPLED:
         unfinished += describe_listings(needed_groups)
     unresolved = distinct_entries(accounts.unresolved)
-    left = (*unfinished, *dict.fromkeys(map(describe_unresolved, unresolved)))
+    left = (*unfinished, *distinct(map(describe_unresolved, unresolved)))
 
     @cache
     def show_witness(outcome: Outcome) -> Shown:

@@ -33,6 +33,7 @@ from failsim.judge.shown_failures import describe_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import name_change
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
 """A search repeats at most this many examples, and no more once they have this many events."""
@@ -155,7 +156,7 @@ def rank_roles(scenario: Scenario, roles: Iterable[str]) -> list[str]:
 
 def read_examples(scenario: Scenario, tokens: Iterable[str]) -> Iterator[Mapping[str, int]]:
     """Yield the choices of each distinct replay token."""
-    return (decode_token(token, scenario).choices for token in dict.fromkeys(tokens) if token)
+    return (decode_token(token, scenario).choices for token in distinct(tokens) if token)
 
 
 def _find_effect(setting: AssumedSetting, compare: Callable[[ClusterPlan], str]) -> str:

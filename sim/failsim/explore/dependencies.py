@@ -11,6 +11,7 @@ from failsim.judge.result import Result
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, summarize_names
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 Losses = tuple[Result, list[str]]
 """A result, and the lines or steps whose changes can be lost."""
@@ -51,8 +52,8 @@ def _list_losses(verdict: Verdict) -> Losses:
 def _describe_difference(stated: Losses, other: Losses) -> str:
     """Describe the most important way in which `other` differs; empty if it does not."""
     (stated_result, stated_lost), (other_result, other_lost) = stated, other
-    if newly_lost := [name for name in dict.fromkeys(other_lost) if name not in stated_lost]:
+    if newly_lost := [name for name in distinct(other_lost) if name not in stated_lost]:
         return f"the changes of {summarize_names(newly_lost)} could be lost"
-    if no_longer_lost := [name for name in dict.fromkeys(stated_lost) if name not in other_lost]:
+    if no_longer_lost := [name for name in distinct(stated_lost) if name not in other_lost]:
         return f"the changes of {summarize_names(no_longer_lost)} would not be lost"
     return "" if other_result == stated_result else f"the result would be {RESULT_WORDS[other_result]}"

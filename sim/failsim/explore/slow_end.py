@@ -36,6 +36,7 @@ from failsim.judge.findings.missed_limits import Budget, Limit, warn_of_missed_l
 from failsim.judge.outages.estimate import NO_ESTIMATE, DowntimeRange, Estimate, Unmeasured
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 Search = Callable[[Scenario], Iterable[Mapping[str, int]]]
 """Finds the choices of a scenario's failing and worst runs."""
@@ -247,7 +248,7 @@ class _Estimator:
         # Prefer a budget for the roles that miss their limits. Others matter only if a step waits for them.
         own = _rank(each for limit in missed if limit.role in ranges for each in ranges[limit.role].unmeasured)
         used = _rank(use.duration for run in (*self.usual, *slow) for use in list_uses(self.plan, run.history))
-        budgets = (self._find_budget(limits, durations) for durations in dict.fromkeys((own, used)))
+        budgets = (self._find_budget(limits, durations) for durations in distinct((own, used)))
         budget = next(filter(None, budgets), None)
         yield warn_of_missed_limits(missed, ranges, budget, is_queued=any(map(_has_migration, self.usual)))
 

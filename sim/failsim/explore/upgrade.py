@@ -29,6 +29,7 @@ from failsim.history.notes import ScenarioNote, summarize_names
 from failsim.judge.findings.upgrade_notes import make_upgrade_note
 from failsim.registry import Value
 from failsim.scenario.model import Act, Fault, FaultKind, Scenario
+from failsim.syntax.sequences import distinct
 
 _SECTIONS = ("steps", "may", "failure_rates")
 _FAR = "CrossSubnetThreshold"
@@ -89,7 +90,7 @@ def _needs_0_9(scenario: Scenario) -> bool:
 
 def _describe(corrections: Sequence[Correction], scope: str) -> ScenarioNote:
     changes = list(dict.fromkeys(each.change for each in corrections))
-    releases = " and ".join(dict.fromkeys(each.release for each in corrections))
+    releases = " and ".join(distinct(each.release for each in corrections))
     return make_upgrade_note(corrections[0].key, changes, [each.edit for each in corrections], scope, releases)
 
 
@@ -100,7 +101,7 @@ def _stretch_subnets(plan: ClusterPlan) -> ClusterPlan:
     plan = replace(
         plan, subnets=plan.subnets | subnets, resources=plan.resources | resources, network_nodes=partial_networks
     )
-    for role in dict.fromkeys(each.group for each in resources.values()):
+    for role in distinct(each.group for each in resources.values()):
         plan = with_first_owner(plan, role, plan.first_owner(role))
     return plan
 
@@ -176,7 +177,7 @@ def _list_corrections(scenario: Scenario, *, is_search: bool) -> Iterator[Correc
 
     # A search has always tried both kinds of start, so pinning one would only hide a failure.
     stalled = (fault.resource for fault in faults if fault.kind is FaultKind.HANG and not is_search)
-    for group in dict.fromkeys(name for name in stalled if name in plan.availability_groups):
+    for group in distinct(name for name in stalled if name in plan.availability_groups):
         yield _undo_waiting_start(f"start-fails/{group}/1")
 
     if auxiliary := [name for name, resource in plan.resources.items() if resource.auxiliary]:

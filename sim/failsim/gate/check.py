@@ -23,6 +23,7 @@ from failsim.scripts.report.ignored_sentences import ignored_as_lines
 from failsim.scripts.runbook.dependencies import with_dependencies
 from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
 from failsim.scripts.runbook.result import ProcedureResult
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, escape_to_one_line, read_bytes
 
 INVALID_INPUT = (ScenarioError, ClusterError, InputError, RunError)
@@ -140,7 +141,7 @@ def _find_callers(file: str, among: Sequence[Target]) -> tuple[str, ...]:
     """The scripts of the run that dot-source or import this file. A script can load only files in its own folder."""
     path = Path(file)
     callers = []
-    for other in dict.fromkeys(target.file for target in among):
+    for other in distinct(target.file for target in among):
         if other != file and Path(other).absolute().parent == path.absolute().parent and Path(other).is_file():
             with suppress(ScenarioError):  # the check of that file reports it
                 text = decode_transcript(read_bytes(Path(other), other, RUNBOOK_FILE), other)

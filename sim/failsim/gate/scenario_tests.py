@@ -47,6 +47,7 @@ from failsim.report.suite_result import Cost, Outcome
 from failsim.results import Check, Run, list_example_tokens
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
+from failsim.syntax.sequences import distinct
 
 TIMINGS = "timings"
 """The code of the note that says which timings were tried."""
@@ -156,7 +157,7 @@ class ReportedRun(Run):
             noted = {note.key for note in self.run.scenario_notes}
             checked = tuple(note for note in checked if note.key not in noted)
         windows = () if self.check is None else list_window_notes(self.check.loss_windows)
-        return *dict.fromkeys((*self.run.scenario_notes, *checked, *windows)), ScenarioNote(
+        return *distinct((*self.run.scenario_notes, *checked, *windows)), ScenarioNote(
             code=TIMINGS, key="", line=0, text=self.describe_timings() + self._describe_part()
         )
 

@@ -46,6 +46,7 @@ from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Fault, FaultKind, Scenario
 from failsim.scenario.suite.expansion import Test
 from failsim.scenario.suite.rows import CLUSTER, fold
+from failsim.syntax.sequences import distinct
 
 T = TypeVar("T")
 
@@ -191,7 +192,7 @@ class Measurer:
             limits,
             {name: max(each, key=lambda outage: outage.length) for name, each in outages.items() if each},
             result.failure_lines,
-            tuple(line for line in dict.fromkeys(found) if name_failure(line) not in known),
+            tuple(line for line in distinct(found) if name_failure(line) not in known),
             () if result.failures else tuple(result.reasons),
             next((each for each in timings + elsewhere if each.failures), None),
             timings,

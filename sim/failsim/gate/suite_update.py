@@ -40,6 +40,7 @@ from failsim.scenario.suite.subjects import list_roles
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH
 from failsim.scenario.times import format_time
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, to_utf8
 
 _LOOSE = 2
@@ -119,7 +120,7 @@ class SuiteUpdate:
         _apply(self._table, old, new)
 
     def _compare_records(self) -> None:
-        for role in dict.fromkeys((CLUSTER, *self._roles, *(row.role for row in self._table))):
+        for role in distinct((CLUSTER, *self._roles, *(row.role for row in self._table))):
             if role != CLUSTER and role not in self._plan.groups:
                 for row in [row for row in self._table.list_rows(role) if row.kind is not Kind.OBJECTIVE]:
                     self._change(row, None, "no longer in the cluster, and not clearly renamed", role=role)
@@ -128,7 +129,7 @@ class SuiteUpdate:
 
     def _change_records(self, role: str) -> None:
         differences = list_differences(self._plan, role, self._table)
-        defaults = "; ".join(dict.fromkeys(each.new_default for each in differences if each.new_default))
+        defaults = "; ".join(distinct(each.new_default for each in differences if each.new_default))
         for old, new, is_loss, text, new_default in differences:
             row = new
             if old and new and new.kind is Kind.RELEASE:

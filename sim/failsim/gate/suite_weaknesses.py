@@ -17,6 +17,7 @@ from failsim.report.next_step import list_causes
 from failsim.scenario.loading.source import get_value
 from failsim.scenario.suite.expansion import Test
 from failsim.scenario.suite.rows import CLUSTER, TestName
+from failsim.syntax.sequences import distinct
 
 DEFAULT_RETRY = 3_600_000
 """The default RetryPeriodOnFailure before Server 2022, in milliseconds. It is reported once, and not as a weakness."""
@@ -96,7 +97,7 @@ def _is_brief_glitch(run: Verdict | None, test: TestName) -> bool:
 def _list_harmed(run: Verdict | None, test: TestName, failures: Sequence[Failure]) -> Iterator[tuple[str, str]]:
     """Yield each role that fails, with its explanation, unless that is an asynchronous copy."""
     stale = [] if run is None else [each.role for each in _list_stale_copies(run, test)]
-    for role in dict.fromkeys(each.topic[1] for each in failures if each.topic[:1] == (Subject.ROLES,)):
+    for role in distinct(each.topic[1] for each in failures if each.topic[:1] == (Subject.ROLES,)):
         outages = () if run is None else run.availability.roles[role].outages
         is_stuck = outages and outages[-1].end is None
         if not stale or (is_stuck and role not in stale):

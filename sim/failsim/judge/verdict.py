@@ -286,7 +286,7 @@ class Writes:
         self._labels = labels
 
     def __repr__(self) -> str:
-        return f"<writes: {', '.join(dict.fromkeys(write.label or f'{write.id}' for write in self))}>"
+        return f"<writes: {', '.join(distinct(write.label or f'{write.id}' for write in self))}>"
 
     def __getitem__(self, name: str | int) -> Any:
         """A WriteGroup for a label, a WriteVerdict for an id. Raises KeyError."""

@@ -42,7 +42,7 @@ def show_risks(risks: Sequence[Risk], out: Console, *, indent: int = 0, verbose:
     if rest := _describe_rest(risks):
         print_paragraph(out, rest, style="dim", indent=indent, hang=2)
     if margins:
-        print_paragraph(out, f"Margins: {' '.join(dict.fromkeys(margins))}", indent=indent, hang=2)
+        print_paragraph(out, f"Margins: {' '.join(distinct(margins))}", indent=indent, hang=2)
 
 
 def render_risks(risks: Sequence[Risk]) -> str:

@@ -15,6 +15,7 @@ from failsim.scripts.launch import start_script
 from failsim.scripts.markers import parse_declared_key
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import quoted
 
 _NOT_A_NAME = re.compile(r"\s[-/]|[*?|<>,;]")
@@ -40,7 +41,7 @@ def validate_inputs(
     if call is not None and not call.strip():
         raise InputError("call", "is empty; specify a command, such as 'Set-Port -Port 8080'")
 
-    names = (harmless,) if isinstance(harmless, str) else tuple(dict.fromkeys(harmless))
+    names = (harmless,) if isinstance(harmless, str) else distinct(harmless)
     if isinstance(writes, Mapping):
         writes = [f"{program}={key}" for program, key in writes.items()]
     elif isinstance(writes, str):
@@ -50,7 +51,7 @@ def validate_inputs(
         (call or "").strip(),
         {_validate_variable(name): str(value) for name, value in (env or {}).items()},
         tuple(map(_validate_harmless, names)),
-        tuple(_validate_writer(declaration, names) for declaration in dict.fromkeys(writes)),
+        tuple(_validate_writer(declaration, names) for declaration in distinct(writes)),
     )
 
     for key, value in inputs_to_step_keys(inputs).items():

@@ -21,6 +21,7 @@ from failsim.commands.requests import Target
 from failsim.history.account import Suppression
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import HERE_STRING, TOKENS
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 from failsim.windows.filesystem import decode_unicode
 
@@ -278,7 +279,7 @@ def _read_suppressions(text: str, shell: str, file: str, called: str) -> Iterato
         target = comment.line if has_code else _find_line_below(comment, lines, comments)
         # The lines of the target's statement. The target is past the end if the comment is the last line.
         statement = [line for line, start in enumerate(starts) if start in starts[target : target + 1]] or [target]
-        for rule in dict.fromkeys(ids):
+        for rule in distinct(ids):
             yield Suppression(called, comment.line, statement[0], statement[-1], rule, reason)
 
 

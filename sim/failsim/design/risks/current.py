@@ -30,6 +30,7 @@ from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import to_yaml_node
 
 _BRANCHES = 60
@@ -101,7 +102,7 @@ def _find_failed_resources(scenario: Scenario) -> Iterator[Risk]:
     down = {role for role, seen in served.items() if seen.outages and role.lower() != AVAILABLE_STORAGE}
     for is_down in (True, False):
         if alike := [each for each in failed if is_down == (each.group in down)]:
-            names, roles = tuple(each.name for each in alike), tuple(dict.fromkeys(each.group for each in alike))
+            names, roles = tuple(each.name for each in alike), distinct(each.group for each in alike)
             effect = f", so {_state(roles, 'is', 'are')} down" if is_down else f" in {summarize_names(roles)}"
             text = f"{_state(names, 'has', 'have')} failed{effect}."
             yield Risk("resource-failed", Urgency.NOW, roles, names, text)

@@ -12,6 +12,7 @@ from failsim.scenario.client_waits import list_failover_waits
 from failsim.scenario.data_disks import list_disk_notes
 from failsim.scenario.model import Scenario
 from failsim.scenario.resource_hosts import SEPARATE_MONITOR, list_roles_beside_witness
+from failsim.syntax.sequences import distinct
 
 _ADVISED_TTL = 300
 """Azure's HADR best practices advise this HostRecordTTL, so a wait of up to that length is only a margin."""
@@ -69,7 +70,7 @@ def _find_loose_disks(scenario: Scenario) -> Iterator[Risk]:
         if not is_covered and any(each.spec.has_settings for each in members):
             unordered += (each.name for each in members if each.online and each.name in loose)
 
-    if roles := tuple(dict.fromkeys(loose[name] for name in unordered)):
+    if roles := distinct(loose[name] for name in unordered):
         text = (
             f"No resource of {summarize_names(roles)} depends on {summarize_names(unordered)}. After a failover, "
             "a service can start before its disk is online."

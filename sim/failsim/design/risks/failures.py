@@ -30,6 +30,7 @@ from failsim.judge.outages.obstacles import list_reasons
 from failsim.judge.outages.parts import Part, Phrase, list_kinds, walk_parts
 from failsim.judge.wording import format_count, inflect, join_with_and
 from failsim.scenario.suite.subjects import fails_over, list_resources
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError
 
 QUORUM = "quorum-at-risk"
@@ -144,7 +145,7 @@ def _make_risk(plan: ClusterPlan, rule: str, losses: list[_Loss]) -> Risk:
     of_roles = {loss.failure for loss in losses if loss.role.lower() != CORE_GROUP}
     losses = [loss for loss in losses if loss.role.lower() != CORE_GROUP or loss.failure not in of_roles]
     failures = list(dict.fromkeys(loss.failure for loss in losses))
-    roles = tuple(dict.fromkeys(loss.role for loss in losses))
+    roles = distinct(loss.role for loss in losses)
     first = failures[0]
     if first.is_local:
         event = LOCAL_EVENTS[first.kind].format(node=first.node, name="".join(first.names))
@@ -159,7 +160,7 @@ def _make_risk(plan: ClusterPlan, rule: str, losses: list[_Loss]) -> Risk:
     if all(_spares_other_services(plan, loss) for loss in losses):
         effect = f"it stays failed while the rest of {_join(roles, 'or')} runs"
     example = "for example, " if len({loss.reason for loss in losses}) > 1 else ""
-    recovery = "".join(dict.fromkeys(loss.recovery for loss in losses))
+    recovery = "".join(distinct(loss.recovery for loss in losses))
     text = f"If {event}, {effect}: {example}{losses[0].reason}{losses[0].more}.{recovery}"
     brief = ""
     if rule in COMPONENT_RULES.values():

@@ -115,6 +115,7 @@ from failsim.history import events
 from failsim.history.account import Location, Status
 from failsim.registry import KeyPath, Win32, physical
 from failsim.sql_server.placement import find_local_service
+from failsim.syntax.sequences import distinct
 
 _ALREADY_IN_STATE = (Win32.SERVICE_ALREADY_RUNNING, Win32.SERVICE_NOT_ACTIVE)
 """The errors that Start-Service and Stop-Service do not report."""
@@ -615,7 +616,7 @@ def _drain(world: World, name: str, request: OnNode) -> ClusterResponse:
             world.changed(with_group(world.cluster, group, bound_for=target))
 
     # Start from the earlier state, without those targets: each move records its own when it begins.
-    world.changed(with_node(cluster, name, drained=tuple(dict.fromkeys((*cluster.nodes[name].drained, *to_move)))))
+    world.changed(with_node(cluster, name, drained=distinct((*cluster.nodes[name].drained, *to_move))))
     unmoved = tuple(group for group in to_move if not moves[group])
     pauses = not cluster.is_paused(name) and (request.is_forced or not unmoved)
     return ClusterResponse(
@@ -664,7 +665,7 @@ def _cluster_service(world: World, name: str, request: OnNode, shell: Shell) -> 
     if request.stops_all:
         nodes += world.cluster.touched(name)
         world.changed(with_nodes(world.cluster, nodes, leaving=True))  # at once, so that none takes another's groups
-    stops = tuple(LeaveCluster(each, each, request.stops_all) for each in dict.fromkeys(nodes))
+    stops = tuple(LeaveCluster(each, each, request.stops_all) for each in distinct(nodes))
     return ClusterResponse(output=output, condition=NodeIs(name, (NodeStatus.DOWN,)), wait=request.wait, start=stops)
 
 

@@ -36,6 +36,7 @@ from failsim.driver.handlers.varied_times import list_edited_groups
 from failsim.history.account import Entry, Location
 from failsim.scenario.script_protocol import Execute, Query, RoleUse, Skipped
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import distinct
 
 _MOVES_ROLES = (NodeVerb.DRAIN, NodeVerb.STOP, NodeVerb.START)
 _REMEDY = "run the block on one node at a time in a 'foreach' loop, or stop, start or move the role after the block"
@@ -54,7 +55,7 @@ def find_race(world: World, script: RunningScript, asked: Execute | Query, locat
     else:
         actions, rivals = _describe_change(world, asked, asked.node or script.node, earlier)
         own = [RoleAccess(call, copy, each, asked.label, *_read_role(world, each.role)) for each in actions]
-        script.accesses = tuple(dict.fromkeys(rivals + own))
+        script.accesses = distinct(rivals + own)
 
     for other in rivals:
         if other.copy != copy and any(_conflicts(other.action, each) for each in actions):

@@ -68,6 +68,7 @@ from failsim.scenario.model import App, Do
 from failsim.scenario.product_settings import explain_nfs_setting, explain_unknown_product
 from failsim.sql_server.key_paths import find_unread_value
 from failsim.sql_server.settings import find_parameter_gap
+from failsim.syntax.sequences import distinct
 
 _DELETES_WHAT_EXISTS = ImportFile | RestoreKey | DeleteValues | CreateKey
 """Requests that succeed if there is nothing to delete. `New-Item -Force` empties a key."""
@@ -141,7 +142,7 @@ def _list_ignored(edits: tuple[Edit, ...]) -> Iterator[tuple[Status, str, str]]:
 
 def _list_unread(world: World, node: str, edits: tuple[Edit, ...]) -> Iterator[tuple[str, str, str]]:
     """Yield the reason, remedy and code for each value that is written where its product would not read or keep it."""
-    for key in dict.fromkeys(edit.key for edit in edits):
+    for key in distinct(edit.key for edit in edits):
         if overwritten := explain_nfs_setting(key, world.cluster.plan):
             yield *overwritten, WRONG_KEY
         elif unknown := explain_unknown_product(key, world.cluster.plan):
@@ -217,11 +218,11 @@ def resolve_outcome(
     outcome = with_source(world, here, request, file, outcome)
     if outcome.copied:
         stale = _list_stale_values(world, *outcome.copied)
-        outcome = replace(outcome, edits=tuple(dict.fromkeys((*outcome.edits, *stale))))
+        outcome = replace(outcome, edits=distinct((*outcome.edits, *stale)))
     is_skipped = outcome.doubt is not None and outcome.doubt[0] is Status.UNRESOLVED
     if isinstance(request, _DELETES_WHAT_EXISTS) and outcome.error is None and not is_skipped:
         on_owners = _list_stale_deletions(world, node, partial(compute_outcome, request, shell, file=file))
-        missing = (edit for edit in dict.fromkeys(on_owners) if edit not in outcome.edits)
+        missing = (edit for edit in distinct(on_owners) if edit not in outcome.edits)
         outcome = replace(outcome, edits=(*missing, *outcome.edits))  # first, because a file may write them again
     _check_bystanders(world, request, outcome.edits)
 
@@ -249,7 +250,7 @@ def _check_bystanders(world: World, request: RegistryRequest, edits: tuple[Edit,
         keys_read = [KeyPath(())] if isinstance(request, ImportFile) else [named.key for named in list_targets(request)]
         for key in keys_read:
             world.bystanders.check_read(key)
-        for key in dict.fromkeys(edit.key for edit in edits):
+        for key in distinct(edit.key for edit in edits):
             world.bystanders.check_write(key)
 
 

@@ -52,6 +52,7 @@ from failsim.registry import KeyPath, KeyTree, Value, upcase
 from failsim.registry.placeholders import read_unknown
 from failsim.scenario import script_protocol as protocol
 from failsim.scenario.script_protocol import Answer, ShellRequest
+from failsim.syntax.sequences import distinct
 from failsim.windows.filesystem import FileSystem, SavedKeyFile
 
 MAX_CATCH_UP = 1000
@@ -289,7 +290,7 @@ def _answer_shared_read(world: World, script: RunningScript, shadow: RunningScri
     """
     # The reads on nodes that differ only because they lack the run's own edit.
     lacking = [each for each in world.ledger.facts.shadow_data.reads if each.may_be_backup]
-    cells = tuple(dict.fromkeys(each.setting.cell for each in lacking))
+    cells = distinct(each.setting.cell for each in lacking)
     current = _compute_answer(world, shadow)
     if current == _compute_answer(world, shadow, original=cells):
         return current

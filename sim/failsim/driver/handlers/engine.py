@@ -14,6 +14,7 @@ from failsim.driver.handlers import node_registries
 from failsim.driver.handlers.images import event_fields
 from failsim.history import events
 from failsim.registry import KeyPath, KeyTree, Win32, Win32Error, physical
+from failsim.syntax.sequences import distinct
 
 
 def _list(world: World, running: RunningOperation, effect: engine.ListCheckpoints) -> tuple[Checkpoint, ...]:
@@ -108,7 +109,7 @@ def _rearm(world: World, running: RunningOperation, effect: engine.Rearm) -> Non
 def _unwatch(world: World, running: RunningOperation, effect: engine.Unwatch) -> None:
     node = require_host(running)
     waiting = (pending.effect.checkpoint for pending in world.clock.flights.under(engine.AwaitRetry))
-    for checkpoint in dict.fromkeys((*world.machines[node].watches, *waiting)):
+    for checkpoint in distinct((*world.machines[node].watches, *waiting)):
         if checkpoint.resource == effect.resource and effect.checkpoint in (None, checkpoint):
             node_registries.unwatch(world, node, checkpoint)
 

@@ -19,6 +19,7 @@ from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, membership, node_registries, nodes
 from failsim.driver.handlers.images import event_fields
 from failsim.history import events
+from failsim.syntax.sequences import distinct
 
 
 def _prevail(world: World, running: RunningOperation, effect: effects.Prevail) -> bool:
@@ -83,7 +84,7 @@ def list_lost_images(world: World) -> Iterator[dict[str, Any]]:
     outdated, ledger = world.database.outdated_images, world.ledger
     if world.plan.quorum.has_disk:
         return
-    for checkpoint in dict.fromkeys(checkpoint for _, checkpoint in outdated):
+    for checkpoint in distinct(checkpoint for _, checkpoint in outdated):
         resource, key = place = checkpoint.resource, checkpoint.key
         newest, previous = ledger.newest.get(place), ledger.previous.get(place)
         if newest is None:

@@ -20,6 +20,7 @@ from failsim.history.events import cell
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, SUCCEEDS, Question, QuestionKind
 from failsim.registry import EMPTY, KeyPath, diff, physical
+from failsim.syntax.sequences import distinct
 
 NEVER_ASKED = frozenset(kind for kind, spec in TYPE_SPECS.items() if spec.runs is Runs.HELPER or not spec.has_settings)
 _NEVER_MET = (Need(KeyPath(("SYSTEM",)), "an assumed prerequisite", AnyBut(None)),)
@@ -86,7 +87,7 @@ def list_changed_values(world: World, node: str, group: str) -> Iterator[Need]:
     begin, here = ledger.begin, ledger.nodes[node]
     initial = begin.registry[begin.groups[group].owner if group in begin.groups else node]
     checkpoints = (*((each.resource, each.key) for each in begin.checkpoints), *ledger.newest)
-    for root in dict.fromkeys(physical(key) for name, key in checkpoints if name in members):
+    for root in distinct(physical(key) for name, key in checkpoints if name in members):
         for change in diff(initial.at(root) or EMPTY, here.tree.at(root) or EMPTY):
             key = KeyPath((*root.names, *change.path))
             if change.name is not None and here.standing.get(cell(key, change.name)):  # set by a write in this run

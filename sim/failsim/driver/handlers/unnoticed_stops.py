@@ -22,6 +22,7 @@ from failsim.history.account import SEARCH_CASES, Location
 from failsim.history.questions import FALSE, TRUE, Question, QuestionKind
 from failsim.registry import KeyPath, physical
 from failsim.scenario.model import Do, Fault, FaultKind, Script
+from failsim.syntax.sequences import distinct
 
 
 def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: int) -> None:
@@ -36,7 +37,7 @@ def ask_whether_stop_is_noticed(world: World, node: str, key: KeyPath, command: 
     roles = [world.plan.groups[world.plan.resources[watcher].group] for watcher in watchers]
     critical = [name for role in roles for name in role.resources if _fails_over(world, name)]
 
-    for name in dict.fromkeys([*needed, *critical]):
+    for name in distinct([*needed, *critical]):
         if not _has_stopped_unnoticed(world, name) or not (is_plain_procedure or _is_controlled_directly(world, name)):
             continue
         if name not in needed:

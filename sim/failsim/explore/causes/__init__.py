@@ -33,6 +33,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import summarize_names
 from failsim.scenario.model import Do, Step
 from failsim.scenario.model import Fault as FaultStep
+from failsim.syntax.sequences import distinct
 
 MAX_EXPLAINED = 3
 """Only this many failures are explained, because the later ones usually follow from the first."""
@@ -199,7 +200,7 @@ def diagnose(job: Job, timings: Sequence[ChoiceSource], run: Verdict) -> Diagnos
     # A suite passed before that setting changed, so nothing else is to blame.
     causes = proven if proven and scenario.is_in_suite else proven + causes
     described = tuple((role, cause.describe()) for role, own in by_role.items() for cause in own)
-    shown = tuple(dict.fromkeys(cause.describe() for cause in causes))
+    shown = distinct(cause.describe() for cause in causes)
     evidence = [_to_evidence(cause, role) for role, own in by_role.items() for cause in own if cause in causes]
     evidence += [Evidence(advice, ((change,),)) for advice, change in fixes.items()]
     return Diagnosis(shown, tuple(fixes), described, tuple(evidence))

@@ -19,6 +19,7 @@ from failsim.judge.outages.parts import Part, Phrase, describe_parts, walk_parts
 from failsim.judge.outages.stops import Stops, explain_faults
 from failsim.judge.wording import summarize_names
 from failsim.scenario.model import FaultKind
+from failsim.syntax.sequences import distinct
 
 NEW_WITNESS = Change("witness")
 
@@ -127,7 +128,7 @@ def _explain_owner(problem: Problem) -> Iterator[Cause]:
 def _blame_order(problem: Problem, reasons: Sequence[str], node: str, others: Sequence[str]) -> Claim:
     """Put the node first in the list, or after a first owner that the role left. A return also needs failback."""
     left = [problem.plan.first_owner(problem.role)] if problem.begun else []
-    order = Change("preferred_owners", holders=(problem.role, *dict.fromkeys((*left, node, *others))))
+    order = Change("preferred_owners", holders=(problem.role, *distinct((*left, node, *others))))
     failback = [each for each in problem.select(("AutoFailbackType",)) if node in left and not each.value]
     return Claim([*reasons, *failback], (order, *(each.change_to(1) for each in failback)))
 
@@ -154,7 +155,7 @@ def _explain_votes(problem: Problem, *loss: Part) -> Cause:
     if plan.quorum.model is Model.DISK_ONLY:
         text = "the quorum model is DiskOnly, so the cluster cannot run without its quorum disk"
         claims.append(Claim([text], witness))
-    for site in dict.fromkeys(site for part in parts for site in part.sites):
+    for site in distinct(site for part in parts for site in part.sites):
         if voters <= set(nodes := plan.nodes_at(site)):
             votes = Change("NodeWeight", 1, plan.quorum.without_vote)
             claims.append(Claim([f"all voting nodes are in the site {site}"], (votes,)))

@@ -25,6 +25,7 @@ from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase, list_kinds
 from failsim.judge.outages.phases import select_events
 from failsim.judge.verdict import Verdict
+from failsim.syntax.sequences import distinct
 
 RESTART = ("RestartAction", "RestartThreshold", "RestartPeriod", "FailoverThreshold", "FailoverPeriod")
 TIMEOUTS = (Phrase.START_TIMED_OUT, Phrase.START_HUNG)
@@ -143,7 +144,7 @@ class Problem:
         obstacles = obstacles or [each for outage in self.outages for each in outage.obstacles]
         # The restart policy rules out all nodes alike, so it is explained once, with the failure.
         policy = ObstacleKind.FAILOVER_LIMIT, ObstacleKind.RESTART_ACTION
-        lasting = [each for each in dict.fromkeys(obstacles) if each.kind not in policy]
+        lasting = [each for each in distinct(obstacles) if each.kind not in policy]
         return lasting if {each.node for each in lasting} == {each.node for each in obstacles} else []
 
     @cached_property
@@ -184,7 +185,7 @@ class Problem:
             for event in events
             if isinstance(event, Fault) or (isinstance(event, ResourceState) and event.state == "Failed")
         )
-        return [name for name in dict.fromkeys(names) if name in self.members]
+        return [name for name in distinct(names) if name in self.members]
 
 
 def select_heartbeats(problem: Problem, events: Iterable[AnyEvent]) -> list[Setting]:

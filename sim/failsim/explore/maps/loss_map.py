@@ -59,6 +59,7 @@ from failsim.judge.findings.warnings import list_unchecked_losses, list_unreache
 from failsim.judge.loss_picture import LossPicture
 from failsim.judge.outages.estimate import NO_ESTIMATE
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 Fates = tuple[tuple[str, str], ...]
 """Pairs of (label, fate). The fates of several writes are joined, as in `kept+lost`."""
@@ -112,7 +113,7 @@ class LossMap(SearchResult, kw_only=True):
     def as_strict(self) -> Self:
         """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
         added = fail_warnings(self.all_warnings)
-        lines = tuple(dict.fromkeys((*self.failure_lines, *added)))
+        lines = distinct((*self.failure_lines, *added))
         return replace(self, failures=tuple(map(str, lines)), recorded_lines=lines, strict_failures=added)
 
     @property

@@ -47,6 +47,7 @@ from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_duration
 from failsim.scenario.model import At, Scenario
+from failsim.syntax.sequences import distinct
 
 SEEDS = 6
 """The number of random reference runs, with the usual and with random durations each."""
@@ -350,7 +351,7 @@ class PhaseSearch:
         nodes = {*self.view.nodes, *(write.node for write in writes)}
         on_owner = (_is_on_owner(reading, write, resource) for write, resource in covered)
         view = self.view._replace(
-            resources=tuple(dict.fromkeys((*self.view.resources, *(resource for _, resource in covered)))),
+            resources=distinct((*self.view.resources, *(resource for _, resource in covered))),
             nodes=tuple(node for node in verdict.begin.nodes if node in nodes),
             is_on_owner=self.view.is_on_owner and all(on_owner),
         )

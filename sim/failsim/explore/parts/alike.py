@@ -21,6 +21,7 @@ from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.parts.influence import affects_all, depends_on_registry, list_read_keys
 from failsim.registry import Value, physical
 from failsim.scenario.model import Act, Do, Fault, Scenario, Script, Step
+from failsim.syntax.sequences import distinct
 
 LABELS = frozenset(
     {
@@ -62,7 +63,7 @@ def identify_test(scenario: Scenario, *, roughly: bool = False) -> tuple[Hashabl
     `roughly`: also ignore the nodes and the registry. Such tests are only similar, and can have different results.
     """
     plan = scenario.cluster
-    names = tuple(dict.fromkeys((*plan.groups, *plan.resources)))
+    names = distinct((*plan.groups, *plan.resources))
     numbers = {name: number for number, name in enumerate(names)}
     kept: list[str] = []
 

@@ -48,6 +48,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MAX_LISTED
 from failsim.scenario.model import After, App, Do, Scenario, Script, Step
 from failsim.syntax.errors import ParseError
+from failsim.syntax.sequences import distinct
 
 TRIED = 20
 """The limit on steps of one kind that are tested. Further ones get the rule-based advice, marked as untested."""
@@ -265,7 +266,7 @@ def _search_advice(case: LossCase, rules: list[Advice], *, has_fix: bool) -> lis
     if rules[0].fix == USE_CLUSTER_COMMAND:
         return rules  # the search would repeat the edit of one node's hive, with a restart that spreads it
     rule_commands = [rule.commands for rule in rules]
-    rule_lines = tuple(line for rule in dict.fromkeys(rules) for line in _list_rule_lines(case, rule))
+    rule_lines = tuple(line for rule in distinct(rules) for line in _list_rule_lines(case, rule))
     by_rules = _try_lines(case, rule_lines) if all(rule_commands) else None
 
     if by_rules is None or not by_rules.is_ideal:

@@ -34,6 +34,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
 from failsim.scenario.script_loader import detect_shell
 from failsim.simulated.run import start_run
+from failsim.syntax.sequences import distinct
 
 EXTRA_TIME = 1_800_000_000
 """The reruns of a recording continue this long after its end."""
@@ -355,7 +356,7 @@ class _OtherSteps:
         """Return the names of the steps whose writes no longer survive, or are no longer made."""
         worse = {index for index, _ in rerun.failed_writes - self.failed_writes}
         worse |= self.writing_steps - rerun.writing_steps
-        return tuple(dict.fromkeys(_name_step(scenario.steps[index]) for index in sorted(worse)))
+        return distinct(_name_step(scenario.steps[index]) for index in sorted(worse))
 
 
 def find_step_index(verdict: Verdict, write: WriteVerdict) -> int:

@@ -21,6 +21,7 @@ from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.scenario.model import At, Do, Scenario
+from failsim.syntax.sequences import distinct
 
 NEAREST_TIMES = 20
 """This many of the nearest times are tried with added commands, and twice as many on another node."""
@@ -123,10 +124,10 @@ def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple
     is_node_down = reading.nodes[node].at(position) == "Down"
 
     if reading.in_database(write.key) and not reading.commands[write.command].names_registry_tool:
-        for restarted in dict.fromkeys((node, *reading.begin.nodes)):
+        for restarted in distinct((node, *reading.begin.nodes)):
             yield (), (writer.stop(restarted), writer.start(restarted))
 
-    for resource, key in dict.fromkeys((span.resource, span.key) for span in reading.covering(write.key)):
+    for resource, key in distinct((span.resource, span.key) for span in reading.covering(write.key)):
         if resource not in reading.resources or resource in reading.deleted:
             continue
 

@@ -24,6 +24,7 @@ from failsim.registry import KeyPath, overlap, physical
 from failsim.scenario.cases import with_holders
 from failsim.scenario.model import AssumedCheckpoint, Do, Fault, Scenario, Script
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 
 _CHECKPOINT_COMMAND = re.compile(r"-ClusterCheckpoint|/(?:add|remove)?check|RegSync", re.IGNORECASE)
 
@@ -82,7 +83,7 @@ def _vary_family(family: Sequence[AssumedCheckpoint], scenario: Scenario, runs: 
     absences = [(), *((assumed,) for assumed in doubtful), tuple(doubtful), (*doubtful, *untouched)]
 
     holders = family[0].resources
-    for absent in dict.fromkeys(absences):
+    for absent in distinct(absences):
         facts = [_state_fact(f"the key {assumed.key.name} is", assumed, absent) for assumed in doubtful]
         if untouched:
             facts.append(_state_fact("the other assumed keys are", untouched[0], absent))

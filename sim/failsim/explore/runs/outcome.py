@@ -26,6 +26,7 @@ from failsim.judge.outages.parts import FaultsAndEffect, describe_parts, separat
 from failsim.judge.outages.phases import select_events
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 QUORUM = ""
 """The subject of a loss of quorum, where other subjects are the names of roles."""
@@ -178,14 +179,12 @@ def _measure_run(verdict: Verdict) -> RunFigures:
         _count_lost_changes(verdict),
         fault_sets,
         verdict.unlabeled_losses,
-        tuple(
-            dict.fromkeys(
-                (
-                    *select_copy_warnings(verdict.monitor.facts.scenario_notes),
-                    *list_failed_steps(verdict.monitor),
-                    *list_unchecked_state(verdict.monitor),
-                    *list_unreached(verdict.monitor, verdict.not_reached),
-                )
+        distinct(
+            (
+                *select_copy_warnings(verdict.monitor.facts.scenario_notes),
+                *list_failed_steps(verdict.monitor),
+                *list_unchecked_state(verdict.monitor),
+                *list_unreached(verdict.monitor, verdict.not_reached),
             )
         ),
         tuple(note.without_record for note in select_assumptions(*verdict.monitor.notes_of_copies)),  # saves space

@@ -15,6 +15,7 @@ from typing import Any
 
 from failsim.explore.runs.pinned_scenario import Document, select_steps
 from failsim.scenario.times import UNITS, format_time, parse_time
+from failsim.syntax.sequences import distinct
 
 Where = tuple[str | int, ...]
 ShrinkPass = Callable[[Document], list[Document]]
@@ -202,7 +203,7 @@ def _list_rounder_times(text: str) -> list[str]:
         rounded_down = time - time % unit
         rounded_up = time + -time % unit
         options += format_time(rounded_down), format_time(rounded_up)
-    return [option for option in dict.fromkeys(options) if option != text and parse_time(option) > 0]
+    return [option for option in distinct(options) if option != text and parse_time(option) > 0]
 
 
 def _mentions_node(step: Document, node: str) -> bool:

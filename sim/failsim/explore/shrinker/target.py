@@ -14,6 +14,7 @@ from failsim.judge.fates.fate import judge
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
+from failsim.syntax.sequences import distinct
 
 Expected = JsonObject
 """The content of `expect:`."""
@@ -40,8 +41,8 @@ class WriteTarget(Frozen):
     def expected(self, verdict: Verdict) -> Expected:
         """Return an `expect:` section that this run satisfies."""
         judged = verdict.fates[self.label]
-        fates = [str(fate) for fate in dict.fromkeys(fate for fate, _ in judged)]
-        causes = [str(cause) for cause in dict.fromkeys(cause for _, cause in judged) if cause is not None]
+        fates = [str(fate) for fate in distinct(fate for fate, _ in judged)]
+        causes = [str(cause) for cause in distinct(cause for _, cause in judged) if cause is not None]
         if not causes:
             return {"writes": {self.label: _scalar_or_list(fates)}}
         return {"writes": {self.label: {"fate": _scalar_or_list(fates), "cause": _scalar_or_list(causes)}}}

@@ -26,6 +26,7 @@ from failsim.judge.wording import (
     name_change,
     summarize_names,
 )
+from failsim.syntax.sequences import distinct
 
 PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)
 
@@ -198,7 +199,7 @@ def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
     change = name_change(event)
     what = f"{begin_sentence(change)} on {write.node} is {write.fate}."
     why = " ".join(verdict.story(write.id, advice=False)[1:])  # the first sentence only repeats the change
-    return Opening(shown - 1, what, convert_long_times(why), write.id, tuple(dict.fromkeys(groups)))
+    return Opening(shown - 1, what, convert_long_times(why), write.id, distinct(groups))
 
 
 def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:

@@ -16,6 +16,7 @@ from failsim.report.picture.model import Picture
 from failsim.report.picture.opening import is_edit
 from failsim.report.picture.values import EXISTS
 from failsim.report.quorum import name_witness
+from failsim.syntax.sequences import distinct
 
 Kind = Literal["note", "refused", "edit", "save", "restore", "revert", "crash", "fault", "down", "online"]
 
@@ -105,7 +106,7 @@ def summarize_action(verdict: Verdict, start: int, end: Picture) -> str:
 
 def _join_lines(lines: list[_Line]) -> str:
     subjects: dict[str, list[str]] = {}
-    for line in dict.fromkeys(lines):
+    for line in distinct(lines):
         subjects.setdefault(line.text, []).append(line.subject)
 
     sentences = []

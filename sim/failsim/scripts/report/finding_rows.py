@@ -24,6 +24,7 @@ from failsim.scripts.report.file_report import Suppressed
 from failsim.scripts.report.findings import WARNING, LineFinding, label_kind, locate_finding, select_lost_settings
 from failsim.scripts.report.reasons import Explanation, explain_change, explain_rejection
 from failsim.syntax.reason import get_argument
+from failsim.syntax.sequences import distinct
 
 FAILED_KIND = label_kind("failed", UNFINISHED)
 MAX_INLINE_HINT = 120
@@ -128,7 +129,7 @@ class FindingPrinter:
         groups: dict[Explanation, list[FindingRow]] = {}
         omitted: dict[str, list[FindingRow]] = {}
         seen: Counter[str] = Counter()
-        for row in dict.fromkeys(row._replace(label="") for row in rows):
+        for row in distinct(row._replace(label="") for row in rows):
             seen[row.kind] += 1
             if self._verbose or seen[row.kind] <= MAX_LISTED:
                 groups.setdefault(row.reason, []).append(row)

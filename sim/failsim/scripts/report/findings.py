@@ -24,6 +24,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_bad_value, inflect, join_with_and, summarize_names
 from failsim.report import account
 from failsim.scripts.report.changes import describe_changes
+from failsim.syntax.sequences import distinct
 
 WARNING, NOT_RUN, NOT_REACHED = "warning", "not run", "not reached"
 """The rules for a likely mistake, a command that was not analyzed, and one that was not reached."""
@@ -139,9 +140,7 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
     for note, command in verdict.monitor.facts.risky_commands.items():
         mistakes.append((locations.get(command), note.message, rule_ids.RISKY_SETTING))
 
-    return [
-        LineFinding(location or FIRST_LINE, WARNING, text, rule) for location, text, rule in dict.fromkeys(mistakes)
-    ]
+    return [LineFinding(location or FIRST_LINE, WARNING, text, rule) for location, text, rule in distinct(mistakes)]
 
 
 def _find_quorum_loss(verdict: Verdict) -> Iterator[_Mistake]:

@@ -19,6 +19,7 @@ from failsim.scripts.report.acceptance import format_tolerated
 from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.finding_rows import print_parts
 from failsim.scripts.report.findings import TOLERATED, WARNING, LineFinding, locate_finding
+from failsim.syntax.sequences import distinct
 
 
 def show_reports(reports: Sequence[FileReport], out: Console, *, full: bool = False) -> None:
@@ -103,7 +104,7 @@ def _show_heading(report: FileReport, out: Console) -> None:
 
 def _list_findings(report: FileReport) -> list[LineFinding]:
     """The findings, and the warnings about settings."""
-    return [*dict.fromkeys(report.findings), *(note for note in report.notes if note.rule == WARNING)]
+    return [*distinct(report.findings), *(note for note in report.notes if note.rule == WARNING)]
 
 
 def _show_findings(report: FileReport, out: Console) -> None:

@@ -36,6 +36,7 @@ from failsim.scripts.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredTex
 from failsim.scripts.report.result_lines import summarize_procedure
 from failsim.scripts.report.runbook_result import strip_advice
 from failsim.scripts.report.uncertainty import describe_trigger, name_rollback
+from failsim.syntax.sequences import distinct
 
 
 class _Mark(NamedTuple):
@@ -134,7 +135,7 @@ def render_procedure_page(
 
 def _render_overview(verdict: Verdict, writes: _Writes, marks: dict[int, _Mark], outage: str) -> str:
     """The old and the new value of each change, then those of the rollback, and the outage."""
-    values = {run: describe_values(run) for run in dict.fromkeys(run for run, _ in writes)}
+    values = {run: describe_values(run) for run in distinct(run for run, _ in writes)}
     change_rows: list[str] = []
     rollback_rows: list[str] = []
     for run, write in _drop_repeated(writes):
@@ -198,7 +199,7 @@ def _render_headline(
 
     failures = [str(failure) for failure in verdict.failed if failure.write is None]
     failures += [finding.message for finding in checked if finding.rule == FAILED or finding.id == INCOMPLETE_CHECK]
-    if items := "".join(f"<li>{_text(failure)}</li>" for failure in dict.fromkeys(failures)):
+    if items := "".join(f"<li>{_text(failure)}</li>" for failure in distinct(failures)):
         headline += f'<ul class="why">{items}</ul>'
     return f'{headline}<p data-part="title"></p></div>'
 

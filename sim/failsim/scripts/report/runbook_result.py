@@ -71,6 +71,7 @@ from failsim.scripts.report.uncertainty import (
 )
 from failsim.syntax.note_wording import Label
 from failsim.syntax.reason import get_argument
+from failsim.syntax.sequences import distinct
 
 MAX_ADVISED = 3
 """Without one fix for the whole procedure, commands are suggested for at most this many changes."""
@@ -349,7 +350,7 @@ def _show_disturbance(what: str, result: CheckedTimings, same: Sequence[str], ou
         outcome = "only tolerated losses" if is_tolerated else f"no {other}change is lost"
     elif result.passed is False:
         style = "bold red"
-        outcome = f"same findings as {' and '.join(dict.fromkeys(same))}" if same else "the procedure can fail"
+        outcome = f"same findings as {' and '.join(distinct(same))}" if same else "the procedure can fail"
     else:
         style = "yellow"
         outcome = "no loss found" if result.uncertainty.unconfirmed else "inconclusive"
@@ -517,7 +518,7 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
     written = (event for event in verdict.history if isinstance(event, events.Write))
     resources = (name for event in written for name, _ in verdict.monitor.covering(event) if name in begin.resources)
     roles_by_owner: dict[str, list[str]] = {}
-    for role in dict.fromkeys(begin.resources[name].group for name in resources):
+    for role in distinct(begin.resources[name].group for name in resources):
         roles_by_owner.setdefault(begin.groups[role].owner, []).append(role)
     owners = ""
     for node, names in roles_by_owner.items():

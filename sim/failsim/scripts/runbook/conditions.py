@@ -23,6 +23,7 @@ from failsim.scenario.cases import CHECKPOINT
 from failsim.scripts.report.findings import WARNING, LineFinding, list_warnings
 from failsim.scripts.runbook.case import Action, CheckedCase, find_command, is_probe
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import distinct
 
 MAX_WAYS = 3
 """The number of alternative conditions that a sentence lists."""
@@ -131,7 +132,7 @@ def describe_when_interrupted(affected: Sequence[CheckedCase], cases: Sequence[C
 def explain_when_run(actions: Iterable[Action], cases: Sequence[CheckedCase]) -> tuple[tuple[Location, str], ...]:
     """Return the condition under which each of these actions runs and fails, by location, if it decides the loss."""
     conditions = []
-    for location in dict.fromkeys(action.location for action in actions if action.location is not None):
+    for location in distinct(action.location for action in actions if action.location is not None):
         actions_here = [action for action in actions if action.location == location]
         running = [case for case in cases if any(map(case.runs, actions_here))]
         losing = [case for case in running if any(map(case.fails, actions_here))]
@@ -174,7 +175,7 @@ def list_case_warnings(cases: Sequence[CheckedCase]) -> Iterator[LineFinding]:
 def list_gap_warnings(gaps: Iterable[Question]) -> Iterator[LineFinding]:
     """Yield a warning for each line whose failure the script reports, but does not make up for."""
     message = "If this fails on one node, the script reports it, but the change is incomplete until you repeat it."
-    for location in dict.fromkeys(gap.location for gap in gaps):
+    for location in distinct(gap.location for gap in gaps):
         yield LineFinding(location, WARNING, message, rule_ids.INCOMPLETE_ON_ERROR)
 
 

@@ -26,6 +26,7 @@ from failsim.scripts.runbook.owners import list_other_owners
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, Measured
 from failsim.scripts.runbook.workers import Expect, Explore, bind_merge
+from failsim.syntax.sequences import distinct
 
 
 @dataclass(frozen=True)
@@ -101,7 +102,7 @@ class DisturbedChecks:
 
     def _check_earlier_moves(self, role: str, nodes: Sequence[str]) -> Iterator[tuple[str, Decision]]:
         """Yield the moves that do harm, up to the first failure."""
-        for node in dict.fromkeys(nodes):
+        for node in distinct(nodes):
             decision = Decision(self._search.search(self._moved(role, node), self._check_moved), may_stop=True)
             if not decision.passed:
                 yield f"{role} moves to {node} before the procedure starts", decision

@@ -90,6 +90,7 @@ from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, RunSettings, report_work
 from failsim.scripts.runbook.timings import list_race_free, needs_timings
 from failsim.syntax.reason import get_argument
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError
 
 EFFORT = 20_000
@@ -537,7 +538,7 @@ class _Search:
             reason = "the search for a fix reached its limit"
         elif self.shell not in EDITABLE:
             reason = "this kind of script must be corrected by hand"
-        elif obstacles := [why for why in dict.fromkeys(self.rejected) if why != ON_PASSIVE_NODE]:
+        elif obstacles := [why for why in distinct(self.rejected) if why != ON_PASSIVE_NODE]:
             reason = "; ".join(obstacles[:2])
         elif any(write.fate is Fate.UNPROTECTED and write.doubt for write in lost):
             reason = "the key may be misspelled, so the change is not copied to other nodes"
@@ -835,7 +836,7 @@ def _edits_passive_subkey(verdict: Verdict) -> bool:
 def _list_owner_changes(case: CheckedCase) -> Iterator[tuple[str, str]]:
     """Each role whose checkpointed keys a case edits, with each other node that may own it."""
     plan, holders = case.scenario.cluster, list_written_resources(case.verdict)
-    for role in dict.fromkeys(plan.resources[name].group for name in holders if name in plan.resources):
+    for role in distinct(plan.resources[name].group for name in holders if name in plan.resources):
         yield from ((role, node) for node in list_other_owners(plan, role))
 
 

@@ -28,6 +28,7 @@ from failsim.scripts.runbook.loading.infer_report import describe_guess, init_co
 from failsim.scripts.runbook.loading.line_by_line import NO_INPUTS
 from failsim.scripts.runbook.loading.load import load_procedure
 from failsim.syntax.procedure_file import read_procedure_file
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, quoted
 from failsim.syntax.yaml_writer import write
 
@@ -172,7 +173,7 @@ class _Inference:
     def _extend(self, trial: _Trial, stage: Iterable[Clue]) -> _Trial:
         """Add clues, and run again if they change the cluster. A clue that makes the cluster invalid is dropped."""
         known = {*trial.clues, *self.refused}
-        new = [clue for clue in dict.fromkeys(stage) if clue not in known and not self._is_echo(clue, trial.guess)]
+        new = [clue for clue in distinct(stage) if clue not in known and not self._is_echo(clue, trial.guess)]
         new = [clue for clue in new if clue.kind is not Kind.EXISTS or _is_missing(clue, trial.cluster)]
         clues = (*trial.clues, *new)
         guess = guess_cluster(clues)

@@ -11,6 +11,7 @@ from failsim.scripts.runbook.hosts import find_script
 from failsim.scripts.runbook.owners import OtherOwners, list_moves
 from failsim.scripts.runbook.rule import Decision
 from failsim.syntax.quoting import TargetShell, quote_powershell
+from failsim.syntax.sequences import distinct
 
 
 def list_conditions(stated: Decision, found: OtherOwners) -> Iterator[OwnerCondition]:
@@ -24,7 +25,7 @@ def list_conditions(stated: Decision, found: OtherOwners) -> Iterator[OwnerCondi
             why += f", if {also} as well"
         problems.setdefault(role, {}).setdefault(node, OtherOwner(node, decision.passed, why))
 
-    for role in dict.fromkeys((*problems, *found.untried)):
+    for role in distinct((*problems, *found.untried)):
         others = tuple(problems.get(role, {}).values())
         yield _condition(stated, role, others, tuple(found.untried.get(role, ())))
 

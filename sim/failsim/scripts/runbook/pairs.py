@@ -43,6 +43,7 @@ from failsim.scripts.runbook.owners import list_other_owners
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, Measured
 from failsim.scripts.runbook.workers import Expect
+from failsim.syntax.sequences import distinct
 
 Loss = tuple[Location | str, str]
 """A line, on whichever node it runs, and the rule of its loss."""
@@ -241,7 +242,7 @@ def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
         for writes in checked.writes.values():
             examples += (*writes.causes.values(), *writes.fates.values())
 
-    for token in dict.fromkeys(example.replay for example in examples if example.replay):
+    for token in distinct(example.replay for example in examples if example.replay):
         shown = next(example for example in examples if example.replay == token)
         verdict = replay_recipe(decode_token(token, checked.scenario), checked.scenario).verdict()
         for key, failure in _list_failures(verdict, shown):

@@ -30,6 +30,7 @@ from typing import Generic, NamedTuple, TypeVar
 
 from failsim.history.questions import QuestionKind
 from failsim.history.trail import CHECKPOINT_RESTORES, CLUSTER_AND_ERRORS, Act, Asked, Cell, Item, Read, Write
+from failsim.syntax.sequences import distinct
 
 MAX_STORIES = 600
 """With more stories of one place, nothing is gained, so every case is run."""
@@ -176,7 +177,7 @@ class Reduction(Generic[Pending]):
                 continue
             is_new = False
             written = (effect.place for effect in visit.past if isinstance(effect, Write))
-            for place in dict.fromkeys((*other, *usual, *written)):
+            for place in distinct((*other, *usual, *written)):
                 if endings := other.get(place, other[""]) - usual.get(place, usual[""]):
                     if place not in shown:
                         shown[place] = {_tell(run, place) for run in self._counted}

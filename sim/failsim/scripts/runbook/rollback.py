@@ -52,6 +52,7 @@ from failsim.scripts.runbook.account import list_unknown
 from failsim.scripts.runbook.case import Action, CheckedCase, to_action
 from failsim.scripts.runbook.conditions import describe_when
 from failsim.scripts.runbook.search import Searched
+from failsim.syntax.sequences import distinct
 
 _REVERTED = (Fate.LOST, Fate.STRANDED)
 
@@ -80,7 +81,7 @@ def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Statement, list[Ch
 
     sites: dict[Statement, list[CheckedCase]] = {}
     for case, case_edits in edits.items():
-        for site in dict.fromkeys(edit.site for edit in case_edits if IN_BACKOUT in edit.action.subject):
+        for site in distinct(edit.site for edit in case_edits if IN_BACKOUT in edit.action.subject):
             sites.setdefault(site, []).append(case)
     for candidate in {edit.action: edit for edit in candidates}.values():
         running = [case for case in cases if any(edit.site == candidate.site for edit in edits[case])]
@@ -96,7 +97,7 @@ def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Statement, list[Ch
 def find_failing_rollbacks(sites: Container[Statement], cases: Sequence[CheckedCase]) -> dict[Action, bool]:
     """The rollback's actions that are certain to fail, in the form of `find_failing`."""
     actions = (action for case in cases for action in case.actions if action.statement in sites and case.fails(action))
-    return {action: True for action in dict.fromkeys(actions) if _is_decided_by_failures(action, cases)}
+    return {action: True for action in distinct(actions) if _is_decided_by_failures(action, cases)}
 
 
 def is_only_rolled_back(action: Action, sites: Collection[Statement], cases: Sequence[CheckedCase]) -> bool:
@@ -341,7 +342,7 @@ def fail_finished_work(searched: Searched) -> Searched:
             for other, theirs in alike
         )
 
-    for case in dict.fromkeys(case for case in (*cases, *searched.tried) if case.stopped):
+    for case in distinct(case for case in (*cases, *searched.tried) if case.stopped):
         # A trial that has not counted so far does so if its rollback fails.
         doubtful = (work for work in list_work(case) if work.excused and (case in cases or work.undone_nodes))
         if finished := [edit.write.event for work in doubtful if not is_unfinished(case, work) for edit in work.blamed]:

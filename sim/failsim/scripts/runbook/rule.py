@@ -44,6 +44,7 @@ from failsim.scripts.runbook.rollback import (
     separate_backouts,
 )
 from failsim.scripts.runbook.search import RunSettings, Searched
+from failsim.syntax.sequences import distinct
 
 
 @dataclass(eq=False)
@@ -182,7 +183,7 @@ class Decision:
 
     @cached_property
     def _unfinished(self) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(line for check in list_checks(self.cases) for line in check.unfinished))
+        return distinct(line for check in list_checks(self.cases) for line in check.unfinished)
 
     @cached_property
     def verdict(self) -> Run:
@@ -221,8 +222,8 @@ class Decision:
             not_reached=uncertainty.all_not_reached,
             assumptions=uncertainty.all_assumptions,
             uncertainty=uncertainty,
-            temporary=tuple(dict.fromkeys(change for check in checks for change in check.temporary)),
-            warnings=tuple(dict.fromkeys(warning for check in checks for warning in check.warnings)),
+            temporary=distinct(change for check in checks for change in check.temporary),
+            warnings=distinct(warning for check in checks for warning in check.warnings),
         )
 
     def to_run(self, case: CheckedCase, result: RunResult, *, seed: int | None = None) -> Run:

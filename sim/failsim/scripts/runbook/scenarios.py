@@ -29,6 +29,7 @@ from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.owners import decide
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
+from failsim.syntax.sequences import distinct
 
 
 def run_all_cases(
@@ -98,7 +99,7 @@ def _collect_warnings(decision: Decision) -> tuple[ScenarioNote, ...]:
         if case is decision.main or not (case.forced_failures or case.stopped):
             notes += (*select_warnings(*case.verdict.scenario_notes), *case.verdict.step_warnings)
             notes += () if case.check is None else case.check.run_warnings
-    return tuple(note for note in dict.fromkeys(notes) if always_stops or note.code != SCRIPT_ERROR)
+    return tuple(note for note in distinct(notes) if always_stops or note.code != SCRIPT_ERROR)
 
 
 def _list_script_errors(decision: Decision, warnings: tuple[ScenarioNote, ...]) -> tuple[Entry, ...]:

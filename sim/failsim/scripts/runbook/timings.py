@@ -12,7 +12,7 @@ from failsim.declarations.durations import START, STOP
 from failsim.driver.handlers.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
 from failsim.explore.repair.outdated_copies import with_outdated_copies
 from failsim.explore.runs.rerun import RunResult
-from failsim.history.questions import FAILS, LATE_EVENTS, Question
+from failsim.history.questions import FAILS
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds, join_with_and
 from failsim.scenario.cases import without_holders
@@ -38,10 +38,6 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
     """Yield the cases whose result does not depend on timing (see `scripts.runbook.disturbances.races`)."""
     may_fail = {each.site for case in decision.searched.tried for each in case.questions if FAILS in each.answers}
 
-    def is_needless(question: Question, case: CheckedCase) -> bool:
-        """A late event is only tried in order to reach a line."""
-        return bool(case.routine_lines) and question.kind in LATE_EVENTS and not decision.outcome.not_reached
-
     def is_alike(case: CheckedCase, run: RunResult) -> bool:
         varied = CheckedCase(case.answers, case.scenario, run)
         known = may_fail | {question.site for question in case.questions}
@@ -49,28 +45,23 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
             not can_race(varied)
             and varied.failure_by_subject.keys() <= case.failure_by_subject.keys()
             and all(entry.code in SKIPPED for entry in varied.unresolved)
-            and all(each.site in known or is_needless(each, case) for each in varied.questions)
+            and all(each.site in known for each in varied.questions)
             and WAIT_LIMIT not in varied.verdict.assumptions
         )
 
     # Cases that differ only in which command fails share their delayed runs, if the script reacts in the same way.
     by_path = decision.searched.search.race_free_paths
-    free: list[CheckedCase] = []
     for case in decision.cases:
         # Once an assumed failure has ruled out a pass, it remains to find a loss that needs none.
         is_settled = case.is_trial and not decision.finds_no_problem
         if is_settled or not (case.facts.has_open_timing or case.facts.has_skipped_wait):
             yield case
         elif not can_race(case):
-            if case.fails_twice and case.routine_lines and any(_only_ends_earlier(case, each) for each in free):
-                yield case
-                continue
             facts = {each for each in without_holders(case.answers).items() if each[0] not in case.forced_errors}
             path = case.run.lines, case.run.changes, frozenset(case.facts.handlers), frozenset(facts)
             if path not in by_path:
                 by_path[path] = all(is_alike(case, run) for run in vary_delays(case.scenario, decision.settings.policy))
             if by_path[path]:
-                free.append(case)
                 yield case
 
 
@@ -87,16 +78,6 @@ def find_delayed_failure(decision: Decision) -> Verdict | None:
                     if (verdict := run.verdict()).lost_settings or any(write.fails for write in verdict.writes):
                         return verdict
     return None
-
-
-def _only_ends_earlier(case: CheckedCase, other: CheckedCase) -> bool:
-    """Whether a second failure ends a corrected script, after the same removals as in a case without that failure."""
-    end = max((span.last or 0 for span in case.verdict.reading.spans), default=0)
-    return (
-        other.answers.items() < case.answers.items()
-        and case.change_statements <= other.change_statements
-        and case.run.history[:end] == other.run.history[:end]
-    )
 
 
 def describe_timings(scenario: Scenario, pace: str) -> tuple[str, ...]:

@@ -43,6 +43,7 @@ from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.undo_modes import UndoMode, find_undo_modes, has_undo_argument
 from failsim.simulated.run import start_run
 from failsim.syntax.note_wording import Label
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError
 
 MAX_TRIES = 6
@@ -270,7 +271,7 @@ def _warn(
 ) -> Iterator[LineFinding]:
     """One warning for each line."""
     by_line: dict[Location, list[str]] = {}
-    for location, text in dict.fromkeys(losses):
+    for location, text in distinct(losses):
         by_line.setdefault(location, []).append(text)
     for location, texts in by_line.items():
         yield LineFinding(location, WARNING, f"{condition}: {join_with_and(texts[:3])}", rule)
@@ -285,7 +286,7 @@ def _from_mode(mode: UndoMode, warning: LineFinding) -> LineFinding:
 def _list_certain_losses(undo: Decision) -> Iterator[tuple[Location, str]]:
     locations = {action.location for action in undo.certain}
     runs = (undo.verdict, *undo.examples.values(), *undo.others)
-    for finding in dict.fromkeys(finding for run in runs for finding in findings(run)):
+    for finding in distinct(finding for run in runs for finding in findings(run)):
         is_loss = finding.rule in tuple(Fate) and finding.rule != Fate.REJECTED
         if is_loss and finding.location in locations:
             yield finding.location, f"{finding.label}: {finding.message}"

@@ -30,6 +30,7 @@ from failsim.scripts.runbook.input_tests import (
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
     from failsim.scripts.powershell.runtime.compiler import Parameter
@@ -223,7 +224,7 @@ def _find_batch_modes(code: str, tests: InputTests, index: int, inputs: Inputs) 
             word,
             choices[word],
             is_given,
-            [replace(inputs, arguments=arguments) for arguments in dict.fromkeys(to_undo)],
+            [replace(inputs, arguments=arguments) for arguments in distinct(to_undo)],
             [replace(inputs, arguments=arguments) for arguments in to_change],
         )
 

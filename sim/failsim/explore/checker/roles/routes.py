@@ -22,6 +22,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.scenario.model import Period
 from failsim.simulated.backend import SimulatedBackend
+from failsim.syntax.sequences import distinct
 
 SEEDS = 6
 """How many placements of the other roles are tried to confirm a problem."""
@@ -152,7 +153,7 @@ def repeat_example(
         source, turned = partial(place, seed), {each: (choices.get(each, 0) + turn) % count for each in of_nodes}
         times = _list_times(whole.run(rest | turned, source))
         before = (time - 1 - min(starts.values()) for time in times if starts)
-        for shift in dict.fromkeys((0, *map(sub, times, in_part), *before)):
+        for shift in distinct((0, *map(sub, times, in_part), *before)):
             moved = {choice: max(0, time + shift) for choice, time in starts.items()}
             yield whole.run(rest | faults | turned | moved, source)
 

@@ -44,6 +44,7 @@ from failsim.history.events import Begin
 from failsim.history.expect import ExpectedRole
 from failsim.registry import physical
 from failsim.scenario.model import Fault, Scenario
+from failsim.syntax.sequences import distinct
 
 _COVERED_SETTINGS = (
     *PLACEMENT,
@@ -124,7 +125,7 @@ def find_stand_ins(scenario: Scenario, parts: list[RolePart]) -> list[StandIn]:
                 group = plan.groups[role]
                 placement = _has_sites(plan, role) and (group.preferred_owners, site_order(plan, role, None))
                 alike[placement, _expect(scenario, role)].append(role)
-    return [_make_stand_in(scenario, parts[0], tuple(dict.fromkeys(roles))) for roles in alike.values()]
+    return [_make_stand_in(scenario, parts[0], distinct(roles)) for roles in alike.values()]
 
 
 def find_free_machines(scenario: Scenario, parts: list[RolePart]) -> list[RolePart]:
@@ -143,7 +144,7 @@ def find_free_machines(scenario: Scenario, parts: list[RolePart]) -> list[RolePa
         if prefers_live(plan, role) and _is_placed_freely(part, role)
         if not any(plan.resources[name].possible_owners for name in plan.groups[role].resources)
     }
-    owners = tuple(dict.fromkeys(map(plan.first_owner, machines)))
+    owners = distinct(map(plan.first_owner, machines))
     found = []
     for role, part in machines.items():
         others, own = (
@@ -247,6 +248,6 @@ def _make_stand_in(scenario: Scenario, part: RolePart, roles: tuple[str, ...]) -
         part.others,
         busy_time=max(part.others.busy_time, 2 * sum(slowest.values()) + 1),
         watched=(name,),
-        first_owners=tuple(dict.fromkeys(map(whole.first_owner, roles))),
+        first_owners=distinct(map(whole.first_owner, roles)),
     )
     return StandIn(replace(rest, cluster=plan, expect=expect), others, whole, roles)

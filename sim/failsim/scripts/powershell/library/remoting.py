@@ -57,6 +57,7 @@ from failsim.scripts.questions import ask_access_failure, has_assumed_failure
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.reason import Reason, unsupported
+from failsim.syntax.sequences import distinct
 from failsim.windows.windows_defaults import UNSUPPORTED_32_BIT
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
@@ -351,7 +352,7 @@ def _list_using(code: Code) -> tuple[str, ...]:
     names = [node.name.partition(":") for node in nodes if isinstance(node, ast.Variable | ast.Splat)]
     # The default values of parameters are not among the statements.
     names += (step.name.partition(":") for step in (code.defaults or code).steps if isinstance(step, GetOp))
-    return tuple(dict.fromkeys(name for prefix, _, name in names if name and prefix.lower() == "using"))
+    return distinct(name for prefix, _, name in names if name and prefix.lower() == "using")
 
 
 def make_remote_scope(shell: PSState, code: Code | None = None) -> Scope:

@@ -11,6 +11,7 @@ from failsim.report.junit import serialize_suites
 from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.formats.items import list_problems
 from failsim.scripts.report.formats.lines import format_item, format_notes
+from failsim.syntax.sequences import distinct
 
 
 def render(reports: Sequence[FileReport]) -> str:
@@ -36,7 +37,7 @@ def _build_test_case(report: FileReport) -> Element:
 
         first = next((item for item in problems if item.level == "error"), problems[0])
         more = f" (and {len(problems) - 1:,} more)" if len(problems) > 1 else ""
-        details = report.text.splitlines() or [*output, *dict.fromkeys(item.fix for item in problems if item.fix)]
+        details = report.text.splitlines() or [*output, *distinct(item.fix for item in problems if item.fix)]
         SubElement(case, tag, type=kind, message=format_item(first) + more).text = _join(details)
         output = []  # the failure has the findings
 

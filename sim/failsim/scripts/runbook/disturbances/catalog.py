@@ -30,6 +30,7 @@ from failsim.scenario.spelling import parse_scenario_text
 from failsim.scenario.times import format_time
 from failsim.scripts.runbook.disturbances.slicing import find_idle_groups
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_writer import write
 
 RESTART = 5 * MINUTE
@@ -64,7 +65,7 @@ def with_disturbance(scenario: Scenario, act: Fault | Do, second: Fault | Do | N
 def _allow_rejections(expect: Expect) -> Expect:
     """Under a disturbance a command may be rejected, because the operator sees the error and retries."""
     writes = {
-        label: replace(expected, fates=tuple(dict.fromkeys((*expected.fates, Fate.REJECTED))))
+        label: replace(expected, fates=distinct((*expected.fates, Fate.REJECTED)))
         for label, expected in expect.writes.items()
     }
     return replace(expect, writes=writes, changes=expect.changes and Invariant.UNLESS_REJECTED)
@@ -112,7 +113,7 @@ def make_disturbances(
     for name in resources:
         # The failure of a node already covers the loss of its stand-alone instance.
         yield f"{name} fails", Fault(FaultKind.FAIL, resource=name, resource_only=name in plan.availability_groups)
-    for group in dict.fromkeys(plan.resources[name].group for name in resources):
+    for group in distinct(plan.resources[name].group for name in resources):
         yield f"{MOVES}{group}", Do((_make_move_command(plan, group),))
 
 

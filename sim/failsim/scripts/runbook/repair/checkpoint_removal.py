@@ -49,6 +49,7 @@ from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.sequences import distinct
 
 _OF_OWN_BLOCK = re.compile(r"return|trap|\$(?:args|input|psboundparameters|myinvocation)")
 """The names that have another meaning in a script block."""
@@ -247,7 +248,7 @@ def _write_paths(removal: Removal) -> list[str] | None:
             return None
         if path := f"{subkey}\\{name}"[1:]:  # a key ends with a backslash; the checkpointed one is never deleted
             paths.append(quote_powershell(path))
-    return ",\n".join(dict.fromkeys(paths)).splitlines()
+    return ",\n".join(distinct(paths)).splitlines()
 
 
 def _needs_own_block(tree: ScriptTree, node: ast.Node, start: int) -> bool:

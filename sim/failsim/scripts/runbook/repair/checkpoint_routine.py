@@ -203,7 +203,7 @@ exit /b 0>
 """  # noqa: E501 - the tags are not printed
 """Its arguments are `remove` or `add`, the resource, the key and maybe `wait`. `add` returns the edit's ERRORLEVEL."""
 
-VARIANTS = (
+VARIANTS: tuple[set[str], ...] = (
     set(),
     {"absent"},
     {"lookup", "switch", "absent"},

@@ -44,6 +44,7 @@ from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.scripts.runbook.search import Searched
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.sequences import distinct
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -179,8 +180,8 @@ class FixCandidates:
             for write in self.verdict.writes
             if writes_original(self.verdict.monitor, write.event)
         }
-        groups = self._group_adjacent(sorted(idle.union(lost_lines) - excluded))
-        adjacent = [group for group in groups if set(group).intersection(lost_lines)]
+        edited = sorted(idle.union(lost_lines) - excluded)
+        adjacent = [group for group in self._group_adjacent(edited) if set(group).intersection(lost_lines)]
         singles = [(line,) for line in lost_lines if (line,) not in adjacent]
         all_groups = [*adjacent, *singles]
         # A procedure that stages its edit for a move keeps its own nodes, so that it works with every owner.
@@ -194,7 +195,7 @@ class FixCandidates:
                 yield from self._propose_removal(group, copied)
                 yield None
         for groups in (adjacent, singles):
-            for group in dict.fromkeys((tuple(lost_lines), *groups)):
+            for group in distinct((tuple(lost_lines), *groups)):
                 if self.rollbacks.keys().isdisjoint(group):  # the resource may have failed before a rollback's stop
                     yield from self._propose_moves(group)
                 if not self._is_on_owner(group):
@@ -222,7 +223,7 @@ class FixCandidates:
         return owners
 
     def _propose_guards(self, lines: Sequence[int]) -> Iterator[FixCandidate]:
-        for line in dict.fromkeys(lines):
+        for line in distinct(lines):
             if 0 <= line < len(self.lines) and (text := rewrites.guard_new_item(self.procedure, line)):
                 yield FixCandidate(text, "run New-Item on {lines} only if the key does not exist", (line,), repair=True)
 
@@ -239,7 +240,7 @@ class FixCandidates:
 
         # For an edit in a function, first try to move the calls of that function, and then the edit itself.
         called = [number for line in group for number in (procedure.callers(line) or [line])]
-        for lines in dict.fromkeys((tuple(called), tuple(group))):
+        for lines in distinct((tuple(called), tuple(group))):
             for stop in self._list_stops_before(group):
                 # The other edits between the stop and these lines move too, because edits must keep their order.
                 edits = [*lines, *(line for line in sorted(self.barriers.edits) if stop < line < max(lines))]
@@ -263,7 +264,7 @@ class FixCandidates:
                 break
             if effect.kind in (EffectKind.STOP, EffectKind.MOVE) and 0 < effect.line <= len(self.lines):
                 stops += [effect.line_index, *self.procedure.callers(effect.line_index)]
-        return [line for line in dict.fromkeys(reversed(stops)) if line not in group]
+        return [line for line in distinct(reversed(stops)) if line not in group]
 
     def _propose_safe_order(self) -> Iterator[FixCandidate]:
         """The orders in which a checkpoint is added on a node that has the current key.
@@ -326,7 +327,7 @@ class FixCandidates:
 
         own_lines = tuple(at for at in replacements if at in group)
         nearest = sorted(replacements, key=lambda at: (at > group[-1], abs(at - group[-1])))[:NEAR]
-        for changed in dict.fromkeys(filter(None, (own_lines, *((at,) for at in nearest)))):
+        for changed in distinct(filter(None, (own_lines, *((at,) for at in nearest)))):
             summary = f"connect to the network name {name} on {{lines}}, which leads to the owner node"
             yield self._make_renaming({at: replacements[at] for at in changed}, summary)
 
@@ -432,10 +433,13 @@ class FixCandidates:
 
     def _propose_owner_lookup(self, group: Sequence[int], resource: str) -> Iterator[FixCandidate]:
         owner = f"(Get-ClusterResource {quote_powershell(resource)}).OwnerNode.Name"
-        if lines := self._send_to_nodes(group, [owner]):
-            summary = "send the edit on {lines} to the owner node"
-            barrier = self.barriers.to_rename(lines, follow=False)
-            yield FixCandidate(self.procedure.replace_lines(lines), summary, group, barrier=barrier, follows_owner=True)
+        both = f"({rewrites.STATED_NODES}, {owner} | Select-Object -Unique)"
+        for computers, verb in (owner, "send"), (both, "also send"):
+            if lines := self._send_to_nodes(group, [computers]):
+                text = self.procedure.replace_lines(lines)
+                barrier = self.barriers.to_rename(lines, follow=False)
+                summary = f"{verb} the edit on {{lines}} to the owner node"
+                yield FixCandidate(text, summary, group, barrier=barrier, follows_owner=True)
 
     def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
         """Whether a script can look up the owner node, and these lines' edits of another node are right for it."""
@@ -563,7 +567,7 @@ class FixCandidates:
             features |= {"pause" if is_powershell else "wait"}
         if copied and self._is_on_owner(group):
             features |= {"owner"}
-        for resource, key in dict.fromkeys(self._list_obstacles(group)):
+        for resource, key in distinct(self._list_obstacles(group)):
             yield Removal(resource, key, features, [write for write in copied if physical(key).covers(write.key)])
 
     def _list_checkpoints(self, line: int) -> list[KeyPath]:

@@ -44,7 +44,7 @@ _EVERY_NODE = "every node"
 _OWNER_NODE = "the node that owns the role"
 
 _TARGET = re.compile_nocase(
-    r"\\\\([$%!][^\\\s]+)\\|(?:\b(?:Invoke-Command|icm)|-Comp\w*|-Cn|-Session)[\s:]+(?:[\w'-]+,\s*)*\"?(\$[\w:]+)"
+    r"\\\\([$%!][^\\\s]+)\\|(?:\b(?:Invoke-Command|icm)|-Comp\w*|-Cn|-Session)[\s:]+(?:[\w'-]+,\s*)*[\"(]?(\$[\w:]+)"
 )
 r"""A computer name in a variable, as in `\\%1\HKLM` (first group) or `-ComputerName $Node` (second group)."""
 _ARGUMENT = re.compile_nocase(r"(?<!%)%~?[1-9*]|\$args\b|\bRead-Host\b|\bset\s+/p\b")
@@ -125,7 +125,9 @@ def find_node_dependency(old: TracedRun, new: TracedRun, shell: str, *, follows_
     if has_copy:  # the copy of a command has a fixed name where the original has the variable
         for edit, _ in sent:
             replaced += _TARGET.findall("".join(barriers.code[edit.line_index : edit.line]))
-    return _choose_manual_fix(sent, () if follows_owner else replaced, barriers)
+    if follows_owner:  # that may replace another lookup, but the user's argument must still be used
+        replaced = [target for target in replaced if _name_argument("".join(target), barriers)]
+    return _choose_manual_fix(sent, replaced, barriers)
 
 
 def _choose_manual_fix(
@@ -266,12 +268,22 @@ def _find_own_value(edit: TracedEffect, run: TracedRun, least: Identity) -> str:
     return ""
 
 
+def _trace_sources(target: str, barriers: FixBarriers) -> str:
+    return "\n".join((target, *(barriers.code[line] for line in barriers.find_sources(list_variables(target)))))
+
+
+def _name_argument(target: str, barriers: FixBarriers) -> str:
+    """The parameter or other input that gives this variable its value; empty if there is none."""
+    text = _trace_sources(target, barriers)
+    for parameter in parse_script(barriers.tree.text).parameters:
+        if parameter.name.lower() in list_variables(text):
+            return f"-{parameter.name}"
+    return target if _ARGUMENT.search(text) else ""
+
+
 def _describe_choice(target: str, barriers: FixBarriers, everywhere: bool) -> str:
     """The manual fix if an argument or a lookup gives this variable its value."""
-    text = "\n".join((target, *(barriers.code[line] for line in barriers.find_sources(list_variables(target)))))
-    declared = (parameter.name for parameter in parse_script(barriers.tree.text).parameters)
-    parameters = [f"-{name}" for name in declared if name.lower() in list_variables(text)]
-
+    text = _trace_sources(target, barriers)
     if _LOOKUP.search(text):
         if _ALL_NODES.match(text) or _loses_on_every_node(barriers.run):  # the lookup leaves out no node
             return "make sure that no error or condition skips the change on a node" if everywhere else EDIT_OWNER
@@ -279,11 +291,11 @@ def _describe_choice(target: str, barriers: FixBarriers, everywhere: bool) -> st
         if everywhere and any(map(_ALL_NODES.match, text.splitlines())):
             return f"make sure that {target} is set to each node in turn, and that no condition skips the change"
         return f"change the lookup that sets {target}, so that it returns {_EVERY_NODE if everywhere else _OWNER_NODE}"
-    if parameters or _ARGUMENT.search(text):
+    if argument := _name_argument(target, barriers):
         if barriers.run.verdict.not_reached and not everywhere:  # the owner's name may lead to a skipped change
             return EDIT_OWNER
         how = "run the script for every node, with its name" if everywhere else PASS_OWNER
-        return f"{how} as {parameters[0] if parameters else target}"
+        return f"{how} as {argument}"
     return ""
 
 

@@ -39,6 +39,7 @@ from failsim.sql_server.display_names import SqlTool
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose, has_verb
 from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.sequences import distinct
 
 _STOPS_OR_WAITS = re.compile(
     r"(?:stop|move|suspend|get)-cluster\w*|\w+-clustercheckpoint|(?:stop|get)-service|start-sleep|cluster|net|sc|timeout"
@@ -504,7 +505,7 @@ class FixBarriers:
         functions = (node for node in self.tree.nodes if isinstance(node, ast.Function))
         routines = {strip_scope_prefix(node.name): set(self.tree.lines_of(node)) for node in functions}
         for node in self.tree.nodes:
-            for name in dict.fromkeys(map(get_name, self.tree.list_uses(node))):
+            for name in distinct(map(get_name, self.tree.list_uses(node))):
                 routines.setdefault(name, set()).update(self.tree.lines_of(node))
         for line, text in enumerate(self.code if self.shell == "cmd" else ()):
             if label := re.match(r"\s*(:[\w-]+)", text):

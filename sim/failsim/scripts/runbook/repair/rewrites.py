@@ -55,6 +55,9 @@ _PASS_WHAT_IF = " -WhatIf:$using:WhatIfPreference"
 _BREAK = re.compile(r""" (?=-Value (?:[^'"]|'[^']*'|"[^"]*")*\Z)""")
 """A space outside quotes at which a long edit continues on the next line."""
 
+STATED_NODES = "<stated nodes>"
+"""In an expression for a remote call's computers, it stands for those that the call has now."""
+
 MAX_WIDTH = 120
 """The most characters in an added line, unless the script's own names make it longer."""
 
@@ -133,7 +136,9 @@ def _retarget_call(procedure: ProcedureEditor, line: int, nodes: Sequence[str]) 
     for at in (line, *procedure.openings(line)):
         text = procedure.lines[at]
         if call := _COMPUTERS.search(text):
-            return {at: text[: call.start(1)] + _format_nodes(nodes) + text[call.end(1) :]}
+            return {
+                at: text[: call.start(1)] + _format_nodes(nodes).replace(STATED_NODES, call[1]) + text[call.end(1) :]
+            }
     return None
 
 
