@@ -71,7 +71,7 @@ from failsim.scripts.report.uncertainty import (
 )
 from failsim.syntax.note_wording import Label
 from failsim.syntax.reason import get_argument
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_by
 
 MAX_ADVISED = 3
 """Without one fix for the whole procedure, commands are suggested for at most this many changes."""
@@ -517,9 +517,8 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
 
     written = (event for event in verdict.history if isinstance(event, events.Write))
     resources = (name for event in written for name, _ in verdict.monitor.covering(event) if name in begin.resources)
-    roles_by_owner: dict[str, list[str]] = {}
-    for role in distinct(begin.resources[name].group for name in resources):
-        roles_by_owner.setdefault(begin.groups[role].owner, []).append(role)
+    roles = distinct(begin.resources[name].group for name in resources)
+    roles_by_owner = group_by(roles, lambda role: begin.groups[role].owner)
     owners = ""
     for node, names in roles_by_owner.items():
         is_only_node = [node] == nodes == list(roles_by_owner)

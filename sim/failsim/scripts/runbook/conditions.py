@@ -23,7 +23,7 @@ from failsim.scenario.cases import CHECKPOINT
 from failsim.scripts.report.findings import WARNING, LineFinding, list_warnings
 from failsim.scripts.runbook.case import Action, CheckedCase, find_command, is_probe
 from failsim.syntax.reason import Reason
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_pairs
 
 MAX_WAYS = 3
 """The number of alternative conditions that a sentence lists."""
@@ -161,10 +161,7 @@ def _is_refused(case: CheckedCase, location: Location) -> bool:
 def list_case_warnings(cases: Sequence[CheckedCase]) -> Iterator[LineFinding]:
     """Yield the warnings of the cases that end without an error, each with its condition unless all of them have it."""
     finished = [case for case in cases if not case.stopped]
-    cases_by_warning: dict[LineFinding, list[CheckedCase]] = {}
-    for case in finished:
-        for warning in list_warnings(case.verdict):
-            cases_by_warning.setdefault(warning, []).append(case)
+    cases_by_warning = group_pairs((warning, case) for case in finished for warning in list_warnings(case.verdict))
 
     for warning, warned in cases_by_warning.items():
         if condition := describe_when(warned, finished):

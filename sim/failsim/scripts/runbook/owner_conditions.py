@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from failsim.cluster.profile import Profile
 from failsim.judge.conditions import OtherOwner, OwnerCondition
 from failsim.judge.fixes.command_line import LineWriter, QuotedArgument, find_batch_expansions
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_line_ranges, join_with_and
 from failsim.scripts.runbook.hosts import find_script
 from failsim.scripts.runbook.owners import OtherOwners, list_moves
 from failsim.scripts.runbook.rule import Decision
 from failsim.syntax.quoting import TargetShell, quote_powershell
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_by
 
 
 def list_conditions(stated: Decision, found: OtherOwners) -> Iterator[OwnerCondition]:
@@ -42,10 +42,9 @@ def _explain(decision: Decision) -> str:
 
 def _losses(verdict: Verdict) -> str:
     """The lines of all changes that fail, grouped by fate and cause."""
-    outcomes: dict[str, list[WriteVerdict]] = {}
-    for write in verdict.writes:
-        if write.fails and not write.fate.survives:  # a superseded change fails only if the later one hides its loss
-            outcomes.setdefault(write.outcome, []).append(write)
+    # A superseded change fails only if the later one hides its loss.
+    failing = (write for write in verdict.writes if write.fails and not write.fate.survives)
+    outcomes = group_by(failing, lambda write: write.outcome)
 
     parts = []
     for outcome, writes in outcomes.items():

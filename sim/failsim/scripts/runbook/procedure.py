@@ -550,13 +550,8 @@ def describe_fix(fixed: Correction) -> str:
     if fixed.refusal:
         return f"No safe fix{fixed.subject}: {fixed.advice}."
 
-    steps, previous = [], ""
-    for step in fixed.summary:
-        lines, kind = LINE_REFERENCE.findall(step), LINE_REFERENCE.sub("", step)
-        steps.append(f"do the same for {lines[0]}" if kind == previous and len(lines) == 1 else step)
-        previous = kind
     warning = fixed.side_effect and f" Warning: {fixed.side_effect}."
-    return f"Fix: {'; '.join(steps)}.{warning}" if steps else ""
+    return f"Fix: {'; '.join(fixed.summary)}.{warning}" if fixed.summary else ""
 
 
 def _in_words(pace: Time) -> str:

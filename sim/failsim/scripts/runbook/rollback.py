@@ -52,7 +52,7 @@ from failsim.scripts.runbook.account import list_unknown
 from failsim.scripts.runbook.case import Action, CheckedCase, to_action
 from failsim.scripts.runbook.conditions import describe_when
 from failsim.scripts.runbook.search import Searched
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_pairs
 
 _REVERTED = (Fate.LOST, Fate.STRANDED)
 
@@ -142,10 +142,7 @@ def _is_undone(verdict: Verdict, write: WriteVerdict, sites: Container[Statement
 
 def _is_decided_by_failures(action: Action, cases: Sequence[CheckedCase]) -> bool:
     """Whether there is a set of failing commands with which the action fails in every case that does it."""
-    results: dict[frozenset[str], list[bool]] = {}
-    for case in cases:
-        if case.runs(action):
-            results.setdefault(case.forced_failures, []).append(case.fails(action))
+    results = group_pairs((case.forced_failures, case.fails(action)) for case in cases if case.runs(action))
     return any(map(all, results.values()))
 
 

@@ -12,7 +12,7 @@ from failsim.declarations.durations import START, STOP
 from failsim.driver.handlers.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
 from failsim.explore.repair.outdated_copies import with_outdated_copies
 from failsim.explore.runs.rerun import RunResult
-from failsim.history.questions import FAILS
+from failsim.history.questions import FAILS, LATE_EVENTS, QuestionKind
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds, join_with_and
 from failsim.scenario.cases import without_holders
@@ -38,6 +38,10 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
     """Yield the cases whose result does not depend on timing (see `scripts.runbook.disturbances.races`)."""
     may_fail = {each.site for case in decision.searched.tried for each in case.questions if FAILS in each.answers}
 
+    # Another state of the cluster is only tried in order to reach a line.
+    is_covered = decision.cases[0].routine_lines and not decision.outcome.not_reached
+    needless = (*LATE_EVENTS, QuestionKind.INITIAL) if is_covered else ()
+
     def is_alike(case: CheckedCase, run: RunResult) -> bool:
         varied = CheckedCase(case.answers, case.scenario, run)
         known = may_fail | {question.site for question in case.questions}
@@ -45,7 +49,7 @@ def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
             not can_race(varied)
             and varied.failure_by_subject.keys() <= case.failure_by_subject.keys()
             and all(entry.code in SKIPPED for entry in varied.unresolved)
-            and all(each.site in known for each in varied.questions)
+            and all(each.site in known or each.kind in needless for each in varied.questions)
             and WAIT_LIMIT not in varied.verdict.assumptions
         )
 

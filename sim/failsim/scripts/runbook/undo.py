@@ -43,7 +43,7 @@ from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.undo_modes import UndoMode, find_undo_modes, has_undo_argument
 from failsim.simulated.run import start_run
 from failsim.syntax.note_wording import Label
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_pairs
 from failsim.syntax.yaml_document import ScenarioError
 
 MAX_TRIES = 6
@@ -270,10 +270,7 @@ def _warn(
     condition: str, losses: Iterable[tuple[Location, str]], rule: str = rule_ids.UNSAFE_UNDO
 ) -> Iterator[LineFinding]:
     """One warning for each line."""
-    by_line: dict[Location, list[str]] = {}
-    for location, text in distinct(losses):
-        by_line.setdefault(location, []).append(text)
-    for location, texts in by_line.items():
+    for location, texts in group_pairs(distinct(losses)).items():
         yield LineFinding(location, WARNING, f"{condition}: {join_with_and(texts[:3])}", rule)
 
 

@@ -50,6 +50,7 @@ from failsim.scenario.script_protocol import (
 )
 from failsim.sql_server import tools
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import group_by
 
 COMPUTING = frozenset(
     """foreach-object where-object select-object sort-object group-object measure-object compare-object out-null
@@ -446,9 +447,8 @@ def is_export(effect: TracedEffect, edit: TracedEffect) -> bool:
 
 def _find_early_overwrite(before: Sequence[TracedEffect], after: Sequence[TracedEffect]) -> str:
     """Whether one edit of a value would replace another one sooner, or on a node where it did not."""
-    by_place: dict[object, list[tuple[_Edit, _Edit]]] = {}
-    for old, new in zip(_list_edits(before), _list_edits(after), strict=True):
-        by_place.setdefault(_place(old.effect), []).append((old, new))
+    edits = zip(_list_edits(before), _list_edits(after), strict=True)
+    by_place = group_by(edits, lambda pair: _place(pair[0].effect))
 
     for pairs in by_place.values():
         for (first, new_first), (second, new_second) in combinations(pairs, 2):

@@ -7,6 +7,7 @@ from failsim.commands.cmdlet_specs import ALIASES
 from failsim.scripts.powershell.runtime.command_sites import list_statements, strip_scope_prefix
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import Parser, parse_script
+from failsim.syntax.sequences import group_by
 
 _EXPRESSIONS = ast.Subexpression, ast.ArrayExpression, ast.Unsupported
 """The nodes whose statements are only enclosed together with the statement around them."""
@@ -18,9 +19,7 @@ class ScriptTree:
     def __init__(self, text: str) -> None:
         self.text, self.nodes = text, list(parse_script(text).walk())
         self._parents = {id(child): node for node in self.nodes for child in node.children()}
-        self._by_line: dict[int, list[ast.Node]] = {}
-        for node in self.nodes:
-            self._by_line.setdefault(self.line_of(node), []).append(node)
+        self._by_line = group_by(self.nodes, self.line_of)
 
     def line_of(self, node: ast.Node) -> int:
         return self.text.count("\n", 0, node.at)
