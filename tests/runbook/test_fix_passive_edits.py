@@ -48,7 +48,7 @@ def test_a_staged_edit_goes_to_the_owner_in_one_line_if_that_is_enough(choice):
 
 def test_a_node_that_the_user_names_still_gets_the_edit():
     text = f"param($n = 'BIRCH')\nInvoke-Command $n {{ {PORT} }}\n{MOVE}"
-    both = "($n, (Get-ClusterResource 'Quotes').OwnerNode.Name | Select-Object -Unique)"
+    both = "(@($n) + (Get-ClusterResource 'Quotes').OwnerNode.Name | Sort-Object -Unique)"
     found = fix("a.ps1", text)
     assert found.text == text.replace("Invoke-Command $n", f"Invoke-Command {both}")
     assert {write.node for write in found.verdict.writes} == {"ALDER", "BIRCH"}
@@ -65,7 +65,21 @@ def test_a_node_that_the_user_names_still_gets_the_edit():
 def test_a_fix_warns_that_moving_back_no_longer_undoes_the_change(handler, lines):
     found = fix("a.ps1", f"icm BIRCH {{ {PORT} }}\ntry {{ {MOVE} -ErrorAction Stop }}\ncatch {{\n{handler}\n}}")
     assert (found.verdict.passed, found.moves_back) == (True, lines)
-    assert ("line 4 does not undo the change" in found.side_effect) == bool(lines)
+    assert ("line 4 is a rollback" in found.side_effect) == bool(lines)
+
+
+@pytest.mark.parametrize(
+    ("condition", "lines"), [("(Invoke-WebRequest http://a).StatusCode -ne 200", (3,)), ("$true", ())]
+)
+def test_only_a_move_back_that_depends_on_something_is_a_rollback(condition, lines):
+    found = fix("a.ps1", f"icm BIRCH {{ {PORT} }}\n{MOVE}\nif ({condition}) {{ {MOVE.replace('BIRCH', 'ALDER')} }}")
+    assert (found.verdict.passed, found.moves_back) == (True, lines)
+
+
+def test_a_positional_session_is_copied_from_its_computer():
+    edit = f"icm $s {{ $kept = 1; {PORT} }}\nicm $s {{ Get-ItemProperty {QUOTES} }}"
+    found = fix("a.ps1", f"param($n = 'BIRCH')\n$s = New-PSSession $n\n{edit}\n{MOVE}")
+    assert "-EditedOn $s.ComputerName" in found.text
 
 
 def test_a_refusal_names_its_line():

@@ -137,3 +137,10 @@ def test_a_failure_during_a_call_is_found():
         True,
         False,
     )
+
+
+def test_other_lines_of_a_corrected_batch_file_are_not_trusted():
+    text = correct("batch")
+    own = r"for %%Z in (ALDER) do reg add \\%%Z\HKLM\SOFTWARE\App /v Port /d 1 /f || echo Failed"
+    assert find_unchanged_lines(f"{text}\n{own}") == find_unchanged_lines(text)
+    assert not find_unchanged_lines(text.replace('set "HELD_BY=%~2"', own))

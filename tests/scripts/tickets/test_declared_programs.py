@@ -112,3 +112,9 @@ def test_a_call_that_is_ruled_out_does_not_run(step):
 )
 def test_only_a_declaration_that_covers_a_command_is_assumed(file, text, assumed):
     assert list_assumed_options(check(f"{text}\n{EDIT}\n", file)) == assumed
+
+
+@pytest.mark.parametrize("step", ["Run notify on both nodes.", "Run notify from LIC1."])
+def test_the_location_of_a_call_does_not_apply_to_later_steps(step):
+    result = check(f"1. Log on to LIC2.\n2. {step}\n3. {EDIT}")
+    assert ({write.node for write in result.verdict.writes}, result.passed) == ({"LIC2"}, False)

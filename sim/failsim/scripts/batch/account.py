@@ -48,7 +48,8 @@ class BatchCoverage(CommandLedger):
 
     def __init__(self, source: BatchSource) -> None:
         super().__init__()
-        self.source, self.index = source, source.inventory
+        self.source = source
+        self.index = source.inventory
         self.ahead = self.prevented = self.reported = 0
 
     def key(self) -> tuple[object, ...]:

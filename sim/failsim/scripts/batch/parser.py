@@ -156,7 +156,9 @@ class _Parser:
     """
 
     def __init__(self, lines: Sequence[str], at: int, expand: Callable[[str], str], fixed_line: int | None) -> None:
-        self.lines, self.expand, self.fixed_line = lines, expand, fixed_line
+        self.lines = lines
+        self.expand = expand
+        self.fixed_line = fixed_line
         self.next_line = at
         self.depth = 0
         self.text = ""

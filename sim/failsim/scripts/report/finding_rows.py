@@ -116,7 +116,10 @@ class FindingPrinter:
     """
 
     def __init__(self, file: str, out: Console, *, verbose: bool, limit: int | None = None) -> None:
-        self._file, self._out, self._verbose, self._limit = file, out, verbose, limit
+        self._file = file
+        self._out = out
+        self._verbose = verbose
+        self._limit = limit
         self.rows = self.reasons = 0
 
     def has_room(self) -> bool:

@@ -239,7 +239,7 @@ def merge_findings(
 
     merged += [*_convert_entries(unresolved, NOT_RUN), *_convert_entries(not_reached, NOT_REACHED)]
     merged += [LineFinding(FIRST_LINE, NOT_DECIDED, reason, rule_ids.INCOMPLETE_CHECK) for reason in left]
-    return list(dict.fromkeys(merged))
+    return list(distinct(merged))
 
 
 def notes(

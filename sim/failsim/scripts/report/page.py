@@ -171,7 +171,7 @@ def _drop_repeated(writes: _Writes) -> Iterator[tuple[Verdict, WriteVerdict]]:
 def _render_value_table(rows: Sequence[str]) -> str:
     if not rows:
         return ""
-    rows = list(dict.fromkeys(rows))
+    rows = list(distinct(rows))
     heads = "".join(f"<th>{title}</th>" for title in ("Line", "Setting", "Old value", "New value", "Result"))
     more = f'<p class="note">{len(rows) - _MAX_VALUES:,} more are not listed here.</p>' if rows[_MAX_VALUES:] else ""
     body = "".join(rows[:_MAX_VALUES])

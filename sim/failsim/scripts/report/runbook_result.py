@@ -513,7 +513,7 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
     elif context.script_node is not None:
         nodes, where = [context.script_node], "the script runs on"
     else:
-        nodes, where = list(dict.fromkeys(write.node for write in verdict.writes)), "the changes are made on"
+        nodes, where = list(distinct(write.node for write in verdict.writes)), "the changes are made on"
 
     written = (event for event in verdict.history if isinstance(event, events.Write))
     resources = (name for event in written for name, _ in verdict.monitor.covering(event) if name in begin.resources)

@@ -89,6 +89,7 @@ from failsim.scripts.runbook.result import Correction
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, RunSettings, report_work
 from failsim.scripts.runbook.timings import list_race_free, needs_timings
+from failsim.syntax.code_text import has_verb
 from failsim.syntax.reason import get_argument
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError
@@ -112,6 +113,8 @@ OUTDATED = "a passive node's copy of the key, which is usually out of date, woul
 SAFE_ORDER = "move the role only while it is online and has its checkpoint"
 START_IN_CLUSTER = "let the cluster start the service: use Stop-ClusterResource and Start-ClusterResource instead"
 STOP_ON_ERROR = "make the script stop if the earlier command fails, because the change is rejected only in that case"
+
+_MOVES = "move-cluster", "/move"
 
 # By the reason for a loss, the words that complete "so that each change is made ..."
 _GOALS: dict[Cause | Fate, str] = {
@@ -275,7 +278,7 @@ def _make_correction(search: _Search, best: _Version, result: Decision, refusal:
         goal,
         untested=best.untested,
         lines=tuple(best.origins[at] + 1 for at in best.lost),
-        moves_back=search.list_moves_back() if best.summary else (),
+        moves_back=search.moves_back if best.summary and not search.rollbacks else (),
     )
 
 
@@ -385,7 +388,8 @@ def _find_replacement(verdict: Verdict, resource: str) -> str:
 
 def _offer_recipe(verdicts: Iterable[Verdict]) -> str:
     """A further sentence for edits that are reverted, by their cause, unless their key or data belongs to one node."""
-    keys, is_online = [], True
+    keys = []
+    is_online = True
     for verdict in verdicts:
         reading = verdict.reading
         for write in verdict.writes:
@@ -420,19 +424,22 @@ class _Search:
     `rejected`: why the changes that would have helped the latest version are unsafe. `remedies`: manual fixes.
     `effort`: how many events the trial runs may still have.
     `searches`: builds the cases of each text that was loaded. `seen`: the texts that need no further trial.
-    `rollbacks`: the writes of each rollback, by original line.
+    `rollbacks`: the writes of each rollback, by original line. `moves_back`: as in `Correction`.
     `trials`: how many texts a quick search may still load; None for a full search.
     """
 
     def __init__(self, text: str, original: Decision, build: ScenarioBuilder, trials: int | None) -> None:
-        self.scenario, self.settings = original.scenario, original.settings
+        self.scenario = original.scenario
+        self.settings = original.settings
         self.build, self.shell, self.trials = build, _detect_shell(text, self.scenario), trials
         self.searches = {text: original.searched.search}
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.required_owners: list[tuple[str, str]] = []
         self.rollbacks = find_rollback_writes(original.searched)
+        self.moves_back = _find_moves_back(original)
         self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
-        self.seen, self.effort = {text}, EFFORT
+        self.seen = {text}
+        self.effort = EFFORT
         self.rejected: list[str] = []
         self.remedies: list[str] = []
 
@@ -460,7 +467,8 @@ class _Search:
 
     def find_rollbacks(self, text: str, result: Decision, origins: Sequence[int]) -> set[int]:
         """Record the rollbacks in a version's cases. Return the original lines of those that need another fix now."""
-        new, inserted = set(), find_inserted_lines(text)
+        new = set()
+        inserted = find_inserted_lines(text)
         for line, rollback in find_rollback_writes(result.searched).items():
             if 0 <= line < len(origins) and line not in inserted:
                 known = self.rollbacks.get(origins[line])
@@ -494,13 +502,6 @@ class _Search:
             if WAIT_FOR_MOVE in self.remedies:  # the edit's node may be right, so two changes would be too many
                 break
         return None
-
-    def list_moves_back(self) -> tuple[int, ...]:
-        """The lines, from 1, that move a role only in some cases after a lost edit, if none restores the data."""
-        run, lost = self.original.run, self.original.lost
-        barriers = FixCandidates(run, self.shell, self.scenario).barriers
-        later = range(lost[0], len(barriers.lines)) if lost and not self.rollbacks else ()
-        return tuple(at + 1 for at in later if barriers.skips(at, "move-cluster", "/move"))
 
     def find_owner_problem(self, text: str) -> str:
         """Why a corrected text does not work in all cases of the `required_owners`; empty if it does."""
@@ -617,7 +618,8 @@ class _Search:
         A version that loses no less than `start` is returned with its change `unconfirmed`. The slow checks run only
         when a change helps, and then cover the unconfirmed changes that led to it.
         """
-        old, new = start.run.text.split("\n"), candidate.text.split("\n")
+        old = start.run.text.split("\n")
+        new = candidate.text.split("\n")
         if barrier := candidate.barrier or find_layout_problem(old, new) or self._find_guessed_name(candidate.text):
             if not start.unconfirmed:  # otherwise it may quote a line that was added
                 self.rejected.append(barrier)
@@ -634,7 +636,7 @@ class _Search:
         version = _Version(runs, origins, summary, steps, tuple(sorted(untested.union(start.untested))))
 
         compared = list(zip(start.runs, runs, strict=True))  # each case before and after the change
-        advice = _first(self._find_dependency(*pair, candidate) for pair in compared)
+        advice = _first(find_node_dependency(*pair, self.shell, candidate.follows_owner) for pair in compared)
         if advice and not version.lost:  # it works only on this node, so the user must make the change
             self.remedies.append(f"{start.summary[-1]}; then {advice}" if start.unconfirmed else advice)
 
@@ -690,13 +692,12 @@ class _Search:
 
     # --- Each of these returns why the changes are unsafe, or an empty text.
 
-    def _find_dependency(self, old: TracedRun, new: TracedRun, candidate: FixCandidate) -> str:
-        return find_node_dependency(old, new, self.shell, follows_owner=candidate.follows_owner)
-
     def _harm_in_other_cases(self, steps: Sequence[_Step]) -> str:
         for answers, (old, new, candidate) in product(self.other_cases, steps):
-            before, after = self._run_case(old, answers), self._run_case(new, answers)
-            if harm := _find_harm(before, after, candidate) or self._find_dependency(before, after, candidate):
+            before = self._run_case(old, answers)
+            after = self._run_case(new, answers)
+            harm = _find_harm(before, after, candidate)
+            if harm := harm or find_node_dependency(before, after, self.shell, candidate.follows_owner):
                 return harm
             # A repair changes what a line writes, so its writes cannot be matched with the earlier ones.
             if not candidate.repair and Trial(before.verdict, after.verdict).lost:
@@ -706,13 +707,15 @@ class _Search:
     def _harm_with_other_owners(self, steps: Sequence[_Step]) -> str:
         """The original may lose changes with another owner, too. The fix need not help there, but must do no harm."""
         for answers, (old, new, candidate) in product(self.other_owners, steps):
-            first, last = self._run_case(steps[0].old, answers), self._run_case(steps[-1].new, answers)
+            first = self._run_case(steps[0].old, answers)
+            last = self._run_case(steps[-1].new, answers)
             if len(last.outdating_lines) > len(first.outdating_lines):
                 return f"with another owner node, {OUTDATED}"
             # If the edit now goes only to the stated owner, the result says so.
             if {write.node for write in first.verdict.writes} - {write.node for write in last.verdict.writes}:
                 continue
-            before, after = self._run_case(old, answers), self._run_case(new, answers)
+            before = self._run_case(old, answers)
+            after = self._run_case(new, answers)
             harm = _find_harm(before, after, candidate, excused=_only_adds_symptoms(before, after))
             if harm:
                 return f"with another owner node, {harm}"
@@ -769,6 +772,24 @@ class _Search:
         return self._dry_runs[text, until]
 
 
+def _find_moves_back(original: Decision) -> tuple[int, ...]:
+    """The lines, from 1, that only in some cases move a role again after an edit on a passive node."""
+    cases = original.searched.tried
+    staged = [write for case in cases for write in case.verdict.writes if write.cause is Cause.WRONG_NODE]
+    moves = set.union(*map(_list_moves, cases))
+    moves |= {entry.location.main_line for entry in original.outcome.not_reached if has_verb(entry.text, *_MOVES)}
+    later = sorted(line for line in moves if staged and line > find_write_line(staged[0]))
+    normal = [_list_moves(case) for case in cases if not case.forced_failures]
+    return tuple(line for line in later[1:] if not all(line in each for each in normal))
+
+
+def _list_moves(case: CheckedCase) -> set[int]:
+    monitor = case.run.monitor
+    return {
+        at.main_line for number, at in monitor.locations.items() if has_verb(monitor.commands[number].text, *_MOVES)
+    }
+
+
 def _needs_earlier_error(result: Decision) -> bool:
     """Whether everything that fails in a procedure works as long as no other command fails.
 
@@ -791,9 +812,11 @@ def _is_interrupted(case: CheckedCase) -> bool:
 
 def _find_wrong_copies(verdict: Verdict, copies: set[int]) -> set[int]:
     """The lines among `copies` that replace the script's latest data for a value."""
-    latest, wrong = {}, set()
+    latest = {}
+    wrong = set()
     for write in verdict.writes:
-        line, data = find_write_line(write), write.event.data
+        line = find_write_line(write)
+        data = write.event.data
         if line not in copies:
             latest[place(write)] = data
         elif latest.get(place(write), data) != data:
@@ -835,7 +858,8 @@ def _edits_passive_subkey(verdict: Verdict) -> bool:
 
 def _list_owner_changes(case: CheckedCase) -> Iterator[tuple[str, str]]:
     """Each role whose checkpointed keys a case edits, with each other node that may own it."""
-    plan, holders = case.scenario.cluster, list_written_resources(case.verdict)
+    plan = case.scenario.cluster
+    holders = list_written_resources(case.verdict)
     for role in distinct(plan.resources[name].group for name in holders if name in plan.resources):
         yield from ((role, node) for node in list_other_owners(plan, role))
 
@@ -857,7 +881,8 @@ def _find_harm(old: TracedRun, new: TracedRun, candidate: FixCandidate, *, excus
     `excused`: the commands that now fail or cannot be analyzed are known to do no harm.
     """
     # A failure is chosen by its command's text, so it can miss a rewritten line. `_harm_on_failure` covers that one.
-    monitor, asked = old.verdict.monitor, {each.name for each in new.verdict.monitor.questions}
+    monitor = old.verdict.monitor
+    asked = {each.name for each in new.verdict.monitor.questions}
     for each in monitor.questions:
         is_missed = each.name not in asked and monitor.run_setup.answers.get(each.name) == FAILS
         if is_missed and each.location.main_line - 1 in candidate.lines:
@@ -897,7 +922,8 @@ def _list_new_keys(verdict: Verdict) -> set[KeyPath]:
 
 def _count_needless_removals(verdict: Verdict) -> int:
     """How often a checkpoint is missing while only other keys are edited, as in a loop over several roles."""
-    reading, count = verdict.reading, 0
+    reading = verdict.reading
+    count = 0
     for span in reading.spans:
         if span.last is not None:
             added = (each.first for each in reading.spans if each.first > span.last and each.key == span.key)

@@ -97,7 +97,10 @@ class _Inference:
     """`whole`: the text with its inputs and file name. `left`: the runs that remain. `refused`: the invalid clues."""
 
     def __init__(self, text: str, file: str, inputs: Inputs, on: str | None) -> None:
-        self.text, self.file, self.inputs, self.on = text, file, inputs, on
+        self.text = text
+        self.file = file
+        self.inputs = inputs
+        self.on = on
         self.whole = f"{join_text_and_inputs(text, inputs)}\n{file}"
         self.left = ROUNDS
         self.refused: set[Clue] = set()

@@ -85,7 +85,9 @@ class PairChecks:
     """
 
     def __init__(self, calm: Decision, singles: Mapping[str, Decision], explore: Callable[[Scenario], Check]) -> None:
-        self._calm, self._singles, self._explore = calm, singles, explore
+        self._calm = calm
+        self._singles = singles
+        self._explore = explore
         self.decisions: list[Decision] = []
         self.reported: dict[str, Decision] = {}
         self._known: set[Loss | str] = set()  # losses, and the lines of other failures

@@ -103,7 +103,9 @@ class Procedure:
         text: str | bytes | None = None,
         search: Search = check_within,
     ) -> None:
-        self.file, self.options, self._search = file, options, search
+        self.file = file
+        self.options = options
+        self._search = search
         # These limits apply to all that is done with this file.
         self.limits = Limits(options.within, options.max_memory, options.jobs or 1)
         self.data = read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text

@@ -84,8 +84,8 @@ class Correction(Frozen):
         if not self.moves_back:
             return ""
         return (
-            f"the move on {format_line_ranges(self.moves_back)} does not undo the change, because the checkpoint now "
-            "carries it to every node; for a rollback, restore the old data"
+            f"if the move on {format_line_ranges(self.moves_back)} is a rollback, it no longer works, because the "
+            "checkpoint now carries the change to every node; restore the old data instead"
         )
 
     @property

@@ -79,10 +79,8 @@ def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Statement, list[Ch
         since_change = list(dropwhile(lambda edit: edit.restores, case_edits))
         candidates += [edit for edit in since_change if edit.restores and edit.site != since_change[0].site]
 
-    sites: dict[Statement, list[CheckedCase]] = {}
-    for case, case_edits in edits.items():
-        for site in distinct(edit.site for edit in case_edits if IN_BACKOUT in edit.action.subject):
-            sites.setdefault(site, []).append(case)
+    backouts = ((edit.site, case) for case in edits for edit in edits[case] if IN_BACKOUT in edit.action.subject)
+    sites = group_pairs(distinct(backouts))
     for candidate in {edit.action: edit for edit in candidates}.values():
         running = [case for case in cases if any(edit.site == candidate.site for edit in edits[case])]
         elsewhere = (edit for case in cases if case not in running for edit in edits[case])

@@ -117,4 +117,4 @@ def _list_quorum_losses(decision: Decision) -> list[Failure]:
     runs = (run for case in decision.cases if case in decision.shown or not case.stopped for run in case.verdicts)
     losses = (warning for run in runs for warning in list_warnings(run) if warning.id == QUORUM_LOST)
     kept = (loss for loss in losses if not is_suppressed_warning(loss, decision.scenario.suppressions))
-    return list(dict.fromkeys(Failure(Subject.QUORUM, str(loss.location), loss.message) for loss in kept))
+    return list(distinct(Failure(Subject.QUORUM, str(loss.location), loss.message) for loss in kept))

@@ -119,8 +119,10 @@ class _Agenda:
     """The cases that a search has yet to run."""
 
     def __init__(self, tally: failures.Tally, reduction: Reduction[_Pending] | None) -> None:
-        self._tally, self._reduction = tally, reduction
-        self.normal, self.trials = deque[_Pending](), deque[_Pending]()
+        self._tally = tally
+        self._reduction = reduction
+        self.normal = deque[_Pending]()
+        self.trials = deque[_Pending]()
         self._has_begun_trials = False
 
     def add(self, pending: _Pending) -> None:
@@ -160,7 +162,8 @@ class CaseSearch:
     """Builds and runs the cases of a scenario that stands for all of them."""
 
     def __init__(self, scenario: Scenario, settings: RunSettings) -> None:
-        self.scenario, self.settings = scenario, settings
+        self.scenario = scenario
+        self.settings = settings
         self._needs_trials = not all(is_command_list(script.text, script.shell) for script in scenario.scripts)
         self.race_free_paths: dict[object, bool] = {}  # see `timings.list_race_free`
         self._existing: dict[str, str] = {}

@@ -86,7 +86,8 @@ def find_delayed_failure(decision: Decision) -> Verdict | None:
 
 def describe_timings(scenario: Scenario, pace: str) -> tuple[str, ...]:
     """Return sentences for the varied and the fixed timings. `pace`: the time between lines, in words."""
-    varied, fixed = ["the order of simultaneous events"], list[str]()
+    varied = ["the order of simultaneous events"]
+    fixed = list[str]()
     if pace:
         (varied if " to " in pace else fixed).append(f"the time between lines ({pace})")
     else:

@@ -302,7 +302,7 @@ def _guess_additions(tree: ast.Script, given: _Given) -> list[tuple[str, ...]]:
         else:
             valid = _FIRST_VALID.search("".join(parameter.attributes))
             values += f"-{parameter.name}", valid[1] if valid else _ANY_VALUE
-    return list(dict.fromkeys((*switch, *more) for more in ([], values) for switch in ((), *zip(switches))))
+    return list(distinct((*switch, *more) for more in ([], values) for switch in ((), *zip(switches))))
 
 
 def _rate_parameter_choices(tests: InputTests, parameter: Parameter, known: set[str]) -> dict[str, Likelihood]:

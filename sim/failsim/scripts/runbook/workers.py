@@ -45,7 +45,9 @@ class SearchWorkers(ExitStack):
 
     def __init__(self, options: ProcedureOptions, limits: Limits, here: Explore) -> None:
         super().__init__()
-        self._jobs, self._check_here, self._policy = options.jobs or 1, here, options.policy
+        self._jobs = options.jobs or 1
+        self._check_here = here
+        self._policy = options.policy
         self._check_in_worker = partial(
             check_within,
             policy=self._policy,

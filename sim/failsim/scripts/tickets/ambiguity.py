@@ -103,7 +103,8 @@ class _AmbiguityChecker:
     """
 
     def __init__(self, reading: ParsedTicket, page: TicketLayout, names: ClusterNames) -> None:
-        self.page, self.names = page, names
+        self.page = page
+        self.names = names
         steps, self.apart = reading.steps, reading.apart
         self.talk = {clause.line for clause in reading.talk}
         self.commands = [command for command in select_commands(steps) if not COMMENT.match(command.text)]

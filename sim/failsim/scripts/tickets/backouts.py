@@ -102,7 +102,8 @@ class BackoutReader:
     """Reads the plans of one ticket. `change`: the parser's state after the ticket's last line."""
 
     def __init__(self, change: TicketContext, parse: ExcerptParser) -> None:
-        self.change, self.parse = change, parse
+        self.change = change
+        self.parse = parse
         self.commands = change.commands
         self.edits = [self._describe_edit(each) for each in self.commands if each.is_edit]
         # A change is backed out where it was made.

@@ -121,8 +121,10 @@ class ClauseHandler(LineHandler):
         command, location = call
         if location and not is_location_only(location, self.names):
             return False
+        current = self.context.where
         self.placing.place(f"On {location}")
         self.context.take(at, command)
+        self.context.where = current  # the location is only that of this call
         self.context.hear(text)
         return True
 

@@ -458,7 +458,9 @@ class LineHandler:
     """Base of the handlers, which share one context."""
 
     def __init__(self, notes: TicketContext) -> None:
-        self.context, self.page, self.names = notes, notes.page, notes.names
+        self.context = notes
+        self.page = notes.page
+        self.names = notes.names
         self.notes = notes  # the released name of `context`
 
 

@@ -137,7 +137,9 @@ class _Reader:
         files: Mapping[str, int],
         programs: DeclaredPrograms = NO_PROGRAMS,
     ) -> None:
-        self.page, self.names, self.files = page, names, files
+        self.page = page
+        self.names = names
+        self.files = files
         self.context = TicketContext(page, names, tree, programs)
         placing = NodeTracker(self.context)
         steps = ClauseHandler(self.context, placing, next(iter(files), ""))

@@ -224,7 +224,8 @@ class SentenceHandler(LineHandler):
     def __init__(self, notes: TicketContext, placing: NodeTracker, steps: ClauseHandler) -> None:
         super().__init__(notes)
         self.steps = steps  # the released name of `clauses`
-        self.placing, self.clauses = placing, steps
+        self.placing = placing
+        self.clauses = steps
         self.plan_end = self.introduces = self.steps_end = 0
         self.is_descriptive = self.is_backout = False
         self.condition_before: Conditions = ()

@@ -168,7 +168,9 @@ class Hashtable(Instance):
         generic: bool = False,
     ) -> None:
         self.items: dict[object, tuple[PSValue, PSValue]] = {}
-        self.ordered, self.cased, self.generic = ordered, cased, generic
+        self.ordered = ordered
+        self.cased = cased
+        self.generic = generic
         self.unknown: Unknown | None = None
         self.views: tuple[Array, ...] = ()
         for key, value in items:

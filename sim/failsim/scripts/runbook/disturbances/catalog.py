@@ -125,7 +125,7 @@ def _find_touched(scenario: Scenario, result: RunResult) -> tuple[list[str], lis
     # Without its checkpoint, a role that moves can lose a setting that nothing writes.
     covering |= {event.resource for event in result.history if isinstance(event, events.CheckpointRemoved)}
     resources = [name for name in plan.resources if name in covering]
-    groups = list(dict.fromkeys(plan.resources[name].group for name in resources))
+    groups = list(distinct(plan.resources[name].group for name in resources))
 
     # The first owners of those groups, the nodes written on, and the later owners up to the first fault.
     nodes = [plan.first_owner(group) for group in groups]
@@ -145,7 +145,7 @@ def _find_touched(scenario: Scenario, result: RunResult) -> tuple[list[str], lis
             if resource.group not in included_groups and resource.group.lower() in text:
                 resources.append(name)
                 included_groups.add(resource.group)
-    return list(dict.fromkeys(resources)), list(dict.fromkeys(nodes))
+    return list(distinct(resources)), list(distinct(nodes))
 
 
 def _may_write_elsewhere(scenario: Scenario, writing_steps: set[int]) -> bool:

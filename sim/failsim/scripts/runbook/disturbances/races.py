@@ -87,7 +87,8 @@ def vary_delays(scenario: Scenario, policy: Policy | None) -> Iterator[RunResult
 
     If the script notices a delay in a new way, that delay is also combined with each later one.
     """
-    pending, seen = deque[dict[str, int]]([{}]), set[object]()
+    pending = deque[dict[str, int]]([{}])
+    seen = set[object]()
     while pending:
         pinned = pending.popleft()
         run, offered = _run_with(scenario, policy, pinned)

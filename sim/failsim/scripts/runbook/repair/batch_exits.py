@@ -79,7 +79,8 @@ class _FlagTests:
     """
 
     def __init__(self, lines: Sequence[str]) -> None:
-        self.lines, self.end = lines, len(lines) + 1
+        self.lines = lines
+        self.end = len(lines) + 1
         self.index = index_sites(tuple(lines))
         self.commands: dict[int, list[SimpleCommand]] = {}
         for statement in self.index.statements.values():

@@ -134,8 +134,11 @@ def _enclose(
     barriers: FixBarriers, sites: Sequence[ast.Node], edits: Sequence[ast.Node], removal: Removal
 ) -> Enclosed | None:
     """Enclose the statements of these sites."""
-    tree, text, features = barriers.tree, barriers.tree.text, set(removal.features)
-    arguments, paths = _write_arguments(tree, edits[0], removal), _write_paths(removal)
+    tree = barriers.tree
+    text = barriers.tree.text
+    features = set(removal.features)
+    arguments = _write_arguments(tree, edits[0], removal)
+    paths = _write_paths(removal)
     if not arguments or paths is None:
         return None
 
@@ -150,7 +153,8 @@ def _enclose(
             statements += rest[:1]
         if not statements or (switch := find_switch(barriers, statements, edits)) is None:
             return None
-        start, end = find_start(statements[0]), tree.find_end(statements[-1])
+        start = find_start(statements[0])
+        end = tree.find_end(statements[-1])
         code = blank_prose(text[start:end], "powershell")
         assigned = {name for each in statements for node in each.walk() for name in list_assigned(node)}
         has_many = len(set(part)) > 1
@@ -177,7 +181,8 @@ def _enclose(
 
 def _can_enclose(barriers: FixBarriers, statements: Sequence[ast.Node], *, has_many: bool) -> bool:
     """Whether statements keep their meaning in a block, and leave the role in place. `has_many`: several edit."""
-    tree, nodes = barriers.tree, [node for each in statements for node in each.walk()]
+    tree = barriers.tree
+    nodes = [node for each in statements for node in each.walk()]
     may_move = barriers.may_change_cluster if has_many else barriers.has_skipped_move
     return not (
         may_move([line for each in statements for line in tree.lines_of(each)])
@@ -243,7 +248,8 @@ def _write_paths(removal: Removal) -> list[str] | None:
     """The words that list the values and keys to copy; None if a name is not known, or has a backslash."""
     paths = []
     for write in removal.copied:
-        subkey, name = as_typed(write.key)[len(as_typed(physical(removal.key))) :], write.value or ""
+        subkey = as_typed(write.key)[len(as_typed(physical(removal.key))) :]
+        name = write.value or ""
         if write.value == "" or "\\" in name or UNKNOWN_TEXT.search(f"{subkey} {name}"):
             return None
         if path := f"{subkey}\\{name}"[1:]:  # a key ends with a backslash; the checkpointed one is never deleted
@@ -304,7 +310,8 @@ def _is_loop(node: ast.Node) -> bool:
 
 def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None:
     """An expression for the name of the edited computer: empty if it is local, None if not known."""
-    tree, calls = barriers.tree, list(sites)
+    tree = barriers.tree
+    calls = list(sites)
     lines = [tree.line_of(site) for site in sites if not is_remote_call(site)]
     if any(isinstance(site, ast.MethodCall) for site in sites) or any(map(barriers.uses_tool, lines)):
         # An object edits the computer that it came from.
@@ -321,7 +328,8 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
             if get_name(call) == "new-object":
                 sources.update(f"-ComputerName {value.strip('()')}" for value in values[1:])
             elif is_remote_call(call) and values[:1] == words[1:2]:
-                sources.add(f"-ComputerName {words[1]}")
+                origin = " ".join(barriers.code[at] for at in barriers.find_sources(list_variables(words[1])))
+                sources.add(f"{'-Session' if 'pssession' in origin.lower() else '-ComputerName'} {words[1]}")
             for name, value in zip(words, [*words[1:], ""], strict=True):
                 if name.lower().startswith(("-comp", "-cn", "-session", "-cimsession", "-sqlinstance", "-cred", "@")):
                     sources.add(f"{name} {value}")
@@ -339,7 +347,8 @@ def _wrap_range(text: str, start: int, end: int, calls: Sequence[tuple[str, list
 
     Other statements on their lines stay outside.
     """
-    head, tail = text[:start].rpartition("\n")[2], text[end:].partition("\n")[0]
+    head = text[:start].rpartition("\n")[2]
+    tail = text[end:].partition("\n")[0]
     indent = get_indent(head) + "    " * ("{" in head)
     if tail.strip(" \t;")[:1] in ("", "#"):
         end, tail = end + len(tail), ""
@@ -377,7 +386,8 @@ def _find_top(text: str) -> int:
 def _exit_if_failed(text: str) -> str:
     """Report a failed checkpoint command where the script would end with success, so that it still starts the role."""
     test = f"if ({FAILED_FLAG}) {{ exit 1 }}"
-    tree, last = ScriptTree(text), _list_top_level(text)[-1]
+    tree = ScriptTree(text)
+    last = _list_top_level(text)[-1]
     if not isinstance(last, ast.Exit | ast.Return | ast.Throw):
         end = tree.find_end(last)  # no code may follow a signature block
         rest = text[end:].partition("\n")[0]
@@ -408,7 +418,8 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     start = group[0]
     removal = _without_needless_copy(barriers, group, removal)
     if not removal.copied and (loop := _find_batch_loop(barriers, group)):
-        start, end = loop.start, loop.stop
+        start = loop.start
+        end = loop.stop
     *edits, last = lines[start:end]
     chained = _CHAINED.fullmatch(last)
     edits.append(chained["edit"] if chained else last)
@@ -424,7 +435,8 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     if barriers.has_skipped_move(range(start, end - bool(rest))):
         return None
 
-    indent, arguments = get_indent(lines[start]), f'"{removal.resource}" "{removal.name}"'
+    indent = get_indent(lines[start])
+    arguments = f'"{removal.resource}" "{removal.name}"'
     below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
     above = f"{indent}call :checkpoint remove {arguments}" + " wait" * ("wait" in removal.features)
     text = "\n".join((*lines[:start], above, *edits, *below, *lines[end:]))

@@ -221,6 +221,12 @@ _INSERTED = re.compile(
     r"|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
     re.MULTILINE,
 )
+_ROLLBACK_COPY = re.compile(
+    r"\s*if not errorlevel 1 for %%Z in [^&|]*\("
+    r'|[^&|]*\\\\%%Z\\[^&|]* >nul(?: \|\| set "CHECKPOINT_FAILED=1")?'
+)
+"""A line of the loop by which a batch file repeats a rollback on the other nodes."""
+
 _OWN_NAME = re.compile_nocase(
     r"\$(?:\w+:)?(?:checkpointFailed|Holder|HeldKey|ChangeBlock|AsDryRun|StopFailed|Copy(?:Values|From|To)|isLiveRun"
     r"|(?:failed|role)Resources|calmPolls|pollsLeft|isRolePending|covering|ownedElsewhere|(?:value|subkey)Path|leaf(?:Name|Data)|(?:from|to)(?:Key|Hive)|(?:edit|add)ExitCode)\b"
@@ -235,7 +241,7 @@ def find_inserted_lines(text: str) -> set[int]:
     """The lines of the routine, and those of a batch file that copy an edit, from 0."""
     if "Added by failsim" not in text:
         return set()
-    copies = {at for at, line in enumerate(text.split("\n")) if "%%Z" in line}
+    copies = {at for at, line in enumerate(text.split("\n")) if _ROLLBACK_COPY.fullmatch(line)}
     return copies.union(
         *(range(*(text.count("\n", 0, at) for at in found.span())) for found in _INSERTED.finditer(text))
     )
@@ -244,7 +250,7 @@ def find_inserted_lines(text: str) -> set[int]:
 @lru_cache(maxsize=64)
 def find_unchanged_lines(text: str) -> frozenset[int]:
     """The inserted lines, from 1; none if a routine was edited."""
-    routines = (each for each in _INSERTED.findall(text) if "%%Z" not in each)
+    routines = (each for each in _INSERTED.findall(text) if "repeat the edit" not in each.split("\n")[1])
     if "Added by failsim" not in text or None in map(_read_features, routines):
         return frozenset()
     return frozenset(line + 1 for line in find_inserted_lines(text))

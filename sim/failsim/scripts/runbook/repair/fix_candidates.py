@@ -145,8 +145,11 @@ class FixCandidates:
     def __init__(
         self, run: TracedRun, shell: str, scenario: Scenario, rollbacks: Mapping[int, RollbackLine] | None = None
     ) -> None:
-        self.scenario, self.rollbacks = scenario, rollbacks or {}
-        self.run, self.verdict, self.nodes = run, run.verdict, run.verdict.begin.nodes
+        self.scenario = scenario
+        self.rollbacks = rollbacks or {}
+        self.run = run
+        self.verdict = run.verdict
+        self.nodes = run.verdict.begin.nodes
         self.shell = shell
         self.procedure = ProcedureEditor(run.text, shell)
         self.lines = self.procedure.lines
@@ -340,7 +343,8 @@ class FixCandidates:
 
     def _propose_other_nodes(self, group: Sequence[int]) -> Iterator[FixCandidate]:
         """The edits on other nodes: by another name in the text, a longer list of nodes, or a remote command."""
-        lines, last = self.lines, group[-1]
+        lines = self.lines
+        last = group[-1]
         near = range(max(0, last - NEAR), last + 1)
         # An edit that a ticket reports as done cannot be sent elsewhere. It can only be repeated there.
         is_done = self.procedure.prose and any(retarget.is_past_action(lines[number]) for number in near)
@@ -377,7 +381,9 @@ class FixCandidates:
 
     def _rename_nearby(self, near: range, group: Sequence[int]) -> Iterator[FixCandidate]:
         """Each of the `near` lines that may choose the node of the edits, with another node. The last comes first."""
-        lines, nodes, is_ticket = self.lines, self.nodes, self.procedure.prose
+        lines = self.lines
+        nodes = self.nodes
+        is_ticket = self.procedure.prose
         stops = {effect.line_index for effect in self.run.effects if effect.kind in (EffectKind.STOP, EffectKind.MOVE)}
         for number in reversed(near):
             line = lines[number]
@@ -433,8 +439,10 @@ class FixCandidates:
 
     def _propose_owner_lookup(self, group: Sequence[int], resource: str) -> Iterator[FixCandidate]:
         owner = f"(Get-ClusterResource {quote_powershell(resource)}).OwnerNode.Name"
-        both = f"({rewrites.STATED_NODES}, {owner} | Select-Object -Unique)"
+        both = f"(@({rewrites.STATED_NODES}) + {owner} | Sort-Object -Unique)"
         for computers, verb in (owner, "send"), (both, "also send"):
+            if computers is both and "pssession" in self.run.text.lower():  # no list can have a session and a name
+                return
             if lines := self._send_to_nodes(group, [computers]):
                 text = self.procedure.replace_lines(lines)
                 barrier = self.barriers.to_rename(lines, follow=False)
@@ -443,7 +451,8 @@ class FixCandidates:
 
     def _may_copy(self, group: Sequence[int], removal: Removal) -> bool:
         """Whether a script can look up the owner node, and these lines' edits of another node are right for it."""
-        holder, key = self.verdict.begin.resources.get(removal.resource), removal.key
+        holder = self.verdict.begin.resources.get(removal.resource)
+        key = removal.key
         if self._is_typed(group) or self._is_on_owner(group) or has_name_clash(self.run.text):
             return False
         if holder is None or self.verdict.begin.profile != "wsfc" or is_unsettled(self.scenario, key):
@@ -480,7 +489,8 @@ class FixCandidates:
                 text = self.procedure.insert_around(group, None, add)
                 if text is not None:
                     summary = "add the checkpoint again after {lines}"
-                    barrier, is_script = _explain_machine_wide([span.key]), not self.procedure.prose
+                    barrier = _explain_machine_wide([span.key])
+                    is_script = not self.procedure.prose
                     yield FixCandidate(text, summary, group, barrier=barrier, is_untested=is_script)
 
     def _group_adjacent(self, lost_lines: Sequence[int]) -> Iterator[tuple[int, ...]]:
@@ -515,13 +525,15 @@ class FixCandidates:
         if not (copied or self.procedure.prose) and self._follows_lost_edit(group):
             return
 
-        lost, lines = self._list_lost_on(group), range(group[0], group[-1] + 1)
+        lost = self._list_lost_on(group)
+        lines = range(group[0], group[-1] + 1)
         if lost and all(write.fate is Fate.REJECTED for write in lost):  # a checkpoint rejects no command
             return
 
         is_passive = all(write.cause is Cause.WRONG_NODE for write in lost)
         for removal in self._list_removals(group, copied):
-            resource, key = removal.resource, removal.key
+            resource = removal.resource
+            key = removal.key
             subject = "the checkpoint of the edited key" if removal.per_edit else f"the checkpoint of {resource}"
             barrier = _explain_machine_wide(self._list_checkpoints(group[0]) if removal.per_edit else [key])
             if is_unsettled(self.scenario, key) and not removal.per_edit:
@@ -556,7 +568,8 @@ class FixCandidates:
 
     def _list_removals(self, group: Sequence[int], copied: Sequence[Write]) -> Iterator[Removal]:
         """Each checkpoint that reverts an edit of these lines."""
-        has_cmdlets, is_powershell = self._tool.profile == "wsfc", self.shell == "powershell"
+        has_cmdlets = self._tool.profile == "wsfc"
+        is_powershell = self.shell == "powershell"
         features = frozenset(["cmdlets" if has_cmdlets else "program"])
         # A line may edit another role's key in each round of a loop. Only that round's checkpoint is removed.
         if is_powershell and not copied and len(keys := self._list_checkpoints(group[0])) > 1:
@@ -573,7 +586,7 @@ class FixCandidates:
     def _list_checkpoints(self, line: int) -> list[KeyPath]:
         """The checkpointed keys that a line edits."""
         writes = (write.event for write in self.verdict.writes if find_write_line(write) == line)
-        return list(dict.fromkeys(span.key for write in writes for span in self.reading.covering(write.key)))
+        return list(distinct(span.key for write in writes for span in self.reading.covering(write.key)))
 
     def _list_obstacles(self, group: Sequence[int]) -> Iterator[tuple[str, KeyPath]]:
         """The checkpoints of these lines' lost writes, unless the procedure already removes them around the write."""
@@ -617,11 +630,14 @@ class FixCandidates:
 
     def _enclose(self, group: Sequence[int], resource: str, removal: Removal) -> Iterator[Enclosed]:
         """The texts that remove a checkpoint around these lines. That of a renamed key may get the new name."""
-        key, tool, procedure = removal.key, self._tool, self.procedure
+        key = removal.key
+        tool = self._tool
+        procedure = self.procedure
         if not self._is_typed(group):
             enclose = enclose_batch_lines if self.shell == "cmd" else enclose_statements
-            ways = removal, removal._replace(per_round=True)
-            yield from filter(None, (enclose(self.barriers, group, each) for each in ways))
+            for each in removal, removal._replace(per_round=True):
+                if enclosed := enclose(self.barriers, group, each):
+                    yield enclosed
         elif not (removal.copied or removal.per_edit):
             lost = [write.event for write in self._list_lost_on(group)]
             is_deleted = any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost)

@@ -44,7 +44,7 @@ _EVERY_NODE = "every node"
 _OWNER_NODE = "the node that owns the role"
 
 _TARGET = re.compile_nocase(
-    r"\\\\([$%!][^\\\s]+)\\|(?:\b(?:Invoke-Command|icm)|-Comp\w*|-Cn|-Session)[\s:]+(?:[\w'-]+,\s*)*[\"(]?(\$[\w:]+)"
+    r"\\\\([$%!][^\\\s]+)\\|(?:\b(?:Invoke-Command|icm)|-Comp\w*|-Cn|-Session)[\s:]+(?:[\w'-]+,\s*)*[\"(@]*(\$[\w:]+)"
 )
 r"""A computer name in a variable, as in `\\%1\HKLM` (first group) or `-ComputerName $Node` (second group)."""
 _ARGUMENT = re.compile_nocase(r"(?<!%)%~?[1-9*]|\$args\b|\bRead-Host\b|\bset\s+/p\b")
@@ -104,7 +104,7 @@ _BACKUP = re.compile_nocase(r"\breg(?:\.exe)?\s+(?:export|save|copy)\b|\bregedit
 _BACKUP_STEP = re.compile_nocase(r"\b(?:export|back\s?up)\b.*\b(?:key|registry|values?|HKLM|it)\b|\bregistry backup")
 
 
-def find_node_dependency(old: TracedRun, new: TracedRun, shell: str, *, follows_owner: bool = False) -> str:
+def find_node_dependency(old: TracedRun, new: TracedRun, shell: str, follows_owner: bool = False) -> str:
     """If `new` sends an edit to another node although something depends on its node, return the manual fix."""
     already_made = {(repr(edit.what), edit.node) for edit in old.edits}
     added = [edit for edit in new.edits if (repr(edit.what), edit.node) not in already_made]

@@ -154,9 +154,13 @@ class FixBarriers:
     """The checks for one procedure and its run. Lines count from 0; each check returns a reason, or an empty text."""
 
     def __init__(self, procedure: ProcedureEditor, run: TracedRun) -> None:
-        self.procedure, self.lines, self.run = procedure, procedure.lines, run
+        self.procedure = procedure
+        self.lines = procedure.lines
+        self.run = run
         self.edits = {edit.line_index for edit in run.edits}
-        self.code, self.tree, self.nodes = procedure.code, procedure.tree, run.verdict.begin.nodes
+        self.code = procedure.code
+        self.tree = procedure.tree
+        self.nodes = run.verdict.begin.nodes
         self.shell = procedure.shell
         self.inserted = find_inserted_lines(run.text)
 
@@ -244,17 +248,12 @@ class FixBarriers:
     def has_skipped_move(self, lines: Collection[int]) -> bool:
         """Whether a command or another script on these lines may move a role, and this run does not show the result."""
         for at in self.with_routines(lines):
-            code = "" if is_comment(self.lines[at]) else self.code[at]
-            if self.skips(at, *_MOVE_VERBS) or (_STOPS_NODE.search(code) and not self.changes_cluster([at])):
+            code = "" if is_comment(self.lines[at]) else self.code[at].replace("=", ";")
+            if (has_verb(code, *_MOVE_VERBS) or _STOPS_NODE.search(code)) and not self.changes_cluster([at]):
                 return True
             if _SCRIPT_FILE.search(code) and at not in self._traced:
                 return True
         return False
-
-    def skips(self, line: int, *verbs: str) -> bool:
-        """Whether a line has one of these cluster commands, and this run does not run it."""
-        code = "" if is_comment(self.lines[line]) else self.code[line].replace("=", ";")
-        return has_verb(code, *verbs) and not self.changes_cluster([line])
 
     def uses_tool(self, line: int) -> bool:
         """Whether a line makes its edit through a product's tool, and not in the registry itself."""

@@ -17,7 +17,8 @@ class ScriptTree:
     """A script's syntax tree, which can also be walked upward. Lines count from 0."""
 
     def __init__(self, text: str) -> None:
-        self.text, self.nodes = text, list(parse_script(text).walk())
+        self.text = text
+        self.nodes = list(parse_script(text).walk())
         self._parents = {id(child): node for node in self.nodes for child in node.children()}
         self._by_line = group_by(self.nodes, self.line_of)
 

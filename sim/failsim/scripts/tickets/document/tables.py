@@ -39,7 +39,8 @@ class TableHandler(LineHandler):
     def __init__(self, notes: TicketContext, steps: ClauseHandler, sentences: SentenceHandler) -> None:
         super().__init__(notes)
         self.steps = steps  # the released name of `clauses`
-        self.clauses, self.sentences = steps, sentences
+        self.clauses = steps
+        self.sentences = sentences
         self.columns: list[str] = []
         self.heads: list[str] = []
         self.above: dict[int, NodeNames] = {}

@@ -30,7 +30,9 @@ class SqlStepRunner:
 
     def __init__(self, step: SqlStep, text: str, surroundings: ScriptEnvironment) -> None:
         """`text`: the step's description, after one line break for each line above it."""
-        self.step, self.text, self.reached = step, text.strip(), text.count("\n") + 1
+        self.step = step
+        self.text = text.strip()
+        self.reached = text.count("\n") + 1
         self.node = surroundings.node
         self.disks = FileSystem(surroundings.names.nodes)
         self.queue: tuple[ShellRequest, ...] | None = None
