@@ -144,3 +144,9 @@ def test_other_lines_of_a_corrected_batch_file_are_not_trusted():
     own = r"for %%Z in (ALDER) do reg add \\%%Z\HKLM\SOFTWARE\App /v Port /d 1 /f || echo Failed"
     assert find_unchanged_lines(f"{text}\n{own}") == find_unchanged_lines(text)
     assert not find_unchanged_lines(text.replace('set "HELD_BY=%~2"', own))
+
+
+@pytest.mark.parametrize(("handler", "is_trusted"), [("", True), (" || exit /b 2", True), (f" || {REG} 2", False)])
+def test_a_repeated_batch_edit_is_trusted_unless_its_handler_edits(handler, is_trusted):
+    block = checkpoint_routine.BATCH_COPY.format("App", r"reg add \\%%Z\HKLM\SOFTWARE\App /v Port /d 1 /f", handler)
+    assert (5 in find_unchanged_lines(f"{block}\n")) is is_trusted

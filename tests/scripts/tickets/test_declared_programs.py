@@ -118,3 +118,11 @@ def test_only_a_declaration_that_covers_a_command_is_assumed(file, text, assumed
 def test_the_location_of_a_call_does_not_apply_to_later_steps(step):
     result = check(f"1. Log on to LIC2.\n2. {step}\n3. {EDIT}")
     assert ({write.node for write in result.verdict.writes}, result.passed) == ({"LIC2"}, False)
+
+
+@pytest.mark.parametrize(
+    "step", ["On LIC2 run notify.", "Then on LIC2 run notify again.", "On LIC2, run notify.", "On LIC2: run notify."]
+)
+def test_a_location_before_a_call_applies_to_later_steps(step):
+    result = check(f"1. Log on to LIC1.\n2. {step}\n3. {EDIT}")
+    assert ({write.node for write in result.verdict.writes}, result.passed) == ({"LIC2"}, False)

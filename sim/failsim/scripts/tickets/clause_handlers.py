@@ -118,13 +118,15 @@ class ClauseHandler(LineHandler):
         call = parse_call(text, self.context.programs)
         if call is None or self.page.is_marked_heading(at):
             return False
-        command, location = call
+        command, before, after = call
+        location = f"{before} {after}".strip()
         if location and not is_location_only(location, self.names):
             return False
         current = self.context.where
         self.placing.place(f"On {location}")
         self.context.take(at, command)
-        self.context.where = current  # the location is only that of this call
+        if after:  # that location is only the call's, unlike one in front of it
+            self.context.where = current
         self.context.hear(text)
         return True
 

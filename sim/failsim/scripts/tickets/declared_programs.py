@@ -61,14 +61,14 @@ def starts_program(command: str, programs: Collection[str]) -> bool:
     return program is not None and is_declared_harmless(program[1], programs)
 
 
-def parse_call(clause: str, programs: DeclaredPrograms) -> tuple[str, str] | None:
-    """Return the command in a clause that runs one of these programs, and the words that may name its node."""
+def parse_call(clause: str, programs: DeclaredPrograms) -> tuple[str, ...] | None:
+    """Return the command in a clause that runs one of these programs, and the words before and after it."""
     call = _CALL.fullmatch(clause)
     if call is None or not starts_program(
         command := call["quoted"] or call["bare"], programs.writers + programs.harmless
     ):
         return None
-    return command, _FILLER.sub("", f"{call['before']} {call['after']}").strip(" ,")
+    return command, *(_FILLER.sub("", call[side]).strip(" ,") for side in ("before", "after"))
 
 
 def list_calls(text: str, programs: Collection[str]) -> list[str]:

@@ -218,7 +218,9 @@ _INSERTED = re.compile(
     # Only the function's own lines start at the margin, so an edited last line cannot extend it over the user's code.
     r"^.*\n(?:# Added by failsim: .*\n(?:(?:[# \t]|\$script:owned|\} catch|function Invoke-With).*\n|\n)*?\}"
     r"|rem Added by failsim: (?s:.*?)\n:checkpoint_end"
-    r"|[ \t]+rem Added by failsim: (?:.*\n){4}.*)\n",
+    # `BATCH_COPY`. Its handler is one command that makes no edit.
+    r"|[ \t]+rem Added by failsim: .*\n[ \t]+cmd /c exit 1\n[ \t]+for /f %%Z in [^&|\n]*\n"
+    r'(?:"[^"\n]*"|[^&|"\n])* >nul(?: *\|\|(?!.*\breg\b)(?:>&|[^&|(\n])*)?\n[ \t]+\))\n',
     re.MULTILINE,
 )
 _ROLLBACK_COPY = re.compile(
@@ -250,9 +252,9 @@ def find_inserted_lines(text: str) -> set[int]:
 @lru_cache(maxsize=64)
 def find_unchanged_lines(text: str) -> frozenset[int]:
     """The inserted lines, from 1; none if a routine was edited."""
-    routines = (each for each in _INSERTED.findall(text) if "repeat the edit" not in each.split("\n")[1])
-    if "Added by failsim" not in text or None in map(_read_features, routines):
-        return frozenset()
+    for routine in _INSERTED.findall(text):
+        if "repeat the edit on the owner" not in routine and _read_features(routine) is None:
+            return frozenset()
     return frozenset(line + 1 for line in find_inserted_lines(text))
 
 

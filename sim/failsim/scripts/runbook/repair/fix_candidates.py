@@ -428,7 +428,8 @@ class FixCandidates:
             writes += (write.event for write in lost)
             for removal in self._list_removals(group, [write for write in writes if write.value]):
                 if removal.copied and (is_online or enclose is enclose_statements) and self._may_copy(group, removal):
-                    if is_online and enclose is enclose_statements:
+                    # A computer's name cannot replace a session, which can have its own credentials and variables.
+                    if is_online and enclose is enclose_statements and "pssession" not in self.run.text.lower():
                         yield from self._propose_owner_lookup(group, removal.resource)
                     features = frozenset() if is_online else removal.features
                     if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
@@ -441,8 +442,6 @@ class FixCandidates:
         owner = f"(Get-ClusterResource {quote_powershell(resource)}).OwnerNode.Name"
         both = f"(@({rewrites.STATED_NODES}) + {owner} | Sort-Object -Unique)"
         for computers, verb in (owner, "send"), (both, "also send"):
-            if computers is both and "pssession" in self.run.text.lower():  # no list can have a session and a name
-                return
             if lines := self._send_to_nodes(group, [computers]):
                 text = self.procedure.replace_lines(lines)
                 barrier = self.barriers.to_rename(lines, follow=False)
