@@ -434,6 +434,7 @@ class Check(SearchResult, kw_only=True):
             },
             "anomalies": _to_json(self.anomalies),
             "availability": self.availability and self.availability.to_json() | placeholders_to_json(self.scenario),
+            "assumptions": [],
             **entries_to_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
             **self.uncertainty.to_json(),
             **self.estimate.to_json(has_regression_limits=self.scenario.has_regression_limits),

@@ -19,7 +19,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, per_plan
-from failsim.driver.core.budget import use_budget
+from failsim.driver.core.budget import SEARCH_SHARE, spend, use_budget
 from failsim.driver.run import RunError
 from failsim.explore.checker.search import Progress
 from failsim.explore.parts.alike import identify_test
@@ -140,6 +140,8 @@ def judge_test(
     if isinstance(part, JointTest) and run.passed and not settings.unchecked:
         with suppress(RunError):
             proof = _prove(part, part.scenario, settings, limits, progress)
+    if proof is not None and proof.sampled and settings.budget:  # leave its reruns no more than its own search would
+        spend(int(settings.budget * SEARCH_SHARE))
     return judge_scenario(scenario, run, settings, limits, progress, proof=proof)
 
 

@@ -783,6 +783,7 @@ class Verdict:
             "registry": self._registry_to_json(),
             "history_sha256": digest(self.history),
             "replay": self.replay,
+            "assumptions": [],
             **{name: [entry.to_json() for entry in merge_sites(each)] for name, each in account.items() if each},
             **({"lost_settings": [lost.to_json() for lost in self.lost_settings]} if self.lost_settings else {}),
             **({"overwrites": [overwrite._asdict() for overwrite in self.overwrites]} if self.overwrites else {}),
