@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property, partial
+from os import PathLike
+from pathlib import Path
 from textwrap import shorten
 from typing import TYPE_CHECKING, Any, Self
 
@@ -109,6 +111,12 @@ class Run(Verdict):
 
         return timeline(self, ax, linear=linear)
 
+    def save_figure(self, path: str | PathLike[str]) -> None:
+        """Write the run's story: a storyboard to a `.png` or `.svg` file, or an animation to a `.gif`."""
+        from failsim.report.figures import render_story  # noqa: PLC0415 - matplotlib, for those who draw
+
+        Path(path).write_bytes(render_story(self, path))
+
     def at(self, time: Time) -> Moment:
         """Return the nodes, votes, registries and checkpoints at a time: `15s`, `1min30s`, or microseconds.
 
@@ -133,7 +141,7 @@ class Check(check.Check, kw_only=True):
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw whether each labeled write always survives, each role always comes back, and quorum is always kept.
 
-        To draw the times at which a write is lost, use `failsim.loss_map`.
+        To draw the times at which a write is lost, use `plot_picture`.
         """
         from failsim.report.figures import guarantees  # noqa: PLC0415 - matplotlib, for those who draw
 
@@ -141,6 +149,14 @@ class Check(check.Check, kw_only=True):
         if self.availability is None and not writes:
             raise ValueError("the procedure made no registry change, so there is nothing to draw")
         return guarantees(self.to_json()["availability"], ax, title=self.scenario.title, writes=writes)
+
+    def plot_picture(self, ax: Axes | None = None) -> Axes:
+        """Draw `picture`: at which times the change is lost. Raises `ValueError` if there is none."""
+        from failsim.report.figures import loss_picture  # noqa: PLC0415 - matplotlib, for those who draw
+
+        if self.picture is None:
+            raise ValueError("the check has no picture of a loss; to draw a time range anyway, use failsim.loss_map")
+        return loss_picture(self.picture, ax, title=self.scenario.title)
 
     def _judge_label(self, label: str) -> list[tuple[str, bool | None, str]]:
         """Return the figure's rows for a label: the question, the answer, and each way not to survive."""
@@ -178,7 +194,7 @@ class QuickCheck(Check, kw_only=True):
     def __getattribute__(self, name: str) -> Any:
         if name.startswith("_") or name in ("probed", "search", "as_strict"):
             return super().__getattribute__(name)
-        is_known = name in ("passed", "picture", "scenario", "policy", "until")
+        is_known = name in ("passed", "picture", "plot_picture", "scenario", "policy", "until")
         return getattr(self.probed if is_known else self._whole, name)
 
     def as_strict(self) -> Self:

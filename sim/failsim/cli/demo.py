@@ -18,6 +18,7 @@ from failsim.playground.demo_page import build_demo_page
 from failsim.report.console.demo import run_demo
 from failsim.report.console.terminal import console
 from failsim.report.page import write
+from failsim.report.picture.storyboard import STORY_SUFFIXES
 
 
 @options.command(
@@ -30,13 +31,18 @@ from failsim.report.page import write
 )
 @click.option("--scenario", metavar="FILE", help="Save the demo's scenario to FILE as a starting point.")
 @options.flag("--pause", help="Wait for a key before showing the fix (only in a terminal).")
-def demo(page: str, scenario: str | None, pause: bool) -> int:
+@options.story
+def demo(page: str, scenario: str | None, pause: bool, figure: str | None = None) -> int:
     """Show how a registry change gets lost, and how to keep it. No input files are needed."""
     refuse_input_file(page, "--page")
+    if figure is not None:
+        output.check_figure(figure, STORY_SUFFIXES)
     if scenario is not None:
         if Path(scenario).exists():
             fail(f"{scenario}: file already exists; choose another name")
         output.write(scenario, _scenario().encode("utf-8"))
+    if figure is not None:
+        output.write_story(figure, run(loads(_scenario())))
 
     def side_by_side(verdicts: Mapping[str, Verdict]) -> str:
         try:

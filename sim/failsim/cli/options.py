@@ -117,6 +117,9 @@ accept = click.option(
 )
 as_json = flag("--json", "as_json", help="Print the result as JSON.")
 verdict_as_json = flag("--json", "as_json", help="Print the result as JSON, as 'run' does.")
+story = output_file(
+    "--figure", help="Draw the story: a storyboard in a .png or .svg file, or an animated .gif (needs matplotlib)."
+)
 history = output_file("--history", help="Write all events of the run to FILE, as JSON Lines.")
 
 

@@ -23,6 +23,7 @@ from failsim.report.console.scenario_result import show_scenario
 from failsim.report.console.terminal import console
 from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING
 from failsim.scripts.report.file_report import FileReport
+from failsim.syntax.yaml_document import join_with_or
 
 FORMS = tuple(each.value for each in folder.ReportFormat)
 
@@ -106,10 +107,10 @@ def choose_formats(asked: Sequence[str], scenarios: int) -> set[folder.ReportFor
     return forms
 
 
-def check_figure(name: str) -> None:
+def check_figure(name: str, suffixes: Sequence[str] = (".png", ".svg")) -> None:
     """Exit unless a figure with this name can be drawn."""
-    if Path(name).suffix.lower() not in (".png", ".svg"):
-        fail(f"{name}: the name of a figure must end in .png or .svg")
+    if Path(name).suffix.lower() not in suffixes:
+        fail(f"{name}: the name of a figure must end in {join_with_or(suffixes)}")
     if not folder.can_draw():
         fail(f"failsim: {MATPLOTLIB_MISSING}")
 
@@ -121,6 +122,12 @@ def write_figure(name: str, draw: Callable[[Any], object], size: tuple[float, fl
     with style():
         figure = drawn(draw, size)
         write(name, as_png(figure) if name.lower().endswith(".png") else as_svg(figure))
+
+
+def write_story(name: str, verdict: Verdict) -> None:
+    from failsim.report.figures import render_story  # noqa: PLC0415 - matplotlib is optional
+
+    write(name, render_story(verdict, name))
 
 
 def refuse_inputs(name: str, reports: Iterable[str]) -> None:

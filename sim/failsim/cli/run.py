@@ -27,11 +27,13 @@ from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.folder import render_reports
 from failsim.report.last_line import mark_run
 from failsim.report.page import page as render_page
+from failsim.report.picture.storyboard import STORY_SUFFIXES
 from failsim.report.result_summary import summarize_run
 from failsim.results import Run
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
+from failsim.syntax.yaml_document import join_with_or
 
 INCOMPLETE_RUN = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
 NO_STEPS = """\
@@ -44,6 +46,7 @@ To create scenario tests: failsim init {0} --suite"""
     ("failsim run my.yaml", "show the timeline and result"),
     ("failsim run cluster.yaml", "show how a cluster file was read"),
     ("failsim run scenarios", "run every scenario in a folder"),
+    ("failsim run my.yaml --figure story.png", "draw its story for a slide"),
     ("failsim run my.yaml --json", "print the result as JSON"),
     ("failsim run my.yaml --profile wsfc", "simulate Server 2008 or later"),
 )
@@ -58,6 +61,7 @@ To create scenario tests: failsim init {0} --suite"""
 @options.flag("--json", "as_json", help="Print the result as JSON (a list for several scenarios).")
 @options.flag("--guess", help="For training: show the commands, then wait for Enter to show the result.")
 @output_file("--page", help="Write an HTML report with an interactive timeline.")
+@options.story
 @output_file("--history", help="Write every simulated event to FILE, one JSON object per line.")
 @output_folder("--images", help="Write the final contents of the simulated quorum disk to DIR.")
 @output_folder("--report", "folder", help="Also write the reports of 'failsim report' to DIR.")
@@ -74,6 +78,7 @@ def run(
     as_json: bool,
     guess: bool,
     page: str | None,
+    figure: str | None,
     history: str | None,
     images: str | None,
     folder: str | None,
@@ -93,7 +98,8 @@ def run(
     """
     batch = Batch(scenarios, profile)
     loaded, several = batch.scenarios, not batch.is_single
-    _check_outputs({"--page": page, "--history": history, "--images": images}, stream, several=several, strict=strict)
+    paths = {"--page": page, "--figure": figure, "--history": history, "--images": images}
+    _check_outputs(paths, stream, several=several, strict=strict)
     if guess and (several or as_json):
         fail("failsim: --guess accepts only one scenario, and cannot be used with --json")
     _require_empty_folder(images)
@@ -137,6 +143,8 @@ def run(
         output.write_history(history, verdicts[0])
     if page is not None:
         output.write(page, render_page(reported[0]).encode("ascii"))
+    if figure is not None:
+        output.write_story(figure, verdicts[0])
 
     if as_json:
         documents = [_to_json(verdict) for verdict in verdicts]
@@ -166,9 +174,11 @@ def _check_outputs(paths: dict[str, str | None], stream: str | None, *, several:
         if path is not None and several:
             fail(f"failsim: {flag} accepts only one scenario; run each scenario separately")
     if stream is not None and (several or any(paths.values())):
-        fail("failsim: --stream accepts only one scenario, and cannot be used with --history, --images or --page")
+        fail(f"failsim: --stream accepts only one scenario, and cannot be used with {join_with_or(sorted(paths))}")
     if stream is not None and strict:
         fail("failsim: --stream checks nothing, so it cannot be used with --strict; use --history instead")
+    if figure := paths["--figure"]:
+        output.check_figure(figure, STORY_SUFFIXES)
 
 
 def _require_empty_folder(path: str | None) -> None:

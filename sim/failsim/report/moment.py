@@ -3,8 +3,10 @@
 Invariant: it is computed from the history up to and including that time.
 """
 
+from base64 import b64encode
 from collections.abc import Iterator
 from functools import cached_property
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -17,9 +19,14 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath, KeyTree, as_typed, overlap, physical
 from failsim.registry.lookup import NameDict
+from failsim.report.folder import can_draw
 from failsim.report.notebook_html import escape_text, render_table
 from failsim.report.page.registries import relevant_roots
+from failsim.report.picture.storyboard import build_moment_panel
 from failsim.syntax.sequences import distinct
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
 
 ABSENT, UNCOVERED = "absent", ""
 """The cell text for a missing value, and for a value that the checkpoint does not cover."""
@@ -48,6 +55,7 @@ class Moment:
 
     def __init__(self, verdict: Verdict, at: int) -> None:
         self.at = min(at, verdict.ended_at)
+        self._verdict = verdict
         past_events = [event for event in verdict.history[:-1] if event.at <= at]
         end = msgspec.structs.replace(verdict.history[-1], id=len(past_events) + 1, at=self.at, context=None)
         self._now = Verdict([*past_events, end])
@@ -62,6 +70,26 @@ class Moment:
 
     def _repr_html_(self) -> str:
         return render_moment(self)
+
+    def _ipython_display_(self) -> None:
+        """Show the picture as a plain image, which every notebook viewer renders, and the tables if they say more."""
+        from IPython.display import display  # noqa: PLC0415 - only IPython calls this
+
+        if can_draw():
+            from failsim.report.figures import render_panel, style  # noqa: PLC0415 - matplotlib is optional
+
+            panel = build_moment_panel(self._verdict, self.at)
+            with style(**{"savefig.dpi": 100}):
+                image = b64encode(render_panel(panel)).decode()
+            display({"image/png": image, "text/plain": panel.caption}, raw=True)
+        if not can_draw() or sum(len(table.rows) for table in self.tables) > 1:
+            display({"text/html": render_moment(self), "text/plain": repr(self)}, raw=True)
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the nodes, their roles, and the edited value in each registry and in the checkpoint."""
+        from failsim.report.figures import plot_panel  # noqa: PLC0415 - matplotlib is optional
+
+        return plot_panel(build_moment_panel(self._verdict, self.at), ax)
 
     @property
     def resources(self) -> dict[str, dict[str, str]]:

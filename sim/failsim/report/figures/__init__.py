@@ -1,4 +1,4 @@
-"""Figures for papers, slides and tickets: the timeline of a run, shares of outcomes, the loss map.
+"""Figures for papers, slides and tickets: the story and timeline of a run, shares of outcomes, the loss map.
 
 This package needs matplotlib, so other modules import it only when a figure is requested.
 
@@ -11,6 +11,7 @@ from failsim.report.figures.downtime import downtime_shares
 from failsim.report.figures.guarantees import guarantees
 from failsim.report.figures.lossmap import MAP_SIZE, STRIP_WIDTH, Region, loss_map, loss_picture, loss_picture_size
 from failsim.report.figures.shares import outcome_shares, shares_size
+from failsim.report.figures.story import plot_panel, render_panel, render_story
 from failsim.report.figures.timeline import SHAPES, draw_timeline, thumbnail, timeline, timeline_files, timeline_size
 
 __all__ = [
@@ -29,6 +30,9 @@ __all__ = [
     "loss_picture",
     "loss_picture_size",
     "outcome_shares",
+    "plot_panel",
+    "render_panel",
+    "render_story",
     "shares_size",
     "style",
     "thumbnail",

@@ -41,8 +41,11 @@ HATCHES = {
     Fate.REJECTED: "xx",
 }
 
+FONT = "DejaVu Sans"
+"""It comes with matplotlib, so the letters are the same on every machine."""
+
 STYLE = {
-    "font.family": "DejaVu Sans",  # comes with matplotlib: the same letters on every machine
+    "font.family": FONT,
     "font.size": 8.0,
     "text.hinting": "none",  # else a label's width depends on the resolution, and differs between PNG and SVG
     "axes.titlesize": 9.0,
@@ -116,6 +119,13 @@ def into(ax: Axes | None, size: tuple[float, float], draw: Callable[[Axes], Axes
     figure = plt.figure(figsize=size, layout="constrained")
     with mpl.rc_context({key: STYLE[key] for key in STYLE if key.startswith(("font", "axes", "hatch"))}):
         return draw(figure.add_subplot())
+
+
+def set_title(ax: Axes, title: str, *, pad: float = 8, indent: float = 0) -> None:
+    """Wrap the title to the axes, whatever the caller's style. It begins `indent` points to their left."""
+    width = ax.bbox.width * 72 / ax.figure.dpi
+    text = wrapped(title, int((indent + width) / 6.4))
+    ax.set_title(text, pad=pad, x=-indent / width, ha="left", size=9, weight="bold")
 
 
 def rank(fate: str) -> int:

@@ -9,7 +9,8 @@ from failsim.judge.wording import summarize_names
 from failsim.report.availability.document import without_placeholders
 from failsim.report.availability.explored import format_downtime
 from failsim.report.colors import GREEN, GREY, VERMILLION
-from failsim.report.figures.canvas import into, wrapped
+from failsim.report.figures.canvas import into, set_title
+from failsim.report.figures.sketch import Sketch
 
 _LOOKS = {True: ("o", GREEN, "yes"), False: ("X", VERMILLION, "no"), None: ("d", GREY, "not proven")}
 
@@ -40,14 +41,14 @@ def guarantees(
         rows.append(("Quorum: always kept?", quorum["always"], quorum.get("reason", "")))
 
     def draw(ax: Axes) -> Axes:
-        for y, (question, always, detail) in enumerate(rows):
+        sketch = Sketch(ax, 120, 10 * len(rows))
+        for box, (question, always, detail) in zip(sketch.box.rows(*[1] * len(rows)), rows, strict=True):
             marker, color, answer = _LOOKS[always]
-            ax.plot(0.37, y, marker, color=color, markersize=10)
-            ax.text(0, y, wrapped(question, 36), va="center")
-            ax.text(0.4, y, wrapped(f"{answer}: {detail}" if detail else answer, 62), va="center")
-        ax.set(xlim=(0, 1), ylim=(len(rows) - 0.5, -0.5))
-        ax.set_axis_off()
-        ax.set_title(wrapped(title, 78), pad=8)
+            left, middle, right = box.columns(35, 5, 60)
+            sketch.write(left, question, 2, ha="left")
+            ax.plot(middle.x, middle.y, marker, color=color, markersize=10)
+            sketch.write(right, f"{answer}: {detail}" if detail else answer, 2, ha="left")
+        set_title(ax, title)
         return ax
 
     return into(ax, (7.2, 0.5 + 0.6 * len(rows)), draw)

@@ -16,7 +16,7 @@ from failsim.json_types import Frozen
 from failsim.judge.loss_picture import Cell, LossPicture, format_cell
 from failsim.judge.wording import format_elapsed
 from failsim.report.colors import COLOURS, GREY, PALE, SKY, YELLOW
-from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
+from failsim.report.figures.canvas import filling, into, rank, set_title, shown, wrapped
 from failsim.syntax.sequences import distinct
 
 
@@ -56,9 +56,8 @@ def loss_map(
         across = [time for region in regions for time, _ in region.corners]
         ax.set_xlim(min(across), max(across))
         _label_time(ax.xaxis, x)
-        if title:
-            legend_rows = ceil(len(names) / 3)  # with two axes, the legend is between the map and its title
-            ax.set_title(wrapped(title, 60), pad=14 + 12 * legend_rows if y else 8)
+        legend_rows = ceil(len(names) / 3)  # with two axes, the legend is between the map and its title
+        set_title(ax, title, pad=14 + 12 * legend_rows if y else 8)
         return ax
 
     return into(ax, size, draw)
@@ -78,19 +77,18 @@ def loss_picture(picture: LossPicture, ax: Axes | None = None, *, title: str = "
                 middle = np.interp((first + end) / 2, places, times)
                 text = fill(format_cell(cell), 10 * (end - first), break_long_words=False)
                 weight = "bold" if row.label else "normal"
-                ax.text(middle, number, text, ha="center", va="center", weight=weight, clip_on=True)
+                ax.text(middle, number, text, ha="center", va="center", size=8, weight=weight, clip_on=True)
         ax.set_xscale(
             "function", functions=(lambda at: np.interp(at, times, places), lambda x: np.interp(x, places, times))
         )
         ax.set(xlim=(times[0], times[-1]), ylim=(len(picture.rows) - 0.5, -0.5), frame_on=False)
         starts = zip_longest(picture.headings, picture.phases, fillvalue="")
-        ax.set_xticks(times, [_label_start(*each) for each in starts], size="small")
-        ax.set_yticks(range(len(picture.rows)), [shown(row.name) for row in picture.rows])
+        ax.set_xticks(times, [_label_start(*each) for each in starts], size=6.7)
+        ax.set_yticks(range(len(picture.rows)), [shown(row.name) for row in picture.rows], size=8)
         ax.tick_params(axis="y", length=0)
-        ax.set_xlabel(
-            wrapped(f"{picture.caption.removesuffix(':')} (not to scale). {picture.note}".rstrip(), 100), loc="left"
-        )
-        ax.set_title(wrapped(picture.window or title, 75))
+        note = f"{picture.caption.removesuffix(':')} (not to scale). {picture.note}"
+        ax.set_xlabel(wrapped(note.rstrip(), int(15 * ax.bbox.width / ax.figure.dpi)), loc="left", size=8)
+        set_title(ax, picture.window or title)
         return ax
 
     return into(ax, loss_picture_size(picture), draw)

@@ -4,7 +4,7 @@ from matplotlib.axes import Axes
 
 from failsim.json_types import Document
 from failsim.judge.wording import format_count
-from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
+from failsim.report.figures.canvas import filling, into, rank, set_title, shown
 
 
 def outcome_shares(writes: Document, ax: Axes | None = None, *, unit: str = "run", title: str = "") -> Axes:
@@ -48,8 +48,7 @@ def frame_shares(ax: Axes, label: str, title: str) -> Axes:
     ax.set_axisbelow(True)
     for side in ("top", "right", "left"):
         ax.spines[side].set_visible(False)
-    if title:
-        ax.set_title(wrapped(title, 78), pad=8)
+    set_title(ax, title)
     return ax
 
 

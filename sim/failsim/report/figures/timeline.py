@@ -26,7 +26,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, PHASE_COLORS, SKY, VERMILLION
 from failsim.report.figures.abridged import abridge
-from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, symbol, wrapped
+from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, set_title, shown, style, symbol
 from failsim.report.figures.labels import Labels, measure, to_pixels
 from failsim.report.figures.time_axis import draw_ticks, mark_compression, scale_time
 from failsim.report.quorum import NO_QUORUM, OFFLINE
@@ -257,7 +257,7 @@ def _draw_frame(data: Timeline, ax: Axes, omitted: str, *, linear: bool) -> None
     # The texts above and below begin under the names, so that long names do not push them out of the figure.
     left = min(name.get_window_extent().x0 for name in ax.get_yticklabels())
     indent, width = (ax.bbox.x0 - left) / to_pixels(ax, 1), (ax.bbox.x1 - left) / to_pixels(ax, 1)
-    ax.set_title(wrapped(data.title, int(width / 6.4)), pad=8, x=(left - ax.bbox.x0) / ax.bbox.width)
+    set_title(ax, data.title, indent=indent)
     legend_rows = _draw_legend(data, ax, indent, width)
     columns = int(to_pixels(ax, width) / measure(ax, "0" * 100, **LIST_FONT) * 98)
     ax.annotate(

@@ -1,0 +1,194 @@
+"""Draws a picture of `report.picture`, as `cluster.js` does on a page: the nodes above, and what they share below."""
+
+from collections import Counter
+from collections.abc import Container, Sequence
+from os.path import commonprefix
+from textwrap import shorten
+
+import numpy as np
+from matplotlib.patches import Ellipse, Polygon
+
+from failsim.judge.wording import format_count
+from failsim.report.colors import BLUE, FAINT, GREEN, GREY, PALE, VERMILLION
+from failsim.report.figures.sketch import Box, Sketch
+from failsim.report.picture.model import Copy, Node, Picture, Role, Store, Transfer
+from failsim.report.picture.storyboard import Panel
+
+_SERVER = "#39424E"
+
+_ROLE_LOOKS = {
+    "online": {"facecolor": "#C9F0DF", "edgecolor": GREEN},
+    "pending": {"facecolor": "#FFF0C2", "edgecolor": GREY},
+    "offline": {"facecolor": "white", "edgecolor": GREY, "linestyle": "--"},
+    "down": {"facecolor": "#F7C9AD", "edgecolor": VERMILLION, "linewidth": 2.5},
+}
+
+_MARK_COLORS = {"edit": "#8A5A00", "save": "#00694C", "restore": BLUE, "revert": "#A63F00"}
+"""Dark enough for text."""
+
+MAX_CAPTION = 210
+
+MAX_SHARED = 10
+"""If the values begin with more equal characters than this, the picture leaves most of them out."""
+
+
+def draw_cluster(sketch: Sketch, box: Box, panel: Panel, progress: float | None = None) -> None:
+    """Draw the caption and the picture. `progress`: in an animation, how far a value has traveled, from 0 to 1."""
+    picture = panel.before if panel.before and progress not in (None, 1) else panel.picture
+    caption, above, gap, below = box.rows(15, 38, 8, 18) if picture.store else box.rows(15, 54, 1, 9)
+    sketch.write(caption, shorten(panel.caption, MAX_CAPTION, placeholder=" …", break_on_hyphens=False), 4, ha="left")
+
+    drawing = _Drawing(sketch, picture)
+    nodes = [node for node in picture.nodes if node.name in panel.nodes]
+    servers = above.columns(*[1] * len(nodes))
+    for node, server in zip(nodes, servers, strict=True):
+        drawing.draw_node(server.inset(1, 0.5), node)
+
+    left, middle, right = below.columns(3, 4, 3) if picture.store else below.columns(1, 0, 1)
+    sketch.write(left.inset(1), _describe_quorum(picture, panel.nodes), 3.6)
+    sketch.write(right.inset(1), _describe_parts(picture), 3.6)
+    if not picture.store:
+        return
+
+    drawing.draw_store(middle, picture.store)
+    transfer = panel.picture.transfer
+    for node, server in zip(nodes, servers, strict=True):
+        route = np.array([(server.x, gap.top), (server.x, gap.y), (middle.x, gap.y), (middle.x, below.top)])
+        sketch.ax.plot(*route.T, color=GREY, linewidth=0.8, zorder=0)
+        if transfer and transfer.node == node.name:
+            drawing.draw_transfer(route, transfer, _read_arrived(panel.picture, transfer), progress)
+
+
+def _read_arrived(picture: Picture, transfer: Transfer) -> str | None:
+    registries = {node.name: node.registry for node in picture.nodes}
+    copy = picture.store and picture.store.copy if transfer.kind == "save" else registries[transfer.node]
+    return copy.value if copy else None
+
+
+def _describe_quorum(picture: Picture, drawn: Container[str]) -> str:
+    lines = []
+    if votes := picture.votes:
+        lines += [votes.note] if votes.has_quorum else ["No quorum"]
+        lines.append(f"{votes.available} of {format_count(votes.total, 'vote')}")
+    if others := [node.label for node in picture.nodes if node.name not in drawn]:
+        lines.append(_count_labels(others, "other node"))
+    return "; ".join(filter(None, lines))
+
+
+def _describe_parts(picture: Picture) -> str:
+    """Name what has failed, or else the witness, unless the checkpoint is drawn on it."""
+    failed = [f"{part.name} is {part.problem}" for part in picture.parts if part.problem]
+    store = picture.store and picture.store.name
+    return "; ".join(failed or [part.name for part in picture.parts if part.kind == "witness" and part.name != store])
+
+
+def _count_labels(labels: Sequence[str], noun: str) -> str:
+    return "; ".join(f"{format_count(count, noun)}: {label}" for label, count in Counter(labels).items())
+
+
+class _Drawing:
+    def __init__(self, sketch: Sketch, picture: Picture) -> None:
+        self.sketch = sketch
+        self.picture = picture
+        copies = [picture.store and picture.store.copy, *(node.registry for node in picture.nodes)]
+        values = {value for copy in copies if copy for value in (copy.value, copy.lost) if value}
+        self.shared = commonprefix(sorted(values)) if len(values) > 1 else ""  # noqa: RUF071 - they are no paths
+
+    def format_value(self, value: str | None) -> str:
+        if value is None:
+            return "none"
+        return f"…{value[len(self.shared) - 4 :]}" if len(self.shared) > MAX_SHARED else value
+
+    def draw_node(self, box: Box, node: Node) -> None:
+        is_off = node.state == "off"
+        self.sketch.frame(
+            box, facecolor=PALE if is_off else _SERVER, edgecolor=_SERVER, linestyle=":" if is_off else "-"
+        )
+        shares = (5.2, 4.8, 7, 20) if node.registry else (7.5, 7.5, 38, 0)
+        name, state, roles, registry = box.inset(1, 0.5).rows(*shares)
+        color = "black" if is_off else "white"
+        self.sketch.write(name, node.name, 4.2, weight="bold", color=color)
+        cable = "unplugged" if node.is_unplugged else "cut off"
+        facts = [cable if node.is_cut_off else "", node.label, *node.problems, node.site]
+        self.sketch.write(state, ", ".join(filter(None, facts)), 3.6, color=color)
+
+        if node.registry:
+            self._draw_roles([roles], node)
+            self._draw_registry(registry.inset(0, 0.5), node.registry)
+        else:
+            self._draw_roles(roles.rows(1, 1, 1), node)
+
+    def _draw_roles(self, bays: Sequence[Box], node: Node) -> None:
+        """Give each role a bay, the affected ones first. The last bay counts the rest, unless the story needs it."""
+        roles = sorted((role for role in self.picture.roles if role.node == node.name), key=_rank)
+        groups = [[role] for role in roles[: len(bays) - 1]] + [roles[len(bays) - 1 :]]
+        for bay, group in zip(bays, filter(None, groups), strict=False):
+            first, *others = group
+            if others and not (first.is_subject and len(bays) == 1):
+                text = _count_labels([role.label for role in group], "role")
+            else:
+                text = f"{first.name}: {first.label}"
+            self.sketch.frame(bay.inset(0, 0.5), **_ROLE_LOOKS[first.state])
+            self.sketch.write(bay.inset(0.7), text, 3.7, weight="bold")
+
+    def _draw_registry(self, box: Box, copy: Copy) -> None:
+        color = _MARK_COLORS.get(copy.mark, "white")
+        self.sketch.frame(box, facecolor="#FBE5D6" if copy.mark == "revert" else "white", edgecolor=color, linewidth=2)
+        heading, reading, label = box.inset(0.7, 0.4).rows(4.6, 10, 4.6)
+        self.sketch.write(heading, f"Registry: {self.picture.value_name}", 3.5)
+        self.sketch.write(label, copy.label.upper(), 3.5, weight="bold", color=color)
+        if copy.lost is None:
+            self._write_value(reading, copy.value)
+            return
+
+        # Short values stand side by side, and long ones above each other.
+        is_short = len(f"{copy.value}{copy.lost}") < reading.width / 4
+        now, before = reading.columns(1, 1) if is_short else reading.rows(1, 1)
+        self._write_value(now, copy.value)
+        for line in self._write_value(before, copy.lost, color):
+            self.sketch.ax.plot(
+                [line.left, line.left + line.width], [line.y, line.y], color=color, linewidth=2, zorder=4
+            )
+
+    def _write_value(self, box: Box, value: str | None, color: str = "black") -> list[Box]:
+        text = self.format_value(value)
+        size = min(box.height / 1.25, max(4, 1.3 * box.width / len(text)))
+        return self.sketch.write(box, text, size, weight="bold", color=color)
+
+    def draw_store(self, box: Box, store: Store) -> None:
+        """A cylinder, with the store's name on its lid."""
+        lid, heading, reading = box.rows(6.5, 4.5, 7.5)
+        angles = np.linspace(0, np.pi, 30)
+        base = zip(box.x + box.width / 2 * np.cos(angles), reading.y + 1 + 3 * np.sin(angles), strict=True)
+        outline = [(box.left + box.width, lid.y), *base, (box.left, lid.y)]
+        self.sketch.ax.add_patch(Polygon(outline, facecolor=FAINT, edgecolor=GREY, clip_on=False))
+        self.sketch.ax.add_patch(Ellipse((lid.x, lid.y), lid.width, lid.height, facecolor=PALE, edgecolor=GREY))
+
+        self.sketch.write(lid.inset(4), store.name, 3.5, weight="bold")
+        if store.copy:
+            self.sketch.write(heading.inset(1), f"Checkpoint {store.copy.label}", 3.5)
+            self._write_value(reading.inset(3), store.copy.value)
+        else:
+            self.sketch.write(reading.inset(1), "No checkpoint", 3.5)
+
+    def draw_transfer(self, route: np.ndarray, transfer: Transfer, value: str | None, progress: float | None) -> None:
+        """Draw an arrow with the value on it. `route` leads from the node to the checkpoint."""
+        is_save = transfer.kind == "save"
+        color = _MARK_COLORS["save" if is_save else "restore"]
+        xs, ys = (route if is_save else route[::-1]).T
+        self.sketch.ax.plot(xs, ys, color=color, linewidth=3)
+        tail = ys[-1] + (-3 if is_save else 3)
+        self.sketch.ax.fill([xs[-1], xs[-1] - 2.2, xs[-1] + 2.2], [ys[-1], tail, tail], color=color, zorder=3)
+        if progress == 1 or (progress is None and abs(xs[-1] - xs[0]) < 22):
+            return  # the value has arrived, or would hide the arrow
+
+        # The value starts and ends inside the registry and the checkpoint.
+        ys = ys + np.array([-1, 0, 0, 1]) * (11 if is_save else -11)
+        x, y = (np.interp(0.5 if progress is None else progress, [0, 0.3, 0.7, 1], each) for each in (xs, ys))
+        parcel = Box(x - 8, y - 3, 16, 6)
+        self.sketch.frame(parcel, color=color, zorder=5)
+        self.sketch.write(parcel, self.format_value(value), 4.8, weight="bold", color="white", zorder=6)
+
+
+def _rank(role: Role) -> tuple[bool, bool, bool]:
+    return not role.is_subject, role.state == "online", role.came_from is None
