@@ -246,7 +246,7 @@ def test_json_is_an_object_for_one_and_a_list_for_several(capsys: pytest.Capture
     assert set(document) - {"scenario_notes"} == {
         "scenario", "file", "seed", "profile", "policy", "ended_at", "passed", "failures", "writes", "anomalies",
         "resources", "availability", "checkpoints", "registry", "history_sha256", "replay", "summary",
-        "downtime_ranges",
+        "downtime_ranges", "assumptions",
     }  # fmt: skip
     assert set(document["writes"][0]) == {
         "id", "label", "at", "by", "node", "key", "value", "change", "fate", "cause", "undone_at", "undone_on", "why",

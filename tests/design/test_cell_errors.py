@@ -5,11 +5,13 @@ from importlib import import_module
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import asdict
 
 import failsim
 from failsim.cli import main
 from failsim.design import search, searches
 from failsim.design.failures import Failure, Kind
+from failsim.design.searches import PartSearch
 from tests.design.command import run_survive
 from tests.design.small_designs import LAN, MAJORITY, MEASURED, document
 from tests.smoke.tables import collected, write_files
@@ -18,7 +20,7 @@ CLUSTER = document(timing=MEASURED)
 CABLES = str(Failure(Kind.CABLE, node="A", is_local=True))
 
 
-class BrokenSearch:
+class BrokenSearch(PartSearch):
     """Stands for a search with a bug, also in a worker process."""
 
     def run(self, *_):
@@ -32,7 +34,8 @@ def break_search(monkeypatch):
     def plant(name, is_affected=lambda design: True):
         def build_or_break(reviewer, part, combination):
             is_broken = str(combination) == name and is_affected(reviewer.design)
-            return BrokenSearch() if is_broken else build(reviewer, part, combination)
+            built = build(reviewer, part, combination)
+            return BrokenSearch(**asdict(built)) if is_broken else built
 
         monkeypatch.setattr(search._Reviewer, "_build_search", build_or_break)
 
@@ -70,7 +73,7 @@ def test_an_error_in_a_run_of_the_whole_cluster_withdraws_the_answer(monkeypatch
     run_example = module.run_example
 
     def run_or_break(design, combination, slowest_for):
-        return BrokenSearch().run() if str(combination) == "node A" else run_example(design, combination, slowest_for)
+        return BrokenSearch.run(None) if str(combination) == "node A" else run_example(design, combination, slowest_for)
 
     monkeypatch.setattr(module, "run_example", run_or_break)
     assert_reported(run_survive(CLUSTER, "--require one-node --jobs 1"), "node A")

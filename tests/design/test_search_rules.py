@@ -84,7 +84,8 @@ def test_slow_review_starts_a_pool_and_keeps_only_its_finished_answers(monkeypat
         return searches.Answers(App=yes())
 
     def build():
-        return SimpleNamespace(run=run)
+        scenario = SimpleNamespace(steps=(), cluster=SimpleNamespace(groups=()))
+        return SimpleNamespace(run=run, work=SimpleNamespace(scenario=scenario), describe=lambda _: object())
 
     done, failed = Future(), Future()
     done.set_result(searches.Answers(App=NO))

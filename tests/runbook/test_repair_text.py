@@ -297,7 +297,7 @@ def test_a_batch_file_tests_its_edit_after_the_checkpoint_is_back(before, rest, 
 def test_a_batch_file_copies_its_edit(text, copy):
     fixed = enclose(text, [write()], "cmd")
     assert f"{text}\nif not errorlevel 1 for %%Z in (A B) do " in fixed
-    assert f"{copy} >nul\n)\n{ADD}" in fixed
+    assert f'{copy} >nul || set "CHECKPOINT_FAILED=1"\n)\n{ADD}' in fixed
 
 
 def test_a_batch_file_copies_only_if_it_starts_on_the_owner_node():
