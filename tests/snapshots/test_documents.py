@@ -87,6 +87,8 @@ def output_of(command: str, folder: Path) -> str:
     if program == "failsim":
         with chdir(folder):
             done = CliRunner(env={"COLUMNS": "80"}).invoke(main, arguments, catch_exceptions=False, prog_name=program)
+    elif program == "python":
+        done = run([sys.executable, *arguments], folder)
     else:
         done = run([sys.executable, "-m", program, *arguments], folder)
     text = done.stderr + done.stdout if arguments[:1] == ["report"] else done.stdout + done.stderr  # progress is first
