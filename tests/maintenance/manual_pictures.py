@@ -17,6 +17,7 @@ from textwrap import fill
 from msgspec.structs import replace
 
 import failsim
+from failsim.judge.loss_picture import LossPicture
 from failsim.judge.verdict import Verdict
 from failsim.report.timeline import timeline
 from failsim.scenario.loader import loads
@@ -25,6 +26,7 @@ from tests.maintenance.gallery import drawn_from
 
 DOCS = ROOT / "sim" / "docs"
 PICTURES = DOCS / "pictures"
+README = "../../README.md"
 
 SAVE_AND_RESTORE = r"""
 scenario: The owner's edit is saved, and then restored over the passive node's edit
@@ -58,6 +60,24 @@ cluster: cluster.yaml
 steps: [{at: 1s, fault: crash, node: APP1}]
 """
 """Runs on the README's cluster."""
+
+KB_CASE = r"""
+scenario: An edit made while offline is lost, and one made while online is kept
+cluster:
+  profile: nt4
+  nodes: [NODE1, NODE2]
+  groups:
+    Spooler: {resources: {Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}}}
+registry:
+  all:
+    HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}
+steps:
+  - {at: 10s, do: cluster resource Spooler /offline}
+  - {at: 20s, on: NODE1, do: 'reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f'}
+  - {at: 30s, do: cluster resource Spooler /online}
+  - {at: 40s, on: NODE1, do: 'reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f'}
+"""
+"""The README's animation. On this version, as in KB Q174070, the checkpoint is on the shared quorum disk."""
 
 BANDS = {
     "compat": "Interfaces",
@@ -176,13 +196,24 @@ def map_lesson() -> failsim.LossMap:
     return failsim.loss_map(ROOT / "scenarios" / "16-edit-during-restart.yaml", "edit")
 
 
-def draw_loss() -> bytes:
-    """Return the figure of `failsim check --figure` for the lesson on a restart."""
-    from failsim.report.figures import as_png, drawn, loss_picture_size, style
+def check_readme() -> failsim.Check:
+    with TemporaryDirectory() as folder:
+        Path(folder, "cluster.yaml").write_text(read_example(README, "cluster.yaml"), encoding="utf-8")
+        return failsim.check(loads(read_example(README, "restart.yaml"), folder=Path(folder)))
 
-    found = map_lesson()
+
+def draw_loss(picture: LossPicture) -> bytes:
+    """Return the figure of `failsim check --figure`."""
+    from failsim.report.figures import as_png, drawn, loss_picture, loss_picture_size, style
+
     with style(**{"savefig.dpi": 110}):
-        return as_png(drawn(found.plot, loss_picture_size(found.picture)))
+        return as_png(drawn(lambda ax: loss_picture(picture, ax), loss_picture_size(picture)))
+
+
+def draw_animation() -> bytes:
+    from failsim.report.figures import render_story
+
+    return render_story(failsim.run(loads(KB_CASE)), "lost-edit.gif")
 
 
 def capture_review() -> bytes:
@@ -193,13 +224,13 @@ def capture_review() -> bytes:
 
 def capture_lost_edit() -> bytes:
     """Return the index's picture. A page opens at the first loss, so it shows both values."""
-    files = {"cluster.yaml": read_example("../../README.md", "cluster.yaml"), "edit.yaml": LOST_EDIT}
+    files = {"cluster.yaml": read_example(README, "cluster.yaml"), "edit.yaml": LOST_EDIT}
     return capture(["run", "edit.yaml"], files, ".cluster-panel", width=800)
 
 
 def capture_outage() -> bytes:
     """Return the README's outage bar."""
-    files = {"cluster.yaml": read_example("../../README.md", "cluster.yaml"), "crash.yaml": CRASH}
+    files = {"cluster.yaml": read_example(README, "cluster.yaml"), "crash.yaml": CRASH}
     return capture(["run", "crash.yaml"], files, ".outage-bars", width=800)
 
 
@@ -208,7 +239,9 @@ def main() -> None:
     pictures |= {
         "layers.svg": draw_layers(),
         "design-review.png": capture_review(),
-        "when-lost.png": draw_loss(),
+        "when-lost.png": draw_loss(map_lesson().picture),
+        "restart.png": draw_loss(check_readme().picture),
+        "lost-edit.gif": draw_animation(),
         "lost-edit.png": capture_lost_edit(),
         "outage-bar.png": capture_outage(),
     }

@@ -7,6 +7,7 @@ cells, ids and outputs, but no timestamps, versions or machine paths.
 from __future__ import annotations
 
 import base64
+import io
 import json
 import sys
 from collections.abc import Iterator
@@ -87,9 +88,21 @@ def _joined(outputs: list[dict[str, Any]]) -> Iterator[dict[str, Any]]:
             yield printed
         printed = output if output["output_type"] == "stream" else None
         if printed is None:
-            yield {**output, "metadata": {}}
+            yield _compress_picture({**output, "metadata": {}})
     if printed is not None:
         yield printed
+
+
+def _compress_picture(output: dict[str, Any]) -> dict[str, Any]:
+    """A palette makes a picture a third as large."""
+    from PIL import Image
+
+    if PICTURE not in output.get("data", {}):
+        return output
+    file = io.BytesIO()
+    picture = Image.open(io.BytesIO(base64.b64decode(output["data"][PICTURE])))
+    picture.convert("RGB").quantize(128).save(file, "PNG", optimize=True)
+    return {**output, "data": {**output["data"], PICTURE: base64.b64encode(file.getvalue()).decode()}}
 
 
 def text(notebook: Notebook) -> str:

@@ -1,7 +1,20 @@
 """The manual's drawings are current. `python -m tests.maintenance.manual_pictures` draws them again."""
 
+import io
+
+import pytest
+
 from tests.maintenance.gallery import drawn_from, marks_of
-from tests.maintenance.manual_pictures import DOCS, PICTURES, draw_layers, map_lesson, run_scenarios
+from tests.maintenance.manual_pictures import (
+    DOCS,
+    PICTURES,
+    README,
+    check_readme,
+    draw_animation,
+    draw_layers,
+    map_lesson,
+    run_scenarios,
+)
 
 
 def test_the_timelines_show_the_current_runs() -> None:
@@ -12,6 +25,24 @@ def test_the_timelines_show_the_current_runs() -> None:
 
 def test_the_text_of_the_loss_picture_matches_its_map() -> None:
     assert f"![{map_lesson().picture.window}]" in (DOCS / "how-to" / "when-lost.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+def test_the_text_of_the_readmes_picture_matches_its_check() -> None:
+    assert f"![{check_readme().picture.window}]" in (DOCS / README).read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+def test_the_readmes_animation_is_current_and_small() -> None:
+    """A frame's duration follows from its caption. The pixels vary with the version of matplotlib."""
+    from PIL import Image, ImageSequence
+
+    def list_durations(gif):
+        return [frame.info["duration"] for frame in ImageSequence.Iterator(Image.open(io.BytesIO(gif)))]
+
+    stored = (PICTURES / "lost-edit.gif").read_bytes()
+    assert len(stored) < 500_000
+    assert list_durations(stored) == list_durations(draw_animation())
 
 
 def test_the_layers_show_the_current_contract() -> None:

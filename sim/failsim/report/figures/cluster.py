@@ -16,7 +16,7 @@ from failsim.report.picture.storyboard import Panel
 
 _SERVER = "#39424E"
 
-_ROLE_LOOKS = {
+_ROLE_LOOKS: dict[str, dict[str, object]] = {
     "online": {"facecolor": "#C9F0DF", "edgecolor": GREEN},
     "pending": {"facecolor": "#FFF0C2", "edgecolor": GREY},
     "offline": {"facecolor": "white", "edgecolor": GREY, "linestyle": "--"},

@@ -44,16 +44,14 @@ def list_panels(verdict: Verdict, most: int) -> list[Panel]:
 
 def build_moment_panel(verdict: Verdict, at: int) -> Panel:
     """Return the picture at a time, with the last main event until then."""
-    position = bisect_right(verdict.history, at, key=attrgetter("at")) - 1
-    picture = picture_at(verdict, position)
     scenes = [scene for scene in tell(verdict) if scene.at <= at]
     latest = [scene for scene in scenes if scene.at == scenes[-1].at]
     when = format_elapsed(at)
-    if scenes[-1].at == at:
-        transfers = (scene.picture.transfer for scene in reversed(latest))
-        picture = replace(picture, transfer=next(filter(None, transfers), None))
-    else:
+    picture = scenes[-1].picture
+    if scenes[-1].at < at:
         when = f"At {when}. The last event was at {format_elapsed(scenes[-1].at)}"
+        picture = picture_at(verdict, bisect_right(verdict.history, at, key=attrgetter("at")) - 1)
+        picture = replace(picture, transfer=None)
     caption = " ".join([f"{when}:", *(scene.sentence for scene in latest)])
     return Panel(caption, picture, _choose_nodes([picture]))
 
