@@ -36,6 +36,22 @@ LAYOUTS = [
 Opened = Callable[..., "Page"]
 
 
+def scroll_after(page: Page, key: str) -> float:
+    """Press the key, wait until any smooth scrolling has ended, and return the page's scroll position."""
+    page.keyboard.press(key)
+    position: float = page.evaluate(
+        """async () => {
+            for (let still = 0; still < 6; ) {
+                const before = scrollY;
+                await new Promise(requestAnimationFrame);
+                still = scrollY === before ? still + 1 : 0;
+            }
+            return scrollY;
+        }"""
+    )
+    return position
+
+
 def installed() -> str | None:
     """The path of a Chromium."""
     return next((path for name in NAMES if (path := shutil.which(name))), None)

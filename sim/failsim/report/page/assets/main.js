@@ -92,8 +92,23 @@ function together(views) {
 /** Arrow keys go to the next main event of any of the runs side by side; whether the key was one. */
 function leapTogether(key) {
   const direction = { ArrowRight: 1, ArrowLeft: -1 }[key.key];
+  if (!direction || key.shiftKey || shown.views.length < 2) return false;
+  leapAll(direction);
+  return true;
+}
+
+/** A presenter's remote sends Page Down and Page Up. Returns whether the key was one, in a picture or its player. */
+function leapByRemote(key) {
+  const direction = { PageDown: 1, PageUp: -1 }[key.key];
+  if (!direction || key.shiftKey || !key.target.closest?.(".player, .cluster-panel")) return false;
+  if (shown.views.length > 1) leapAll(direction);
+  else shown.active.moment.leap(direction);
+  return true;
+}
+
+/** Moves all runs to the nearest main event of any of them. */
+function leapAll(direction) {
   const { views } = shown;
-  if (!direction || key.shiftKey || views.length < 2) return false;
   const stops = views
     .map((view) => ({ view, event: view.moment.neighbour(direction) }))
     .filter(({ view, event }) => event !== view.moment.event)
@@ -106,7 +121,6 @@ function leapTogether(key) {
     const onward = direction > 0 ? Math.max : Math.min;
     view.moment.seek(own?.event ?? onward(reached, view.moment.event), view);
   }
-  return true;
 }
 
 /** The run for a classroom exercise: the commands replace the fates and explanations. */
@@ -274,6 +288,7 @@ function keys() {
   page.keys.addEventListener("click", () => page.help.showModal());
   document.addEventListener("keydown", (key) => {
     if (key.defaultPrevented || key.ctrlKey || key.metaKey || key.altKey || page.help.open) return;
+    if (leapByRemote(key)) return key.preventDefault();
     const typing = key.target.closest?.("input[type=search], select, textarea");
     if (typing) {
       if (key.key === "Escape") key.target.blur();
