@@ -23,6 +23,15 @@ function setAvailable(button, isAvailable) {
   button.setAttribute("aria-disabled", String(!isAvailable));
 }
 
+/** A presenter's remote sends Page Down (1) and Page Up (-1). Any other key or combination is undefined. */
+function remoteDirection(key) {
+  return hasModifier(key) ? undefined : { PageDown: 1, PageUp: -1 }[key.key];
+}
+
+function hasModifier(key) {
+  return key.shiftKey || key.ctrlKey || key.altKey || key.metaKey;
+}
+
 /** The symbol of a frame's event, or an empty placeholder. */
 function eventSymbol(event) {
   const name = { saving: "save", "quorum-lost": "revert", split: "revert" }[event] ?? event;

@@ -159,6 +159,15 @@
     showLatest(false);
   }
 
+  /** While time is paused, Page Down is "Next event". Page Up undoes only that, so it cannot discard the student's work. */
+  function stepByRemote(key) {
+    const direction = remoteDirection(key);
+    if (!direction || !latest().paused || inCounterexample) return;
+    key.preventDefault();
+    if (direction > 0) byId("time-controls").querySelector("[data-do=step]")?.click();
+    else if (actions().at(-1)?.do === "step") keepTurns(-1);
+  }
+
   function openLevel(newLevel) {
     level = newLevel;
     playLesson.open(level);
@@ -230,6 +239,8 @@
     event.preventDefault();
     byId("share-message").textContent = openShared(byId("shared-text").value);
   });
+  for (const id of ["scene", "toolbar"]) byId(id).addEventListener("keydown", stepByRemote);
+  byId("speed").addEventListener("change", (event) => playPlayer.setSpeed(Number(event.target.value)));
   addEventListener("hashchange", openFragment);
   playPlayer.listen(draw);
   playControls.listen((action, isEnabled) => isAllowed(action, isEnabled) && click(action), runPromptCommand);

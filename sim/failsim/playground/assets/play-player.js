@@ -12,6 +12,8 @@ const playPlayer = (() => {
   /** The frame on the screen, which may belong to the previous action. */
   let current = null;
   let timer = 0;
+  /** At 0.5, each sentence and each traveling value takes twice as long. */
+  let speed = 1;
   let onChange = () => {};
 
   function dwell(frame) {
@@ -25,9 +27,9 @@ const playPlayer = (() => {
     playScene.draw([...kept, ...frames.slice(0, count)], animate, () => {
       announce(frames.slice(shown, count).map((frame) => frame.sentence).join(" "));
       [shown, current] = [count, frames[count - 1]];
-      if (goOn && shown < frames.length) timer = setTimeout(() => showUpTo(shown + 1, true), dwell(current));
+      if (goOn && shown < frames.length) timer = setTimeout(() => showUpTo(shown + 1, true), dwell(current) / speed);
       onChange();
-    });
+    }, speed);
   }
 
   /** Replaces whatever is playing. Without `animate`, shows the end at once. */
@@ -53,6 +55,7 @@ const playPlayer = (() => {
     interrupt,
     finish: () => shown < frames.length && showUpTo(frames.length, false),
     hiddenCount: () => frames.length - shown,
+    setSpeed: (newSpeed) => (speed = newSpeed),
     listen: (listener) => (onChange = listener),
   };
 })();

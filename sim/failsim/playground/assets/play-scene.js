@@ -29,13 +29,13 @@ const playScene = (() => {
     cluster.slot("store").prepend(clock);
   }
 
-  /** Shows the last of `frames`, which are those of one action so far. With `animate`, its value travels first, and
-   * the caption and `onShown` wait until it lands. */
-  function draw(frames, animate, onShown) {
+  /** Shows the last of `frames`, which are those of one action so far. With `animate`, its value travels first,
+   * at `speed`. The caption and `onShown` wait until it lands. */
+  function draw(frames, animate, onShown, speed) {
     const frame = frames.at(-1);
     const { transfer } = frame.picture;
     if (animate && ["save", "restore", "revert"].includes(transfer?.kind) && !reducedMotion.matches) {
-      return cluster.carry(transfer, frame.value, () => draw(frames, false, onShown));
+      return cluster.carry(transfer, frame.value, () => draw(frames, false, onShown), speed);
     }
     drawCaption(frames);
     drawClock(frame);

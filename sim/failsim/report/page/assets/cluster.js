@@ -321,8 +321,9 @@ const ClusterPicture = (() => {
       }));
     }
 
-    /** Lights the transfer's wire, moves the value along it, and then calls `onArrival`. A `draw` cancels that. */
-    carry(transfer, value, onArrival) {
+    /** Lights the transfer's wire, moves the value along it, and then calls `onArrival`. A `draw` cancels that.
+     * At a `speed` of 0.5, the value takes twice as long. */
+    carry(transfer, value, onArrival, speed = 1) {
       this.draw({ ...this.picture, transfer });
       const node = this._nodes.get(transfer.node);
       const ends = [node.querySelector(".registry .value"), node.querySelector(".copy .value") ?? this._store.firstElementChild];
@@ -332,7 +333,7 @@ const ClusterPicture = (() => {
       this.root.append(parcel);
       this._flight = parcel.animate(
         [[from.x, from.y], ...(this._route(transfer.node) ?? []), [to.x, to.y]].map(([x, y]) => ({ transform: `translate(${x}px, ${y}px) translate(-50%, -50%)` })),
-        { duration: FLIGHT_MS, easing: "ease-in-out", direction: transfer.kind === "save" ? "normal" : "reverse" },
+        { duration: FLIGHT_MS / speed, easing: "ease-in-out", direction: transfer.kind === "save" ? "normal" : "reverse" },
       );
       this._flight.oncancel = () => parcel.remove();
       this._flight.onfinish = () => {
