@@ -4,7 +4,7 @@ import pytest
 
 from failsim.cli import main
 from tests.report.page.axe import assert_accessible
-from tests.report.page.conftest import LAYOUTS
+from tests.report.page.conftest import LAYOUTS, scroll_after
 
 VALUES = "#picture :is([data-node=NODE1] .registry, .store) .value"
 
@@ -51,6 +51,36 @@ def test_the_picture_comes_first_and_names_the_checkpoints_place_as_the_timeline
     buttons = there.locator("#demo-next").bounding_box()
     assert buttons["y"] + buttons["height"] <= 720 < there.locator("canvas").first.bounding_box()["y"]
     assert there.locator("#picture .store > b").inner_text() in there.locator("[data-part=gutter]").first.inner_text()
+
+
+def current_step(page):
+    return page.evaluate(
+        "[...document.querySelectorAll('.demo-run button')].findIndex((each) => each.ariaCurrent === 'step')"
+    )
+
+
+@pytest.mark.long
+@pytest.mark.slow
+def test_a_remote_steps_through_the_loss_and_the_fix_and_back_without_a_click(opened, demo):
+    there = opened(demo)
+    for key, steps in (("PageDown", [1, 2, 3, 4, 5, 6, 7, 7]), ("PageUp", [6, 5, 4, 3, 2, 1, 0, 0])):
+        assert [(scroll_after(there, key), current_step(there)) for _ in steps] == [(0, step) for step in steps]
+
+
+@pytest.mark.long
+@pytest.mark.slow
+def test_page_down_scrolls_unless_the_picture_or_its_buttons_have_the_focus_and_are_in_view(opened, demo):
+    there = opened(demo)
+    there.click("#demo-next")
+    assert (scroll_after(there, "PageDown"), current_step(there)) == (0, 2)
+    there.click("#demo-intro")
+    assert scroll_after(there, "PageDown") > 0
+    there.click("#picture .store")
+    before = there.evaluate("scrollY")
+    assert (scroll_after(there, "PageDown"), current_step(there)) == (before, 3)
+    there.evaluate("scrollTo(0, 700)")
+    assert scroll_after(there, "PageDown") > 700
+    assert current_step(there) == 3
 
 
 @pytest.mark.long

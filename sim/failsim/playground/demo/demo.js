@@ -40,12 +40,17 @@ function showNext() {
   else scrollBy(0, byId("demo-details").getBoundingClientRect().top);
 }
 
-/** The arrow keys move the picture while most of it is in view, and otherwise the timelines. */
+/** A remote's keys step only while the picture or one of its buttons has the focus. */
+function directionOf(key) {
+  const arrow = hasModifier(key) ? undefined : { ArrowRight: 1, ArrowLeft: -1 }[key.key];
+  return arrow ?? (key.target.closest("#demo") && remoteDirection(key));
+}
+
+/** Keys move the picture while most of it is in view. Otherwise they move the timelines, or scroll. */
 function stepByKey(key) {
-  const direction = { ArrowRight: 1, ArrowLeft: -1 }[key.key];
+  const direction = directionOf(key);
   const { top, bottom } = byId("scene").getBoundingClientRect();
-  const hasModifier = key.shiftKey || key.ctrlKey || key.altKey || key.metaKey;
-  if (!direction || hasModifier || top + bottom < 0 || key.target.closest("main, dialog")) return;
+  if (!direction || top + bottom < 0 || key.target.closest("main, dialog")) return;
   key.preventDefault();
   showStep(currentStep + direction);
 }
@@ -60,3 +65,4 @@ byId("demo-back").addEventListener("click", () => showStep(currentStep - 1));
 byId("demo-next").addEventListener("click", showNext);
 document.addEventListener("keydown", stepByKey, { capture: true });
 showStep(0);
+byId("scene").focus({ preventScroll: true });
