@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Container, Sequence
 from os.path import commonprefix
-from textwrap import shorten
 
 import numpy as np
 from matplotlib.patches import Ellipse, Polygon
@@ -26,7 +25,8 @@ _ROLE_LOOKS: dict[str, dict[str, object]] = {
 _MARK_COLORS = {"edit": "#8A5A00", "save": "#00694C", "restore": BLUE, "revert": "#A63F00"}
 """Dark enough for text."""
 
-MAX_CAPTION = 210
+MAX_CARRIED = 7
+"""In place of a longer value, the wire names its direction."""
 
 MAX_SHARED = 10
 """If the values begin with more equal characters than this, the picture leaves most of them out."""
@@ -36,7 +36,7 @@ def draw_cluster(sketch: Sketch, box: Box, panel: Panel, progress: float | None 
     """Draw the caption and the picture. `progress`: in an animation, how far a value has traveled, from 0 to 1."""
     picture = panel.before if panel.before and progress not in (None, 1) else panel.picture
     caption, above, gap, below = box.rows(15, 38, 8, 18) if picture.store else box.rows(15, 54, 1, 9)
-    sketch.write(caption, shorten(panel.caption, MAX_CAPTION, placeholder=" …", break_on_hyphens=False), 4, ha="left")
+    sketch.write(caption, panel.caption, 4, ha="left")
 
     drawing = _Drawing(sketch, picture)
     nodes = [node for node in picture.nodes if node.name in panel.nodes]
@@ -109,7 +109,7 @@ class _Drawing:
         color = "black" if is_off else "white"
         self.sketch.write(name, node.name, 4.2, weight="bold", color=color)
         cable = "unplugged" if node.is_unplugged else "cut off"
-        facts = [cable if node.is_cut_off else "", node.label, *node.problems, node.site]
+        facts = [cable if node.is_cut_off else "", node.label, *node.problems, "" if node.registry else node.site]
         self.sketch.write(state, ", ".join(filter(None, facts)), 3.6, color=color)
 
         if node.registry:
@@ -135,7 +135,8 @@ class _Drawing:
         color = _MARK_COLORS.get(copy.mark, "white")
         self.sketch.frame(box, facecolor="#FBE5D6" if copy.mark == "revert" else "white", edgecolor=color, linewidth=2)
         heading, reading, label = box.inset(0.7, 0.4).rows(4.6, 10, 4.6)
-        self.sketch.write(heading, f"Registry: {self.picture.value_name}", 3.5)
+        name = self.picture.value_name
+        self.sketch.write(heading, f"Registry: {name}" if len(name) < box.width / 3 else name, 3.5)
         self.sketch.write(label, copy.label.upper(), 3.5, weight="bold", color=color)
         if copy.lost is None:
             self._write_value(reading, copy.value)
@@ -174,7 +175,8 @@ class _Drawing:
     def draw_transfer(self, route: np.ndarray, transfer: Transfer, value: str | None, progress: float | None) -> None:
         """Draw an arrow with the value on it. `route` leads from the node to the checkpoint."""
         is_save = transfer.kind == "save"
-        color = _MARK_COLORS["save" if is_save else "restore"]
+        action = "save" if is_save else "restore"
+        color = _MARK_COLORS[action]
         xs, ys = (route if is_save else route[::-1]).T
         self.sketch.ax.plot(xs, ys, color=color, linewidth=3)
         tail = ys[-1] + (-3 if is_save else 3)
@@ -187,7 +189,10 @@ class _Drawing:
         x, y = (np.interp(0.5 if progress is None else progress, [0, 0.3, 0.7, 1], each) for each in (xs, ys))
         parcel = Box(x - 8, y - 3, 16, 6)
         self.sketch.frame(parcel, color=color, zorder=5)
-        self.sketch.write(parcel, self.format_value(value), 4.8, weight="bold", color="white", zorder=6)
+        text = self.format_value(value)
+        self.sketch.write(
+            parcel, text if len(text) <= MAX_CARRIED else action, 4.8, weight="bold", color="white", zorder=6
+        )
 
 
 def _rank(role: Role) -> tuple[bool, bool, bool]:
