@@ -34,9 +34,10 @@ MAX_SHARED = 10
 
 def draw_cluster(sketch: Sketch, box: Box, panel: Panel, progress: float | None = None) -> None:
     """Draw the caption and the picture. `progress`: in an animation, how far a value has traveled, from 0 to 1."""
-    picture = panel.before if panel.before and progress not in (None, 1) else panel.picture
+    shown = panel.before if panel.before and progress not in (None, 1) else panel
+    picture = shown.picture
     caption, above, gap, below = box.rows(15, 38, 8, 18) if picture.store else box.rows(15, 54, 1, 9)
-    sketch.write(caption, panel.caption, 4, ha="left")
+    sketch.write(caption, shown.caption, 4, ha="left")
 
     drawing = _Drawing(sketch, picture)
     nodes = [node for node in picture.nodes if node.name in panel.nodes]
@@ -46,7 +47,7 @@ def draw_cluster(sketch: Sketch, box: Box, panel: Panel, progress: float | None 
 
     left, middle, right = below.columns(3, 4, 3) if picture.store else below.columns(1, 0, 1)
     sketch.write(left.inset(1), _describe_quorum(picture, panel.nodes), 3.6)
-    sketch.write(right.inset(1), _describe_parts(picture), 3.6)
+    sketch.write(right.inset(1), _describe_failed_parts(picture), 3.6)
     if not picture.store:
         return
 
@@ -75,11 +76,8 @@ def _describe_quorum(picture: Picture, drawn: Container[str]) -> str:
     return "; ".join(filter(None, lines))
 
 
-def _describe_parts(picture: Picture) -> str:
-    """Name what has failed, or else the witness, unless the checkpoint is drawn on it."""
-    failed = [f"{part.name} is {part.problem}" for part in picture.parts if part.problem]
-    store = picture.store and picture.store.name
-    return "; ".join(failed or [part.name for part in picture.parts if part.kind == "witness" and part.name != store])
+def _describe_failed_parts(picture: Picture) -> str:
+    return "; ".join(f"{part.name} is {part.problem}" for part in picture.parts if part.problem)
 
 
 def _count_labels(labels: Sequence[str], noun: str) -> str:

@@ -25,12 +25,12 @@ _IMPORTANCE = ("revert", "edit", "crash", "fault", "down", "save", "online", "re
 
 
 class Panel(Frozen):
-    """A captioned picture. `nodes`: those to draw. `before`: the picture until a saved or restored value arrives."""
+    """A captioned picture. `nodes`: those to draw. `before`: the panel until a saved or restored value arrives."""
 
     caption: str
     picture: Picture
     nodes: tuple[str, ...]
-    before: Picture | None = None
+    before: "Panel | None" = None
 
 
 def list_panels(verdict: Verdict, most: int) -> list[Panel]:
@@ -100,4 +100,7 @@ def _build_panel(verdict: Verdict, scene: Scene, edit: Write | None, nodes: tupl
         return Panel(caption, picture, nodes)
 
     before = picture_at(verdict, scene.position - 1)
-    return Panel(caption, picture, nodes, before if before.value_name == picture.value_name else picture)
+    before = before if before.value_name == picture.value_name else picture
+    action = "saving the key to" if picture.transfer.kind == "save" else "restoring the key from"
+    under_way = Panel(f"{format_elapsed(scene.at)}: The cluster is {action} the checkpoint.", before, nodes)
+    return Panel(caption, picture, nodes, under_way)
