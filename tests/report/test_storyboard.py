@@ -93,6 +93,33 @@ def test_the_checkpoint_is_drawn_where_the_cluster_keeps_it(settings, store):
     assert read_texts(draw_in_own_axes(run.at("1min").plot))[-3:] == [store, "Checkpoint saved", "81"]
 
 
+def test_a_warning_does_not_replace_the_reason():
+    edit = do(r"reg add HKLM\SOFTWARE\Shop /v Port /d 81 /f")  # this also changes the type
+    run = SHOP.steps("Stop-ClusterResource Till", edit, "Start-ClusterResource Till").run()
+    assert list_panels(run, 6)[2].caption.endswith("so the cluster did not save the change.")
+
+
+def test_a_lost_key_is_struck_out():
+    run = SHOP.steps(
+        "Stop-ClusterResource Till", do(r"New-Item HKLM:\SOFTWARE\Shop\Sub"), "Start-ClusterResource Till"
+    ).run()
+    registry = list_panels(run, 6)[-1].picture.nodes[0].registry
+    assert (registry.value, registry.lost, registry.label) == (None, "exists", "edit lost")
+
+
+def test_long_values_differ_in_a_narrow_panel():
+    old, new = (rf"D:\Data\Prod{number}\Databases\System\master.mdf" for number in (1, 2))
+    cluster = nodes(*"ABCD", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Path=old)
+    edit = do(rf"Set-ItemProperty HKLM:\SOFTWARE\Shop Path {new}")
+    texts = read_texts(draw_board(cluster.steps("Stop-ClusterResource Till", edit, "Start-ClusterResource Till").run()))
+    assert [text[:5] for text in texts[texts.index("EDIT LOST") + 1 :][:2]] == ["…rod1", "…rod2"]
+
+
+def test_the_last_panel_shows_where_the_role_ends():
+    last = list_panels(verdict_of("node-by-node"), 6)[-1]
+    assert last.picture.roles[0].node in last.nodes
+
+
 def test_a_large_cluster_shows_the_affected_nodes_and_counts_the_others():
     cluster = nodes(*"ABCDEFGH", release=2022).resource("Shop", "Till")
     run = cluster.steps("Move-ClusterGroup Shop -Node G", fault("crash", node="H")).run()

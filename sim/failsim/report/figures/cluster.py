@@ -5,12 +5,12 @@ from collections.abc import Container, Sequence
 from os.path import commonprefix
 
 import numpy as np
-from matplotlib.patches import Ellipse, Polygon
+from matplotlib.patches import Ellipse, Polygon, Rectangle
 
 from failsim.judge.wording import format_count
 from failsim.report.colors import BLUE, FAINT, GREEN, GREY, PALE, VERMILLION
 from failsim.report.figures.sketch import Box, Sketch
-from failsim.report.picture.model import Copy, Node, Picture, Role, Store, Transfer
+from failsim.report.picture.model import Copy, Node, Picture, Role, Store
 from failsim.report.picture.storyboard import Panel
 
 _SERVER = "#39424E"
@@ -28,16 +28,15 @@ _MARK_COLORS = {"edit": "#8A5A00", "save": "#00694C", "restore": BLUE, "revert":
 MAX_CARRIED = 7
 """In place of a longer value, the wire names its direction."""
 
-MAX_SHARED = 10
-"""If the values begin with more equal characters than this, the picture leaves most of them out."""
+SHORT_VALUE = 12
+"""Of longer values that begin alike, the picture shows the part from just before their first difference."""
 
 
-def draw_cluster(sketch: Sketch, box: Box, panel: Panel, progress: float | None = None) -> None:
-    """Draw the caption and the picture. `progress`: in an animation, how far a value has traveled, from 0 to 1."""
-    shown = panel.before if panel.before and progress not in (None, 1) else panel
-    picture = shown.picture
+def draw_cluster(sketch: Sketch, box: Box, panel: Panel) -> None:
+    """Draw the caption and the picture. The numbers are the shares of rows and columns, and the sizes of text."""
+    picture = panel.picture
     caption, above, gap, below = box.rows(15, 38, 8, 18) if picture.store else box.rows(15, 54, 1, 9)
-    sketch.write(caption, shown.caption, 4, ha="left")
+    sketch.write(caption, panel.caption, 4, ha="left")
 
     drawing = _Drawing(sketch, picture)
     nodes = [node for node in picture.nodes if node.name in panel.nodes]
@@ -52,28 +51,26 @@ def draw_cluster(sketch: Sketch, box: Box, panel: Panel, progress: float | None 
         return
 
     drawing.draw_store(middle, picture.store)
-    transfer = panel.picture.transfer
     for node, server in zip(nodes, servers, strict=True):
         route = np.array([(server.x, gap.top), (server.x, gap.y), (middle.x, gap.y), (middle.x, below.top)])
         sketch.ax.plot(*route.T, color=GREY, linewidth=0.8, zorder=0)
-        if transfer and transfer.node == node.name:
-            drawing.draw_transfer(route, transfer, _read_arrived(panel.picture, transfer), progress)
-
-
-def _read_arrived(picture: Picture, transfer: Transfer) -> str | None:
-    registries = {node.name: node.registry for node in picture.nodes}
-    copy = picture.store and picture.store.copy if transfer.kind == "save" else registries[transfer.node]
-    return copy.value if copy else None
+        if picture.transfer and picture.transfer.node == node.name:
+            drawing.draw_transfer(route, "save" if picture.transfer.kind == "save" else "restore", panel)
 
 
 def _describe_quorum(picture: Picture, drawn: Container[str]) -> str:
+    """The votes matter only while some are missing."""
     lines = []
-    if votes := picture.votes:
-        lines += [votes.note] if votes.has_quorum else ["No quorum"]
+    votes = picture.votes
+    if votes and (votes.available < votes.total or not votes.has_quorum):
         lines.append(f"{votes.available} of {format_count(votes.total, 'vote')}")
+        if not votes.has_quorum:
+            lines.append("no quorum")
+        elif 2 * votes.available <= votes.total:
+            lines.append(votes.note or "too few for quorum")
     if others := [node.label for node in picture.nodes if node.name not in drawn]:
         lines.append(_count_labels(others, "other node"))
-    return "; ".join(filter(None, lines))
+    return "; ".join(lines)
 
 
 def _describe_failed_parts(picture: Picture) -> str:
@@ -90,12 +87,14 @@ class _Drawing:
         self.picture = picture
         copies = [picture.store and picture.store.copy, *(node.registry for node in picture.nodes)]
         values = {value for copy in copies if copy for value in (copy.value, copy.lost) if value}
-        self.shared = commonprefix(sorted(values)) if len(values) > 1 else ""  # noqa: RUF071 - they are no paths
+        shared = commonprefix(sorted(values))  # noqa: RUF071 - they are no paths
+        is_hard_to_compare = len(values) > 1 and max(map(len, values)) > SHORT_VALUE and len(shared) > 4
+        self.skipped = len(shared) - 3 if is_hard_to_compare else 0
 
     def format_value(self, value: str | None) -> str:
         if value is None:
             return "none"
-        return f"…{value[len(self.shared) - 4 :]}" if len(self.shared) > MAX_SHARED else value
+        return f"…{value[self.skipped :]}" if self.skipped else value
 
     def draw_node(self, box: Box, node: Node) -> None:
         is_off = node.state == "off"
@@ -117,15 +116,16 @@ class _Drawing:
             self._draw_roles(roles.rows(1, 1, 1), node)
 
     def _draw_roles(self, bays: Sequence[Box], node: Node) -> None:
-        """Give each role a bay, the affected ones first. The last bay counts the rest, unless the story needs it."""
+        """Give each role a bay, the affected ones first. The last bay also counts the rest."""
         roles = sorted((role for role in self.picture.roles if role.node == node.name), key=_rank)
         groups = [[role] for role in roles[: len(bays) - 1]] + [roles[len(bays) - 1 :]]
         for bay, group in zip(bays, filter(None, groups), strict=False):
             first, *others = group
-            if others and not (first.is_subject and len(bays) == 1):
+            text = f"{first.name}: {first.label}"
+            if others and not first.is_subject:
                 text = _count_labels([role.label for role in group], "role")
-            else:
-                text = f"{first.name}: {first.label}"
+            elif affected := [role.label for role in others if role.state != "online"]:
+                text += f"; {_count_labels(affected, 'more role')}"
             self.sketch.frame(bay.inset(0, 0.5), **_ROLE_LOOKS[first.state])
             self.sketch.write(bay.inset(0.7), text, 3.7, weight="bold")
 
@@ -145,14 +145,13 @@ class _Drawing:
         now, before = reading.columns(1, 1) if is_short else reading.rows(1, 1)
         self._write_value(now, copy.value)
         for line in self._write_value(before, copy.lost, color):
-            self.sketch.ax.plot(
-                [line.left, line.left + line.width], [line.y, line.y], color=color, linewidth=2, zorder=4
-            )
+            stroke = line.inset(0, 0.46 * line.height)
+            self.sketch.ax.add_patch(Rectangle(stroke[:2], stroke.width, stroke.height, facecolor=color, zorder=4))
 
     def _write_value(self, box: Box, value: str | None, color: str = "black") -> list[Box]:
         text = self.format_value(value)
         size = min(box.height / 1.25, max(4, 1.3 * box.width / len(text)))
-        return self.sketch.write(box, text, size, weight="bold", color=color)
+        return self.sketch.write(box, text, size, weight="bold", keeps_end=False, color=color)
 
     def draw_store(self, box: Box, store: Store) -> None:
         """A cylinder, with the store's name on its lid."""
@@ -170,24 +169,25 @@ class _Drawing:
         else:
             self.sketch.write(reading.inset(1), "No checkpoint", 3.5)
 
-    def draw_transfer(self, route: np.ndarray, transfer: Transfer, value: str | None, progress: float | None) -> None:
+    def draw_transfer(self, route: np.ndarray, action: str, panel: Panel) -> None:
         """Draw an arrow with the value on it. `route` leads from the node to the checkpoint."""
-        is_save = transfer.kind == "save"
-        action = "save" if is_save else "restore"
+        is_save = action == "save"
         color = _MARK_COLORS[action]
         xs, ys = (route if is_save else route[::-1]).T
         self.sketch.ax.plot(xs, ys, color=color, linewidth=3)
         tail = ys[-1] + (-3 if is_save else 3)
         self.sketch.ax.fill([xs[-1], xs[-1] - 2.2, xs[-1] + 2.2], [ys[-1], tail, tail], color=color, zorder=3)
-        if progress == 1 or (progress is None and abs(xs[-1] - xs[0]) < 22):
-            return  # the value has arrived, or would hide the arrow
+        would_hide_arrow = panel.progress is None and abs(xs[-1] - xs[0]) < 22
+        if not panel.carried or would_hide_arrow:
+            return
 
         # The value starts and ends inside the registry and the checkpoint.
         ys = ys + np.array([-1, 0, 0, 1]) * (11 if is_save else -11)
-        x, y = (np.interp(0.5 if progress is None else progress, [0, 0.3, 0.7, 1], each) for each in (xs, ys))
+        progress = 0.5 if panel.progress is None else panel.progress
+        x, y = (np.interp(progress, [0, 0.3, 0.7, 1], each) for each in (xs, ys))
         parcel = Box(x - 8, y - 3, 16, 6)
         self.sketch.frame(parcel, color=color, zorder=5)
-        text = self.format_value(value)
+        text = self.format_value(panel.carried.value)
         self.sketch.write(
             parcel, text if len(text) <= MAX_CARRIED else action, 4.8, weight="bold", color="white", zorder=6
         )

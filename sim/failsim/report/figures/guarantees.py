@@ -12,7 +12,7 @@ from failsim.report.colors import GREEN, GREY, VERMILLION
 from failsim.report.figures.canvas import into, set_title
 from failsim.report.figures.sketch import Sketch
 
-_LOOKS = {True: ("o", GREEN, "yes"), False: ("X", VERMILLION, "no"), None: ("d", GREY, "not proven")}
+_LOOKS = {True: ("●", GREEN, "yes"), False: ("✖", VERMILLION, "no"), None: ("◆", GREY, "not proven")}
 
 
 def guarantees(
@@ -46,7 +46,7 @@ def guarantees(
             marker, color, answer = _LOOKS[always]
             left, middle, right = box.columns(35, 5, 60)
             sketch.write(left, question, 2, ha="left")
-            ax.plot(middle.x, middle.y, marker, color=color, markersize=10)
+            sketch.write(middle, marker, 3.5, color=color)
             sketch.write(right, f"{answer}: {detail}" if detail else answer, 2, ha="left")
         set_title(ax, title)
         return ax

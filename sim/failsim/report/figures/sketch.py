@@ -21,7 +21,7 @@ from failsim.report.figures.canvas import FONT, shown
 LINE_HEIGHT = 1.2
 
 SHRINKING = (1, 0.85, 0.7)
-"""The shares of its size at which a text is tried. If it fits at none, its middle is left out."""
+"""The shares of its size at which a text is tried. If it fits at none, it is shortened."""
 
 
 class Box(NamedTuple):
@@ -75,10 +75,21 @@ class Sketch:
         self.ax.add_patch(FancyBboxPatch(box[:2], box.width, box.height, "round,pad=0,rounding_size=1", **look))
 
     def write(
-        self, box: Box, text: str, size: float = 4, *, weight: str = "normal", ha: str = "center", **look: Any
+        self,
+        box: Box,
+        text: str,
+        size: float = 4,
+        *,
+        weight: str = "normal",
+        ha: str = "center",
+        keeps_end: bool = True,
+        **look: Any,
     ) -> list[Box]:
-        """Write the text in the middle of the box's height, and return the box of each line."""
-        lines, size = _fit(blank_unprintable(text), box, size, weight)
+        """Write the text in the middle of the box's height, and return the box of each line.
+
+        `keeps_end`: if it is too long, leave out its middle, because names differ at their ends. Otherwise, cut it off.
+        """
+        lines, size = _fit(blank_unprintable(text), box, size, weight, 2 / 3 if keeps_end else 0)
         x = box.x if ha == "center" else box.left
         written = _ScaledText(x, box.y, "\n".join(map(shown, lines)), family=FONT, weight=weight, ha=ha, va="center")
         written.set(in_layout=False, **look)
@@ -91,7 +102,7 @@ class Sketch:
         return [Box(x - width / 2, top + row * height, width, height) for row, width in enumerate(widths)]
 
 
-def _fit(text: str, box: Box, largest: float, weight: str) -> tuple[list[str], float]:
+def _fit(text: str, box: Box, largest: float, weight: str, end_share: float) -> tuple[list[str], float]:
     """Return the lines and their size. Smaller text is better than a broken word."""
     for share in SHRINKING:
         size = largest * share
@@ -100,11 +111,11 @@ def _fit(text: str, box: Box, largest: float, weight: str) -> tuple[list[str], f
         if len(lines) <= rows and " ".join(lines).split() == text.split():
             break
 
-    # Names differ at their ends, and a state follows the name.
     kept = sum(map(len, lines[:rows]))
     while len(lines) > rows:
         kept -= 1
-        lines = _wrap(f"{text[: kept // 3]}…{text[len(text) - kept * 2 // 3 :]}", box.width / size, weight)
+        end = int(kept * end_share)
+        lines = _wrap(f"{text[: kept - end]}…{text[len(text) - end :]}", box.width / size, weight)
     return lines, size
 
 

@@ -58,25 +58,25 @@ def draw_storyboard(verdict: Verdict, ax: Axes) -> None:
         sketch.write(result, f"In this simulation: {opening.what} {opening.why}", 4, ha="left")
 
     cells = (cell for band in bands for cell in band.columns(*[1] * columns))
-    for number, (panel, cell) in enumerate(zip(panels, cells, strict=False), 1):
+    for panel, cell in zip(panels, cells, strict=False):
         sketch.frame(cell.inset(0.8, 0.8), fill=False, edgecolor="#BBBBBB")
-        draw_cluster(sketch, cell.inset(2.5, 2), replace(panel, caption=f"({number}) {panel.caption}"))
+        draw_cluster(sketch, cell.inset(2.5, 2), panel)
 
 
-def plot_panel(panel: Panel, ax: Axes | None = None, progress: float | None = None) -> Axes:
-    """Draw one picture with its caption. `progress`: see `draw_cluster`."""
+def plot_panel(panel: Panel, ax: Axes | None = None) -> Axes:
+    """Draw one picture with its caption."""
 
     def draw(ax: Axes) -> Axes:
         sketch = Sketch(ax, 144, 81)
-        draw_cluster(sketch, sketch.box.inset(1, 1), panel, progress)
+        draw_cluster(sketch, sketch.box.inset(1, 1), panel)
         return ax
 
     return into(ax, PANEL_SIZE, draw)
 
 
-def render_panel(panel: Panel, progress: float | None = None) -> bytes:
+def render_panel(panel: Panel) -> bytes:
     """Return one picture as PNG. Call it within `style()`."""
-    return as_png(drawn(partial(plot_panel, panel, progress=progress), PANEL_SIZE))
+    return as_png(drawn(partial(plot_panel, panel), PANEL_SIZE))
 
 
 def _animate(panels: list[Panel]) -> bytes:
@@ -96,5 +96,5 @@ def _list_frames(panel: Panel) -> Iterator[tuple[bytes, int]]:
     """Yield each frame as PNG, with its duration in milliseconds."""
     if panel.before:
         for step in range(TRAVEL_FRAMES):
-            yield render_panel(panel, step / TRAVEL_FRAMES), TRAVEL_FRAME_MS
-    yield render_panel(panel, 1), READING_MS + READING_MS_PER_CHARACTER * len(panel.caption)
+            yield render_panel(replace(panel.before, progress=step / TRAVEL_FRAMES)), TRAVEL_FRAME_MS
+    yield render_panel(replace(panel, carried=None)), READING_MS + READING_MS_PER_CHARACTER * len(panel.caption)

@@ -7,12 +7,12 @@ from operator import attrgetter
 
 from msgspec.structs import replace
 
-from failsim.history.events import Write
 from failsim.json_types import Frozen
+from failsim.judge.fates.explain import explain_write
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_elapsed
 from failsim.report.picture.follower import picture_at
-from failsim.report.picture.model import Picture
+from failsim.report.picture.model import Copy, Picture
 from failsim.report.picture.opening import find_opening
 from failsim.report.picture.story import Scene, tell
 from failsim.syntax.sequences import distinct
@@ -25,21 +25,32 @@ _IMPORTANCE = ("revert", "edit", "crash", "fault", "down", "save", "online", "re
 
 
 class Panel(Frozen):
-    """A captioned picture. `nodes`: those to draw. `before`: the panel until a saved or restored value arrives."""
+    """A captioned picture."""
 
     caption: str
     picture: Picture
     nodes: tuple[str, ...]
+    """Those that are drawn."""
+    carried: Copy | None = None
+    """The value that is drawn on the wire of a save or restore."""
+    progress: float | None = None
+    """In an animation, how far it has traveled, from 0 to 1."""
     before: "Panel | None" = None
+    """The panel until it arrives."""
 
 
 def list_panels(verdict: Verdict, most: int) -> list[Panel]:
     """Return at most this many panels, in the order of time."""
     opening = find_opening(verdict)
-    edit = None if opening.write is None else verdict.monitor.records[opening.write].event
-    scenes = _choose_scenes(tell(verdict), opening.position, edit, most)
-    nodes = _choose_nodes([scene.picture for scene in scenes])
-    return [_build_panel(verdict, scene, edit, nodes) for scene in scenes]
+    scenes = tell(verdict)
+    edit = None
+    if opening.write is not None:
+        edit = _find_scene(scenes, verdict.monitor.records[opening.write].event.id - 1)
+        scenes[edit] = _explain_edit(verdict, scenes[edit], opening.write)
+
+    chosen = _choose_scenes(scenes, _find_scene(scenes, opening.position), edit, most)
+    nodes = _choose_nodes([scene.picture for scene in chosen])
+    return [_build_panel(verdict, scene, nodes) for scene in chosen]
 
 
 def build_moment_panel(verdict: Verdict, at: int) -> Panel:
@@ -53,54 +64,72 @@ def build_moment_panel(verdict: Verdict, at: int) -> Panel:
         picture = picture_at(verdict, bisect_right(verdict.history, at, key=attrgetter("at")) - 1)
         picture = replace(picture, transfer=None)
     caption = " ".join([f"{when}:", *(scene.sentence for scene in latest)])
-    return Panel(caption, picture, _choose_nodes([picture]))
+    return Panel(caption, picture, _choose_nodes([picture]), _read_carried(picture))
 
 
-def _choose_scenes(scenes: list[Scene], position: int, edit: Write | None, most: int) -> list[Scene]:
+def _find_scene(scenes: list[Scene], position: int) -> int:
+    """Return the index of the last scene up to this position in the history."""
+    return bisect_right(scenes, position, key=attrgetter("position")) - 1
+
+
+def _explain_edit(verdict: Verdict, scene: Scene, write: int) -> Scene:
+    """Add why the edit is at risk, if it does not survive."""
+    judged = verdict.judged(write)
+    if judged.survives:
+        return scene
+    _change, *reasons = explain_write(verdict.reading, write, judged)
+    return replace(scene, sentence=convert_long_times(" ".join([scene.sentence, *reasons[:1]])))
+
+
+def _choose_scenes(scenes: list[Scene], incident: int, edit: int | None, most: int) -> list[Scene]:
     """Keep the start, the edit, the incident and the end. Then take one scene of each kind in turn, nearest first."""
-    if (
-        len(scenes) > 1
-        and replace(scenes[-2].picture, transfer=None) == scenes[-1].picture
-        and scenes[-1].kind == "note"
-    ):
-        scenes = scenes[:-1]  # it only says that the run ends
-    incident = bisect_right(scenes, position, key=attrgetter("position")) - 1
-    edits = [number for number, scene in enumerate(scenes) if edit and scene.position + 1 == edit.id]
-    essential = (0, *edits, incident, len(scenes) - 1)
+    *earlier, last = scenes
+    if earlier and last.kind == "note" and last.picture == replace(earlier[-1].picture, transfer=None):
+        scenes = earlier  # the last one only says that the run ends
+    essential = (0, edit, incident, len(scenes) - 1)
 
-    taken: Counter[str] = Counter()
+    turns: Counter[str] = Counter()
     ranks = {}
-    for number in sorted(range(len(scenes)), key=lambda number: abs(number - incident)):
-        kind = scenes[number].kind
-        shows_other_value = scenes[number].picture.value_name != scenes[incident].picture.value_name
-        ranks[number] = (number not in essential, shows_other_value, taken[kind], _IMPORTANCE.index(kind))
-        taken[kind] += 1
-    return [scenes[number] for number in sorted(sorted(ranks, key=ranks.__getitem__)[:most])]
+    for index in sorted(range(len(scenes)), key=lambda index: abs(index - incident)):
+        scene = scenes[index]
+        turns[scene.kind] += 1
+        shows_other_value = edit is not None and scene.picture.value_name != scenes[edit].picture.value_name
+        ranks[index] = (index not in essential, shows_other_value, turns[scene.kind], _IMPORTANCE.index(scene.kind))
+    best = sorted(ranks, key=ranks.__getitem__)[:most]
+    return [scenes[index] for index in sorted(best)]
 
 
 def _choose_nodes(pictures: Sequence[Picture]) -> tuple[str, ...]:
-    """Prefer the nodes with a marked value, then those of the story's roles, then others that are affected."""
+    """Prefer the nodes on which the story's roles end, then those with a marked value, then other affected ones."""
     nodes = [node for picture in pictures for node in picture.nodes]
     roles = [role for picture in pictures for role in picture.roles]
-    preferred = [node.name for node in nodes if node.registry and node.registry.mark]
-    preferred += (role.node for role in roles if role.is_subject)
+    preferred = [role.node for role in pictures[-1].roles if role.is_subject]
+    preferred += (node.name for node in nodes if node.registry and node.registry.mark)
+    preferred += (role.node for role in roles if role.is_subject or role.state != "online")
     preferred += (node.name for node in nodes if node.state != "up" or node.is_cut_off)
-    preferred += (role.node for role in roles if role.came_from or role.state != "online")
     names = [node.name for node in pictures[0].nodes]
     return tuple(sorted(distinct([*preferred, *names])[:MAX_NODES], key=names.index))
 
 
-def _build_panel(verdict: Verdict, scene: Scene, edit: Write | None, nodes: tuple[str, ...]) -> Panel:
+def _build_panel(verdict: Verdict, scene: Scene, nodes: tuple[str, ...]) -> Panel:
     picture = scene.picture
-    caption = f"{format_elapsed(scene.at)}: {scene.sentence}"
-    if edit and scene.position + 1 == edit.id and not verdict.judged(edit.write).survives:
-        reason = verdict.story(edit.write, advice=False)[1:2]  # the first sentence only repeats the change
-        caption = convert_long_times(" ".join([caption, *reason]))
+    time = format_elapsed(scene.at)
+    panel = Panel(f"{time}: {scene.sentence}", picture, nodes, _read_carried(picture))
     if not picture.transfer:
-        return Panel(caption, picture, nodes)
+        return panel
 
-    before = picture_at(verdict, scene.position - 1)
-    before = before if before.value_name == picture.value_name else picture
+    before = replace(picture_at(verdict, scene.position - 1), transfer=picture.transfer)
+    if before.value_name != picture.value_name:
+        before = picture
     action = "saving the key to" if picture.transfer.kind == "save" else "restoring the key from"
-    under_way = Panel(f"{format_elapsed(scene.at)}: The cluster is {action} the checkpoint.", before, nodes)
-    return Panel(caption, picture, nodes, under_way)
+    under_way = replace(panel, caption=f"{time}: The cluster is {action} the checkpoint.", picture=before)
+    return replace(panel, before=under_way)
+
+
+def _read_carried(picture: Picture) -> Copy | None:
+    """Return the value that a save or restore has just delivered."""
+    if not (picture.transfer and picture.store):
+        return None
+    if picture.transfer.kind == "save":
+        return picture.store.copy
+    return next(node.registry for node in picture.nodes if node.name == picture.transfer.node)

@@ -18,6 +18,12 @@ MAX_LENGTH = 200
 """Longer values are shortened. The page shows less, but needs the rest to find where two values differ."""
 
 
+def _show_written(write: events.Write) -> str | None:
+    if write.is_deletion:
+        return None
+    return EXISTS if write.data is None else write.data.show(MAX_LENGTH)
+
+
 class ValueFollower:
     """`first`: the ID of the write whose value is shown until another is edited, and is preferred among lost ones."""
 
@@ -43,7 +49,7 @@ class ValueFollower:
         lost = self.list_lost(event)
         for write in map(self.find_write, reversed(lost)):
             self.watched = write
-            self._lost[event.node, write.cell] = None if write.data is None else write.data.show(MAX_LENGTH)
+            self._lost[event.node, write.cell] = _show_written(write)
 
         match event:
             case events.Write() if event.write == self.first or is_edit(self.verdict, event):
