@@ -54,6 +54,7 @@ from failsim.checkpoint.files import (
 )
 from failsim.json_types import Frozen
 from failsim.registry import KeyTree, RegFile, Win32
+from failsim.syntax.sequences import distinct
 
 ASIDE = ".new"
 """Suffix of a temporary file, which is discarded after a crash."""
@@ -167,7 +168,7 @@ def take_over(node: str) -> Op[Found | Contested | Win32]:
     if refusal is not None:
         return refusal
     sweep_damage = yield from _sweep(tenure)
-    return Found(tenure, tuple(dict.fromkeys((*found.damage, *sweep_damage))))
+    return Found(tenure, distinct((*found.damage, *sweep_damage)))
 
 
 def as_left() -> Op[Found]:

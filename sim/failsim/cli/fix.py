@@ -95,7 +95,7 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     passed, summary = accepted.conclude(passed, summary)
     if is_changed:
         # Making a change survive on the wrong cluster may be worse than losing it.
-        keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values())
+        keys = distinct(event.key for _, event in verdict.reading.writes.values())
         for doubt in distinct(warn_of_wrong_cluster(verdict.begin, key) for key in keys):
             if doubt is not None:
                 print_stderr(f"{file}: {doubt}")

@@ -25,6 +25,7 @@ from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite import Finished, report_error, report_missing, run_suite
 from failsim.gate.suite_changes import find_changes
+from failsim.json_types import without_empty
 from failsim.judge.result import exit_code
 from failsim.limits.time_limit import Limits
 from failsim.log_text import make_log_safe
@@ -143,7 +144,7 @@ def report(
         joined = join_reports([each.rendered for each in (*results, *invalid)], formats, block)
         if is_input_file(Path(folder, "index.md")):  # earlier releases left a page of the user's alone
             joined.pop("index.md", None)
-        reports.add({name: data for name, data in joined.items() if data})
+        reports.add(without_empty(joined))
         reports.sort(joined)
         paths = write_reports(folder, reports)
     if has_out:

@@ -38,9 +38,7 @@ def find_instance(cluster: ClusterState, node: str, group: str) -> str:
 
 def has_replica(cluster: ClusterState, node: str, resource: str) -> bool:
     """Return whether the availability group's replica on the node runs."""
-    return (
-        cluster.is_active(node) and node not in cluster.groups[cluster.plan.resources[resource].group].stopped_replicas
-    )
+    return cluster.is_active(node) and node not in cluster.group_of(resource).stopped_replicas
 
 
 def has_primary(cluster: ClusterState, resource: str) -> bool:

@@ -7,13 +7,13 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.cluster.votes import Model
 from failsim.commands.arguments import find_name
 from failsim.declarations.replica_modes import Failover
 from failsim.design.model import Design
 from failsim.design.targets import find_targets, list_running_roles, list_standby_instances
 from failsim.json_types import JsonObject
+from failsim.syntax.sequences import distinct
 
 Candidate = tuple[str, dict[str, object]]
 """A change in words, and the keys of `cluster:` that it replaces."""
@@ -24,7 +24,7 @@ CLOUD = {"model": str(Model.CLOUD), "witness": "ACCOUNT"}
 
 
 def list_candidates(design: Design) -> Iterator[Candidate]:
-    if design.plan.profile is Profile.NT4:
+    if design.plan.is_nt4:
         return  # it has only the quorum disk, and a file with a witness would simulate a later version
     yield from list_witness_changes(design)
     yield from _list_vote_changes(design)
@@ -133,10 +133,10 @@ def _list_manual_site_nodes(design: Design) -> list[str]:
 
 def list_storage_changes(design: Design) -> Iterator[Candidate]:
     plan, storage = design.plan, design.document["cluster"].get("storage", {})
-    occupied = list(dict.fromkeys(plan.sites.values()))
+    occupied = distinct(plan.sites.values())
     # Storage Replica has one partner, so with three sites, the first other one gets the copy.
     copied = {
-        name: storage[name] | {"sites": list(dict.fromkeys([*each.sites, *occupied]))[:2], "replication": "synchronous"}
+        name: storage[name] | {"sites": list(distinct([*each.sites, *occupied]))[:2], "replication": "synchronous"}
         for name, each in plan.storage.items()
         if len(each.sites) == 1 and len(occupied) > 1 and WITNESS not in each.holds and not each.pool
     }

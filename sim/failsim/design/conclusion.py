@@ -16,6 +16,7 @@ from failsim.judge.outages.phases import round_phases
 from failsim.judge.wording import format_clock, format_count, inflect, join_with_and
 from failsim.report.survival.table import BEST_CHANGE, LOCAL_POINTS, RECOVERY, WEAK_POINTS
 from failsim.scenario.left_out import list_undeclared
+from failsim.syntax.sequences import distinct
 
 
 class Conclusion(Frozen):
@@ -85,7 +86,7 @@ def _describe_weak_points(survival: Survival, fatal: dict[Kind, list[str]], unde
 def _explain_undecided(survival: Survival, undecided: list[str]) -> str:
     """None of these failures is fatal, so a role that stays down after one was down before it."""
     cells = [survival.by_name[name][1] for name in undecided if name in survival.by_name]
-    down = list(dict.fromkeys(role for cell in cells for role, answer in cell.answers.items() if answer.can_fail))
+    down = distinct(role for cell in cells for role, answer in cell.answers.items() if answer.can_fail)
     reasons = [f"{summarize_names(down)} {inflect(len(down), 'is', 'are')} already down"] if down else []
     if unanswered := len(undecided) - sum(cell.is_complete and cell.can_fail for cell in cells):
         reasons.append(f"there is no proof for {format_count(unanswered, 'single failure')}")

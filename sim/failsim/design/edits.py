@@ -35,6 +35,7 @@ from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario
 from failsim.scenario.suite.subjects import read_certain_plan
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.sequences import distinct, group_by
 from failsim.syntax.yaml_document import to_yaml_node
 
 SITUATIONS = {
@@ -177,12 +178,10 @@ def describe_edits(design: Design, edits: Sequence[KeyEdits] | None, *, brief: b
     """
     if edits is None:
         return
-    alike: dict[Hashable, list[KeyEdits]] = {}
-    for each in edits:
-        alike.setdefault(tuple(each.fates.items()), []).append(each)
+    alike = group_by(edits, lambda each: tuple(each.fates.items()))
 
     for groups in alike.values():
-        first, *others = dict.fromkeys(key for each in groups for key in each.keys)
+        first, *others = distinct(key for each in groups for key in each.keys)
         if len(others) > 1:
             others = [format_count(len(others), "other checkpointed key")]
         outcomes: dict[str, list[str]] = {}
@@ -197,5 +196,5 @@ def describe_edits(design: Design, edits: Sequence[KeyEdits] | None, *, brief: b
     scenario = design.scenario
     unlisted = [each.resources[0] for each in scenario.assumed_checkpoints if not each.certain]
     unlisted += (each.resource for each in scenario.unknown_checkpoints)
-    if not brief and (names := summarize_names(list(dict.fromkeys(unlisted)))):
+    if not brief and (names := summarize_names(distinct(unlisted))):
         yield f"{names} may have checkpointed keys that were not tried."

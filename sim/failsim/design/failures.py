@@ -254,7 +254,7 @@ def _list_local_failures(design: Design) -> Iterator[Failure]:
 
 def list_cables(plan: ClusterPlan) -> list[Failure]:
     """Return the loss of all network cables, for each owner."""
-    owners = dict.fromkeys(plan.first_owner(each.group) for each in plan.resources.values() if each.online)
+    owners = distinct(plan.first_owner(each.group) for each in plan.resources.values() if each.online)
     return [Failure(Kind.CABLE, node=owner, is_local=True) for owner in owners]
 
 

@@ -13,7 +13,6 @@ from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.declarations.assumptions import WITNESS_SERVER
 from failsim.declarations.type_specs import Check
 from failsim.design.targets import list_standby_instances
@@ -65,7 +64,7 @@ class Design(Frozen, dict=True):
                     files[name] = source.there(to_yaml_node(name), name)
 
         design = cls(scenario.file or scenario.title, scenario, document, files)
-        if design.witness_site is not None and scenario.cluster.profile is Profile.NT4:
+        if design.witness_site is not None and scenario.cluster.is_nt4:
             # No fault can name that site, and a review without it would pass on the other sites alone.
             problem = "a witness in a site needs Server 2008 or later; set 'release', or list only nodes in 'sites'"
             raise source.fail(to_yaml_node(document), problem)

@@ -14,7 +14,7 @@ from itertools import groupby
 from failsim.cluster.components.interfaces import may_lose_routes
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile, longest
+from failsim.cluster.profile import longest
 from failsim.cluster.properties import isolation_period, pending_timeout
 from failsim.design.failures import Combination, Kind, Order, is_outside
 from failsim.design.sharing.writers import find_shared_resources
@@ -111,7 +111,7 @@ def _lay_out(plan: ClusterPlan, *, is_ordered: bool) -> _Layout:
     elif len(plan.groups) == 1 and not _depends_on_node_ids(plan):
         # Only the role's node list matters, which is a ring (fact 151).
         (group,) = plan.groups.values()
-        nodes = list(dict.fromkeys((*group.preferred_owners, *nodes)))
+        nodes = list(distinct((*group.preferred_owners, *nodes)))
         start = nodes.index(plan.first_owner(group.name))
         nodes = nodes[start:] + nodes[:start]
     twins = tuple(tuple(run) for _, run in groupby(nodes, described.get))
@@ -137,7 +137,7 @@ def _depends_on_node_ids(plan: ClusterPlan) -> bool:
     role goes to the first possible owner: at the start, to avoid a rival, or when a third site rejoins after pruning.
     Only the first of several lost nodes may be quarantined, and their virtual machines fail over without waiting.
     """
-    if plan.profile is Profile.NT4 or plan.clocks or plan.timing["global_update"] != 0 or any(plan.rivals.values()):
+    if plan.is_nt4 or plan.clocks or plan.timing["global_update"] != 0 or any(plan.rivals.values()):
         return True
     if plan.timing.counts["quarantine_threshold"] <= 1 and any(isolation_period(plan, name) for name in plan.groups):
         return True
@@ -222,7 +222,7 @@ def describe_node(plan: ClusterPlan, node: str) -> object:
     """Describe a node. Nodes with equal descriptions play the same part, except for their order."""
     quorum, resources = plan.stated_quorum, plan.resources.values()
     named = [quorum.lower_priority, quorum.witness_owner, plan.witness_host]
-    if plan.profile is Profile.NT4 or not plan.quorum.has_witness:
+    if plan.is_nt4 or not plan.quorum.has_witness:
         named.append(plan.nodes[0])  # it has the core group
     owns = [
         (node == plan.first_owner(name), node in group.preferred_owners and group.preferred_owners.index(node) + 1)

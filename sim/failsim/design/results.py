@@ -251,7 +251,7 @@ class Survival(Frozen, dict=True):
             by_kind.setdefault((each.kinds, each.order), each)
 
         first = (cell.combination for cell in cells[: EFFORT // (len(plan.nodes) + len(plan.resources))])
-        return list(dict.fromkeys((*first, *by_kind.values())))
+        return list(distinct((*first, *by_kind.values())))
 
     @cached_property
     def notes(self) -> tuple[ScenarioNote, ...]:

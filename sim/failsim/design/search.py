@@ -13,7 +13,6 @@ from itertools import count
 from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
-from failsim.cluster.profile import Profile
 from failsim.cluster.votes import Model
 from failsim.design.cell_errors import try_cell
 from failsim.design.components import explain_data_share, explain_unknown_site
@@ -259,7 +258,7 @@ class _Reviewer:
         variants = [
             (site, tuple(replace(each, site=site) if each is link else each for each in failures))
             for link in failures
-            if link.kind is Kind.LINK and plan.profile is not Profile.NT4  # its disk is never in a site
+            if link.kind is Kind.LINK and not plan.is_nt4  # its disk is never in a site
             for site in link.names
         ]
         if sites := [each.names[0] for each in failures if each.kind is Kind.SITE]:

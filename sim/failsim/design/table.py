@@ -4,7 +4,6 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import chain, product, starmap
 
-from failsim.cluster.profile import Profile
 from failsim.declarations.client_waits import CLIENT_WAIT
 from failsim.declarations.replica_modes import FAILOVER_MODE, Failover
 from failsim.design.conclusion import Conclusion, conclude
@@ -23,6 +22,7 @@ from failsim.history.notes import (
     UNMEASURED_DURATION,
     make_assumption,
 )
+from failsim.json_types import without_empty
 from failsim.judge.outages.estimate_wording import advise_measuring, describe_coverage
 from failsim.judge.outages.parts import Phrase, list_kinds
 from failsim.judge.wording import format_duration, join_with_and, summarize_names
@@ -41,6 +41,7 @@ from failsim.report.survival.table import (
 from failsim.scenario.left_out import list_undeclared
 from failsim.scenario.starter import list_default_design
 from failsim.syntax.note_wording import Label
+from failsim.syntax.sequences import distinct
 
 MAX_PAIRS, MAX_SETTINGS, MAX_NAMES = 2, 3, 3
 """The limits of the short form: named kinds of pairs, registry values of a design, and names in one phrase."""
@@ -92,7 +93,7 @@ def build_table(
         names,
         _list_rows(results, full=full),
         _write_caption(results, explains_pairs=verbose and not full),
-        {heading: lines for heading, lines in sections.items() if lines},
+        without_empty(sections),
         tuple(_select_opening(*pair, verbose=verbose) for pair in zip(results, conclusions, strict=True)),
         summary,
         tuple(result.risks for result in results),
@@ -162,7 +163,7 @@ def _write_caption(results: Sequence[Survival], *, explains_pairs: bool) -> str:
 
 
 def _merge(lines: Iterable[str]) -> list[str]:
-    return list(dict.fromkeys(lines))
+    return list(distinct(lines))
 
 
 def _list_rows(results: Sequence[Survival], *, full: bool) -> list[tuple[str, list[Entry]]]:
@@ -313,11 +314,11 @@ def list_assumptions(design: Design) -> Iterator[str]:
     plan = design.plan
     yield from _list_defaults(design)
     if design.sites and design.has_unplaced_witness:
-        if plan.quorum.model.is_share or plan.profile is Profile.NT4:
+        if plan.quorum.model.is_share or plan.is_nt4:
             yield "A witness that is in no site stays reachable from every site."
         else:
             yield "The witness disk can be in any site, so each downtime is the longest. List 'witness' in its site."
-    if plan.profile is Profile.NT4:
+    if plan.is_nt4:
         yield f"The first node listed, {plan.nodes[0]}, owns the quorum disk."
     if roles := [role for role, modes in plan.replica_modes.items() if [*modes.values()].count(Failover.AUTOMATIC) > 1]:
         yield f"The automatic, synchronous replicas of {', '.join(roles)} are taken to be synchronized."
@@ -339,7 +340,7 @@ def list_left_out(result: Survival, *, verbose: bool = True) -> Iterator[str]:
     if excluded := result.design.excluded_roles:
         yield f"{summarize_names(excluded)} (excluded by --role)"
     yield from list_undeclared(plan)
-    classes = dict.fromkeys(each.kinds for each in list_combinations(result.design))
+    classes = distinct(each.kinds for each in list_combinations(result.design))
     paired = {kind for kinds in classes if Kind.NODE in kinds for kind in kinds}
     if alone := [str(kind) for kind, *second in classes if not second and kind not in paired]:
         yield f"most pairs (those with {join_with_and(alone)} failures)" if verbose else "most pairs of failures"

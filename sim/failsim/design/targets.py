@@ -5,11 +5,12 @@ from failsim.declarations.replica_modes import Failover
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.scenario.cases import list_possible_owners
+from failsim.syntax.sequences import distinct
 
 
 def list_running_roles(plan: ClusterPlan) -> tuple[str, ...]:
     """Return the roles that have a resource online, without the cluster's own groups."""
-    running = dict.fromkeys(each.group for each in plan.resources.values() if each.online)
+    running = distinct(each.group for each in plan.resources.values() if each.online)
     return tuple(role for role in running if role.lower() not in (CORE_GROUP, AVAILABLE_STORAGE))
 
 

@@ -63,7 +63,7 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
     seen: set[object] = {event.fault if isinstance(event, Fault) else type(event) for event in events}
 
     if _has_default_release(scenario):
-        name = "NT 4.0 to Server 2003" if plan.profile is Profile.NT4 else f"Server {plan.release}"
+        name = "NT 4.0 to Server 2003" if plan.is_nt4 else f"Server {plan.release}"
         others = {"On Server 2022": with_profile(replace(plan, release="2022"), Profile.WSFC)}
         yield AssumedSetting("release", f"the cluster runs {name}", "'release' under 'cluster:'", others)
 

@@ -9,7 +9,6 @@ from enum import StrEnum
 from itertools import islice
 
 from failsim.cluster.components.health import HEALTH_CHECK, LEASE
-from failsim.cluster.profile import Profile
 from failsim.driver.core.choices import ASSUMED_SUBJECTS, EARLY_POLL, LATE_POLL, PinnedSource
 from failsim.driver.core.witness_holder import SPLITTING, list_acts
 from failsim.explore.parts.own import find_exact_part
@@ -86,7 +85,7 @@ def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:
     """Return an example for each kind of chance that decided an expectation of this run."""
     scenario = job.scenario
     fault_kinds = {act.kind for act in list_acts(scenario) if isinstance(act, Fault)}
-    may_matter = scenario.cluster.profile is not Profile.NT4 and (fault_kinds or scenario.expect.depends_on_delays)
+    may_matter = not scenario.cluster.is_nt4 and (fault_kinds or scenario.expect.depends_on_delays)
     kinds = list(ChanceKind) if may_matter else [ChanceKind.HEALTH_CHECK]
     if not scenario.expect.stated or not (may_matter or result.monitor.facts.has_open_timing):
         return ()

@@ -20,7 +20,6 @@ from itertools import combinations
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.cluster.reconfiguration import CreateGroup, SetPreferredOwners
 from failsim.commands.requests import Reconfigure
 from failsim.driver.run import RunError
@@ -30,6 +29,7 @@ from failsim.explore.checker.search import Progress
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import GroupOwner, NodeState
 from failsim.scenario.model import Do, Fault, Scenario, Script
+from failsim.syntax.sequences import distinct
 
 MAX_ORDERS, EFFORT = 20, 3_000
 """The limits on other orders, and on the branches of all their searches, multiplied by the number of nodes."""
@@ -121,7 +121,7 @@ def _have_ids_decided(checked: Check) -> bool:
 def _list_other_orders(checked: Check) -> Iterator[tuple[str, tuple[str, ...], ClusterPlan]]:
     """Yield what the listed order decides, another order, and the plan that has it."""
     plan = checked.scenario.cluster
-    is_old = plan.profile is Profile.NT4
+    is_old = plan.is_nt4
     if is_old or _have_ids_decided(checked):
         for order in _reorder(plan.nodes if is_old else plan.nodes_by_id):
             yield DISK_OWNER if is_old else NODE_IDS, order, replace(plan, reordered=order)
@@ -136,4 +136,4 @@ def _reorder(names: tuple[str, ...]) -> list[tuple[str, ...]]:
     """Return the swaps of two names, and the rotations."""
     swaps = [tuple({one: other, other: one}.get(name, name) for name in names) for one, other in combinations(names, 2)]
     rotations = [names[start:] + names[:start] for start in range(1, len(names))]
-    return list(dict.fromkeys(swaps + rotations))
+    return list(distinct(swaps + rotations))

@@ -283,7 +283,7 @@ def find_budget(durations: Sequence[Unmeasured], holds: Callable[[int], bool]) -
 
 def _rank(durations: Iterable[Unmeasured]) -> tuple[Unmeasured, ...]:
     """Return each duration once, with the widest range first."""
-    return tuple(sorted(dict.fromkeys(durations), key=lambda each: each.usual - each.slow))
+    return tuple(sorted(distinct(durations), key=lambda each: each.usual - each.slow))
 
 
 def _has_migration(run: Verdict) -> bool:

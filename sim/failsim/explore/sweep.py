@@ -100,6 +100,7 @@ from failsim.scenario.loader import list_digests
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import UNITS
 from failsim.simulated.run import default_end_time
+from failsim.syntax.sequences import distinct
 
 BATCH = 5_000
 """History events per batch: about 0.2 s of work, so an interruption loses little and waits are short."""
@@ -533,7 +534,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         numbered = enumerate(batch.figures, batch.first)
         runs |= {seed: figures for seed, figures in numbered if figures is not None and seed < seeds}
 
-    labels = dict.fromkeys(label for outcome in outcomes for label, _, _ in outcome.writes)
+    labels = distinct(label for outcome in outcomes for label, _, _ in outcome.writes)
     entries = _collect_entries(work, batches, seeds)
     unresolved = {entry: seed for entry, seed in entries.items() if entry.status is Status.UNRESOLVED}
     failed = _by_record(count_by(lambda outcome: outcome.failures))
@@ -649,7 +650,7 @@ def _summarize_availability(
         warning = warn_of_few_outages(role.causes, len(work.scenario.failure_rates), ranked)
         return replace(role, uptime=fraction_down.scaled(-1, 1), warning=warning)
 
-    names = dict.fromkeys(name for figures in measured for name in figures.downtime)
+    names = distinct(name for figures in measured for name in figures.downtime)
     lost = estimate_lost_changes(measured, run_length) if is_long else {}
     return SweptAvailability(len(runs), {name: summarize_role(name) for name in names}, count_problems(QUORUM), lost)
 

@@ -89,7 +89,7 @@ def _needs_0_9(scenario: Scenario) -> bool:
 
 
 def _describe(corrections: Sequence[Correction], scope: str) -> ScenarioNote:
-    changes = list(dict.fromkeys(each.change for each in corrections))
+    changes = list(distinct(each.change for each in corrections))
     releases = " and ".join(distinct(each.release for each in corrections))
     return make_upgrade_note(corrections[0].key, changes, [each.edit for each in corrections], scope, releases)
 
@@ -185,7 +185,7 @@ def _list_corrections(scenario: Scenario, *, is_search: bool) -> Iterator[Correc
         edit = f"set 'auxiliary: false' for {names} under its role's 'resources:'"
         yield Correction("", f"a role serves clients without {names}", edit, _change_cluster(_need_every_resource))
 
-    if volumes := list(dict.fromkeys(plan.storage_of[name] for name in find_volume_users(plan))):
+    if volumes := distinct(plan.storage_of[name] for name in find_volume_users(plan)):
         yield Correction(
             SHARED_VOLUME.key,
             "a Cluster Shared Volume redirects I/O, and an isolated node loses it",

@@ -12,6 +12,7 @@ from failsim.gate.check import Detail, check_target
 from failsim.gate.clusters import load_cluster
 from failsim.gate.config import Target
 from failsim.scripts.report.file_report import FileReport
+from failsim.syntax.sequences import group_by
 
 _load_cluster = cache(load_cluster)
 
@@ -36,9 +37,7 @@ def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generat
 
 def _check_all(targets: Sequence[Target], detail: Detail, jobs: int | None) -> Generator[FileReport, None, None]:
     # A check needs only the targets in the same folder, so the others are not sent to a worker.
-    neighbors: dict[Path, list[Target]] = {}
-    for target in targets:
-        neighbors.setdefault(_get_folder(target), []).append(target)
+    neighbors = group_by(targets, _get_folder)
 
     _load_cluster.cache_clear()  # a file may have changed since an earlier call
     tasks = [partial(_work, target, neighbors[_get_folder(target)], detail) for target in targets]

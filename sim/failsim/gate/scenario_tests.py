@@ -330,7 +330,7 @@ def _list_costs(scenario: Scenario, result: ReportedRun) -> Iterator[Cost]:
 
 def _name_triggers(outages: Iterable[Outage]) -> str:
     triggers = (describe_parts(outage.parts[:1], with_times=False) for outage in outages)
-    return summarize_names(list(dict.fromkeys(triggers)))
+    return summarize_names(distinct(triggers))
 
 
 def explain_result(result: ReportedRun) -> list[str]:

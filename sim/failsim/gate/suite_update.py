@@ -40,7 +40,7 @@ from failsim.scenario.suite.subjects import list_roles
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH
 from failsim.scenario.times import format_time
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_by
 from failsim.syntax.yaml_document import ScenarioError, to_utf8
 
 _LOOSE = 2
@@ -414,7 +414,5 @@ def _describe(differences: Iterable[tuple[str, str]]) -> list[str]:
     roles: dict[str, dict[str, None]] = {}
     for role, text in sorted(differences, key=lambda each: each[0]):
         roles.setdefault(text, {})[role or "The cluster"] = None
-    lines: dict[str, list[str]] = {}
-    for text in filter(None, roles):
-        lines.setdefault(", ".join(roles[text]), []).append(text)
+    lines = group_by(filter(None, roles), lambda text: ", ".join(roles[text]))
     return [f"{names}: {'; '.join(texts)}" for names, texts in lines.items()]

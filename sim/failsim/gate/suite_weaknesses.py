@@ -17,7 +17,7 @@ from failsim.report.next_step import list_causes
 from failsim.scenario.loading.source import get_value
 from failsim.scenario.suite.expansion import Test
 from failsim.scenario.suite.rows import CLUSTER, TestName
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_by
 
 DEFAULT_RETRY = 3_600_000
 """The default RetryPeriodOnFailure before Server 2022, in milliseconds. It is reported once, and not as a weakness."""
@@ -131,12 +131,10 @@ def explain_failure(line: str, result: Measurement) -> str:
 
 def describe_weaknesses(weaknesses: Iterable[Weakness]) -> Iterator[str]:
     """Yield a line for each effect, followed by indented lines for its causes."""
-    by_effect: dict[str, list[Weakness]] = {}
-    for each in weaknesses:
-        by_effect.setdefault(each.effect, []).append(each)
+    by_effect = group_by(weaknesses, lambda each: each.effect)
     for effect, alike in by_effect.items():
-        roles = list(dict.fromkeys(each.role or "The cluster" for each in alike))
-        tests = dict.fromkeys(each.test.name for each in alike)
+        roles = distinct(each.role or "The cluster" for each in alike)
+        tests = distinct(each.test.name for each in alike)
         yield f"{summarize_names(roles)} {effect} ({inflect(len(tests), 'test', 'tests')}: {', '.join(tests)})."
         # A cause names only the last fault of its test. Alike roles repeat it, so a few lines are enough.
         reasons = {(each.cause.removeprefix("Cause: ") or f"{each.example}."): each.test for each in reversed(alike)}

@@ -12,7 +12,7 @@ from failsim.commands.arguments import find_name
 from failsim.commands.requests import DeleteKey, DeleteValue, SetValue
 from failsim.driver.execution.name_resolution import network_name_owners
 from failsim.driver.handlers.authors import read_cell
-from failsim.driver.handlers.node_registries import select_registry
+from failsim.driver.handlers.node_registries import read_registry
 from failsim.harness.callbacks import Condition
 from failsim.harness.programs.termination import Killed
 from failsim.harness.session import Session, SimulationError
@@ -99,7 +99,7 @@ class NodeProcess:
             raise to_error(Win32.BAD_NETPATH)
         if state.frozen:
             raise to_error(Win32.TIMEOUT)
-        return world.visible(select_registry(world, node, key).root).at(key)
+        return read_registry(world, node, key).at(key)
 
     def wait(self, has_ended: Condition, timeout_seconds: float | None) -> bool:
         """Wait for a child process, by default for a day. Return whether it has ended."""

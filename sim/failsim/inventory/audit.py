@@ -47,6 +47,7 @@ from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - re
 from failsim.sql_server.instance import INSTANCE_NAMES
 from failsim.sql_server.node_values import is_engine_state, is_replica_specific, manual_fix
 from failsim.syntax.quoting import TargetShell
+from failsim.syntax.sequences import distinct
 
 ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
 NO_CHECKPOINTS = "checkpoints of "
@@ -360,7 +361,7 @@ def _possible_owners(cluster: Cluster, resource: Resource | None) -> Iterable[st
 
 def _collected_on(cluster: Cluster, resource: Resource | None, key: KeyPath, nodes: Iterable[str] = ()) -> list[str]:
     """Return the `nodes` (default: the possible owners) on which the key was collected, with the owner node first."""
-    candidates = dict.fromkeys(nodes or _possible_owners(cluster, resource))
+    candidates = distinct(nodes or _possible_owners(cluster, resource))
     collected = [node for node in candidates if node in cluster.registry and cluster.registry[node].known(key)]
     return sorted(collected, key=lambda node: resource is None or node != cluster.host(resource))
 

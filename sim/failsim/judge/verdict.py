@@ -236,7 +236,7 @@ class WriteGroup:
         self._writes = tuple(writes)
 
     def __repr__(self) -> str:
-        fates = dict.fromkeys(write.outcome for write in self)
+        fates = distinct(write.outcome for write in self)
         return f"<{self.label}: {' and '.join(fates)}>"
 
     def __iter__(self) -> Iterator[WriteVerdict]:
@@ -733,9 +733,7 @@ class Verdict:
         """The entries of `unresolved` as events. One that is not in the history gets the last event's ID and time."""
         skipped = (event for event in reversed(self.history) if isinstance(event, events.PassedOver))
         recorded = {(event.step, event.line, event.text, event.why): event for event in skipped}
-        entries = dict.fromkeys(
-            (entry.step, entry.location.main_line, entry.text, entry.why) for entry in self.unresolved
-        )
+        entries = distinct((entry.step, entry.location.main_line, entry.text, entry.why) for entry in self.unresolved)
         at_end = partial(events.PassedOver, id=self.history[-1].id, at=self.ended_at)
         return tuple(
             recorded.get((step, line, text, why)) or at_end(step=step, line=line, text=text, why=str(why))

@@ -25,7 +25,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from failsim.live.wine import Agent, WinePrefix
-from failsim.registry import EMPTY, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error, upcase
+from failsim.registry import EMPTY, KeyPath, KeyTree, Value, Win32, Win32Error, upcase
 
 TOP = KeyPath(())
 REGISTRY = "system.reg"
@@ -107,7 +107,7 @@ class WineRegistry:
             for name in self._agent.enumerate_keys(key)
             if upcase(name) not in built_in.keys or key / name in self._shared
         ]
-        return KeyTree(NameMap.of(values), NameMap.of(keys))
+        return KeyTree.built(values, keys)
 
     def _mark_volatile(self, key: KeyPath, tree: KeyTree) -> KeyTree:
         for volatile in self._volatile:

@@ -19,6 +19,7 @@ from failsim.report.outage_bars import list_outage_bars
 from failsim.report.picture.model import Part, Picture, Replica
 from failsim.report.picture.story import MAX_NAMES, summarize_action, tell
 from failsim.rules import RULES
+from failsim.syntax.sequences import distinct
 
 _MAX_TRIALS = 20  # the runs for one fix, because the user is waiting
 _FAILURES = REJECTED_COMMAND, SCRIPT_ERROR, INEFFECTIVE_FAULT
@@ -149,6 +150,6 @@ def _list_output(verdict: Verdict, start: int, writes: Sequence[WriteVerdict]) -
             if next(trials) > _MAX_TRIALS:
                 advice = verdict.rules.advice(write.id)  # its heading says that it is not tested
             fixes.append(advice.why_none() or (advice.heading(write.fate), *advice.commands))
-    yield from map("\n  ".join, dict.fromkeys(fixes))
+    yield from map("\n  ".join, distinct(fixes))
     if fixes:  # they name the nodes and states of that time
         yield "To try a fix, first undo the lost change and the later actions."

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from failsim.log_text import make_log_safe
 from failsim.pytest_plugin.items import NOTED
+from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
     from failsim.judge.verdict import Verdict
@@ -47,7 +48,7 @@ def summarize_notes(properties: Sequence[tuple[str, str]], *, verbose: bool) -> 
 def render_notes(properties: Sequence[tuple[str, object]], *, verbose: bool) -> list[tuple[str, str]]:
     """Return the section with a failed test's notes, if it has any. Its title sets them apart from the failure."""
     kinds = NOTED, RELEVANT, DECIDING, *([COUNTED] if verbose else [])
-    lines = dict.fromkeys(make_log_safe(str(text)) for kind, text in properties if kind in kinds)
+    lines = distinct(make_log_safe(str(text)) for kind, text in properties if kind in kinds)
     return [("failsim notes (not failures)", "\n".join(lines))] if lines else []
 
 

@@ -172,7 +172,7 @@ def _list_splits(verdict: Verdict) -> Iterator[tuple[tuple[str, str], RowChange]
             continue
 
         nodes = follower.picture().nodes
-        sides = dict.fromkeys(", ".join(other.name for other in nodes if other.side == node.side) for node in nodes)
+        sides = distinct(", ".join(other.name for other in nodes if other.side == node.side) for node in nodes)
         split = " | ".join(sides) if len(sides) > 1 else ""
         rows = {("", NETWORK): split}
         for node in nodes:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from failsim.declarations.resource_types import ResourceType
-from failsim.json_types import Frozen, JsonObject
+from failsim.json_types import Frozen, JsonObject, without_empty
 from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_writer import write
 
@@ -92,7 +92,7 @@ def _sql_server(starter: Starter) -> list[str]:
         "owner": starter.owner or starter.nodes[0],
         "checkpoints_on": starter.checkpoints_on,
     }
-    lines = ["  sql_server:", *_indented(2, {key: value for key, value in entries.items() if value})]
+    lines = ["  sql_server:", *_indented(2, without_empty(entries))]
     if starter.checkpoints is not None:
         lines += _indented(2, {"checkpoints": list(starter.checkpoints)})
 

@@ -106,7 +106,7 @@ class Connection(Frozen):
         return result
 
     def _key(self, setting: Setting) -> KeyPath:
-        return KeyPath((*self.instance.root.names, *setting.key.split("\\")))
+        return self.instance.root.descend(setting.key.split("\\"))
 
 
 def list_instances(view: ClusterView, node: str) -> tuple[SqlInstance, ...]:

@@ -12,6 +12,7 @@ from failsim.registry import KeyTree
 from failsim.simulated.clock import SimulatedClock
 from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.node_registry import SimulatedMachine
+from failsim.syntax.sequences import distinct
 
 
 class SimulatedBackend:
@@ -22,7 +23,7 @@ class SimulatedBackend:
     def __init__(self, plan: ClusterPlan, registries: dict[str, KeyTree]) -> None:
         self.clock: AnyClock = SimulatedClock()
         self.disk = QuorumDisk(plan)
-        names = dict.fromkeys((*plan.nodes, *registries))  # also computers outside the cluster
+        names = distinct((*plan.nodes, *registries))  # also computers outside the cluster
         self.machines: dict[str, AnyMachine] = {node: SimulatedMachine(node, registries[node]) for node in names}
 
     def carry(self, operation: Operation) -> Op[None]:

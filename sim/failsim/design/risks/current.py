@@ -144,7 +144,7 @@ def _lose_owners(scenario: Scenario, down: Sequence[str], paused: Sequence[str])
             lost[role] = answers[key]
     if not lost:
         return _Effect()
-    first, *others = dict.fromkeys(map(plan.first_owner, lost))
+    first, *others = distinct(map(plan.first_owner, lost))
     is_certain = all(each.survives is Survives.NO for each in lost.values())
     roles = tuple(lost)
     stay = _state(roles, "stays", "stay") if is_certain else f"{summarize_names(roles)} can stay"

@@ -144,7 +144,7 @@ def _make_risk(plan: ClusterPlan, rule: str, losses: list[_Loss]) -> Risk:
     # The core group is no role, so it is named only for a failure that stops nothing else.
     of_roles = {loss.failure for loss in losses if loss.role.lower() != CORE_GROUP}
     losses = [loss for loss in losses if loss.role.lower() != CORE_GROUP or loss.failure not in of_roles]
-    failures = list(dict.fromkeys(loss.failure for loss in losses))
+    failures = distinct(loss.failure for loss in losses)
     roles = distinct(loss.role for loss in losses)
     first = failures[0]
     if first.is_local:

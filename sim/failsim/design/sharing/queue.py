@@ -13,6 +13,7 @@ from failsim.cluster.components.volumes import find_named_volumes
 from failsim.cluster.plan import ClusterPlan
 from failsim.design.failures import Combination, Kind
 from failsim.design.parts import Part
+from failsim.explore.parts.influence import count_checkpoints
 from failsim.history import events
 
 TRANSFERS = (events.Restored, events.RestoreFailed, events.SaveStarted, events.Quarantined)
@@ -32,6 +33,6 @@ def bound_wait(whole: ClusterPlan, part: Part, combination: Combination, transfe
     # The number of checkpoints of each resource outside the part. `queue_time` is the time to transfer all of them.
     others = [len(keys) for name, keys in whole.checkpoints.items() if keys and name not in part.plan.resources]
     # A transfer that a failure interrupts is not counted, so allow for a whole takeover after each failure.
-    transfers = max(transfers, failures * sum(map(len, part.plan.checkpoints.values())))
+    transfers = max(transfers, failures * count_checkpoints(part.plan))
     # Either every other checkpoint goes first after each failure, or each transfer waits once for each other resource.
     return max(failures * part.queue_time, transfers * len(others) * part.queue_time // sum(others))

@@ -76,6 +76,6 @@ def plan_value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = Non
 def plan_tree_deletions(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
     """Yield an edit that deletes each value and key in the tree at `key`, deepest first."""
     for names, below in reversed(list(tree.walk())):
-        path = KeyPath((*key.names, *names))
+        path = key.descend(names)
         yield from plan_value_deletions(path, below, key)
         yield Edit(Change.DELETE, path, gone=key)

@@ -36,6 +36,7 @@ from failsim.history.trail import (
     note_read,
 )
 from failsim.registry import KeyPath, physical, upcase
+from failsim.registry.names import overlap
 from failsim.registry.placeholders import NOT_COLLECTED
 from failsim.registry.unlisted import entry_identity
 from failsim.scenario import script_protocol as protocol
@@ -151,7 +152,7 @@ def _may_come_from_any_node(world: World, trail: Trail, node: str, key: KeyPath)
     if trail.has_changed_checkpoints or database.ROOT.covers(key):
         return True
     roots = (physical(root) for resource in world.plan.resources.values() for root in resource.checkpoints)
-    return any(root.covers(key) or key.covers(root) for root in roots)
+    return any(overlap(root, key) for root in roots)
 
 
 def _list_service_cells(world: World, request: requests.Request) -> list[Cell]:

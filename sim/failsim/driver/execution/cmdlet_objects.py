@@ -99,7 +99,7 @@ def make_key_objects(request: RegistryRequest, root: KeyTree) -> tuple[CmdletObj
     if request.listing is not Listing.CHILDREN:
         return (_make_key_object(key, tree),)
     return tuple(
-        _make_key_object(KeyPath((*key.names, *names)), below)
+        _make_key_object(key.descend(names), below)
         for names, below in tree.walk()
         if names and (request.recurse or len(names) == 1)
     )

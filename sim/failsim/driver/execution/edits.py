@@ -182,7 +182,7 @@ def _plan_differences(root: KeyTree, key: KeyPath, tree: KeyTree, *, keep: bool)
     if current is None and not tree.values:
         yield Edit(Change.CREATE, key)
     for change in diff(current or EMPTY, tree):
-        path = KeyPath((*key.names, *change.path))
+        path = key.descend(change.path)
         if change.kind is ChangeKind.DELETED:
             if not keep:
                 yield Edit(Change.DELETE, path, change.name)

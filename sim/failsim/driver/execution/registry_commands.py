@@ -261,7 +261,7 @@ def _list_stale_values(world: World, key: KeyPath, tree: KeyTree) -> Iterator[Ed
     """
     ledger = world.ledger
     for names, subtree in tree.walk():
-        path = KeyPath((*key.names, *names))
+        path = key.descend(names)
         owners = [get_resource_owner(world, name) for name, root in ledger.newest if physical(root).covers(path)]
         for name, value in subtree.values.items():
             if any(ledger.nodes[owner].value_at(path, name) != value for owner in owners):

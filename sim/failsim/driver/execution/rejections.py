@@ -133,7 +133,7 @@ def _is_in_effect(world: World, write: events.Write) -> bool:
     places = (ledger.place_of(node, write.key) for node in (str(write.node), *map(world.cluster.owner, holders)))
     # `value_at` returns the data of a value, or for a key (`write.value` is None) whether it exists.
     intended = write.change is not events.Change.DELETE if write.value is None else write.data
-    return all(place.value_at(write.key, write.value) == intended for place in places)
+    return all(place.value_for(write) == intended for place in places)
 
 
 def _is_reached(world: World, rejection: Rejection) -> bool:

@@ -217,7 +217,7 @@ def _list_backed_up(key: KeyPath, backup: KeyTree, visible: KeyTree) -> Iterator
         saved = backup.at(names) or EMPTY
         for name, _ in below.values:
             if not saved.value(name):
-                yield requests.Target(KeyPath((*key.names, *names))), name
+                yield requests.Target(key.descend(names)), name
 
 
 def _may_exist(world: World, node: str, at: requests.Target, name: str) -> bool:

@@ -19,6 +19,7 @@ from failsim.cluster.state import OFFLINE, ClusterState, Group, NodeStatus
 from failsim.driver.core.component_state import update_components
 from failsim.driver.core.outcomes import Edit, plan_tree_deletions
 from failsim.driver.core.world import World
+from failsim.driver.handlers.membership import voting_nodes
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
@@ -35,7 +36,7 @@ def intended_edits(world: World, change: ConfigChange, here: str) -> tuple[Edit,
     edits: list[Edit] = []
     deleted_keys: list[KeyPath] = []
     for each in diff(old, new):
-        key = KeyPath((*database.ROOT.names, *each.path))
+        key = database.ROOT.descend(each.path)
         if any(root.covers(key) for root in deleted_keys):
             continue
         if each.kind is not ChangeKind.DELETED:
@@ -66,7 +67,7 @@ def apply_change(world: World, change: ConfigChange, here: str, because: tuple[i
     world.changed(after)
     update_components(world, because)
     if after.votes.held != before.votes.held:
-        voters = tuple(node for node in after.plan.nodes if node in after.votes.nodes)
+        voters = voting_nodes(after)
         world.emit(events.Votes, None, because, nodes=voters, witness=after.votes.witness)
     record_changes(world, before, because)
     retry_failed_witness(world, because)

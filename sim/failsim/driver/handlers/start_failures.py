@@ -89,6 +89,6 @@ def list_changed_values(world: World, node: str, group: str) -> Iterator[Need]:
     checkpoints = (*((each.resource, each.key) for each in begin.checkpoints), *ledger.newest)
     for root in distinct(physical(key) for name, key in checkpoints if name in members):
         for change in diff(initial.at(root) or EMPTY, here.tree.at(root) or EMPTY):
-            key = KeyPath((*root.names, *change.path))
+            key = root.descend(change.path)
             if change.name is not None and here.standing.get(cell(key, change.name)):  # set by a write in this run
                 yield Need(key, change.name, AnyBut(change.after))

@@ -55,6 +55,7 @@ from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import physical
+from failsim.registry.names import overlap
 from failsim.scenario.script_protocol import Execute, Pause, Query, ScriptEnd, ShellRequest, TimeQuery
 
 DELAY = Window(0, MINUTE)
@@ -113,7 +114,7 @@ def list_edited_groups(world: World, request: RegistryRequest) -> Iterator[str]:
     for planned in world.plan.resources.values():
         # A checkpoint that the script has removed counts too: it may add it again.
         roots = (*planned.checkpoints, *world.list_checkpointed_keys(planned.name))
-        if any(not keys or any(at.covers(key) or key.covers(at) for key in keys) for at in map(physical, roots)):
+        if any(not keys or any(overlap(at, key) for key in keys) for at in map(physical, roots)):
             yield planned.group
 
 

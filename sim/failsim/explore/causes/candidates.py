@@ -31,7 +31,7 @@ _HELD_BACK = (Phrase.NO_OWNER, Phrase.NEVER_STARTED, Phrase.NO_AUTO_START, Phras
 def list_candidates(problem: Problem) -> Iterator[Cause]:
     """The reason why a role stays down comes before the reason why it stopped."""
     if problem.is_left_offline or (problem.is_late and len(problem.outages) > 1):
-        stops = dict.fromkeys(part for part in problem.parts if part.kind is Phrase.TAKEN_OFFLINE)
+        stops = distinct(part for part in problem.parts if part.kind is Phrase.TAKEN_OFFLINE)
         yield from (Cause(f"{problem.role} was {part}") for part in stops)
     if problem.quorum_loss:
         yield _explain_votes(problem, *problem.quorum_loss)

@@ -25,6 +25,7 @@ from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
 from failsim.judge.outages.phases import is_isolated, list_phases, round_phases, select_events
 from failsim.judge.wording import format_duration, summarize_names
 from failsim.scenario.model import FaultKind
+from failsim.syntax.sequences import distinct
 
 MIN_SHARE = 0.1
 """A phase that takes less of the downtime is listed without reasons."""
@@ -190,7 +191,7 @@ def _explain_starts(problem: Problem, during: Sequence[AnyEvent], length: int) -
     failures = [each for each in starts if each.state == "Failed"]
     if sum(each.total for each in failures) <= length * MIN_SHARE:
         return cause._replace(form=_choose_form(problem))
-    names = list(dict.fromkeys(each.resource for each in failures))
+    names = distinct(each.resource for each in failures)
     times = "once" if len(failures) == 1 else f"{len(failures)} times"
     reason = f"{summarize_names(names)} failed to start {times}"
     return cause._replace(reasons=[reason], suspects=problem.select(("RestartThreshold",), names))

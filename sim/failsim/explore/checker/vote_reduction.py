@@ -7,7 +7,6 @@ Never:    a guess. Anything that is not listed as harmless is assumed to be able
 Checked:  `tests/explore/test_vote_reduction.py` compares with a search that tries every choice.
 """
 
-from failsim.cluster.profile import Profile
 from failsim.cluster.state import ClusterState, Mode
 from failsim.cluster.votes import Model
 from failsim.commands.requests import OnGroup, OnNode, OnResource, Reconfigure, RegistryRequest
@@ -40,7 +39,7 @@ def may_votes_matter(world: World, cluster: ClusterState) -> bool:
 def may_be_drawn(scenario: Scenario) -> bool:
     """Return whether a run may choose at random which node has no vote: the witness is absent or may be lost."""
     plan = scenario.cluster
-    if plan.profile is Profile.NT4 or not plan.quorum.dynamic or plan.quorum.model is Model.DISK_ONLY:
+    if plan.is_nt4 or not plan.quorum.dynamic or plan.quorum.model is Model.DISK_ONLY:
         return False
     return not plan.quorum.has_witness or plan.has_local_storage or any(map(_may_take_witness, list_acts(scenario)))
 

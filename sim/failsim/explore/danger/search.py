@@ -23,6 +23,7 @@ from failsim.explore.runs.pinned_scenario import ALTERNATIVES
 from failsim.explore.runs.token import decode_token
 from failsim.judge.loss_windows.loss_window import list_accepted_failures
 from failsim.scenario.model import Period, Scenario
+from failsim.syntax.sequences import distinct
 
 EFFORT, REPEATS = 2_000, 2
 """The limit on probes and branches: a fixed number, plus a multiple of the search for availability."""
@@ -116,7 +117,7 @@ class _DangerSearch:
         """Repeat the worst and the failing runs of a check, and return the latter."""
         for choices in checked.hints.worst if self.bounds else ():
             self._probe(choices)
-        tokens = dict.fromkeys(shown.replay for shown in checked.failing.values() if shown.replay)
+        tokens = distinct(shown.replay for shown in checked.failing.values() if shown.replay)
         return [self._probe(decode_token(token, checked.scenario).choices) for token in tokens]
 
     def _probe_periods(self, choices: dict[str, int], others: ChoiceSource = default_choice) -> None:

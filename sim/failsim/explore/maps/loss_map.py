@@ -308,7 +308,7 @@ def _explain_not_open(scenario: Scenario, name: str, window: str, search: PathSe
 
 def _suggest_names(known: Iterable[str], meant: str = "") -> str:
     """Suggest the closest valid name, or list all of them."""
-    names = list(dict.fromkeys(known))
+    names = distinct(known)
     near = get_close_matches(meant, names, n=1)
     if near:
         return f"did you mean '{near[0]}'?"

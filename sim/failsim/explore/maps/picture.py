@@ -23,6 +23,7 @@ from failsim.explore.slow_edits import SlowRun, expects_edits
 from failsim.history.fates import LOSSES, Fate
 from failsim.judge.loss_picture import DOWN, PASSIVE, LossPicture, PictureRow
 from failsim.judge.wording import name_change, summarize_names
+from failsim.syntax.sequences import distinct
 
 MAX_COLUMNS = 40
 """A picture with more phases is not drawn."""
@@ -64,7 +65,7 @@ def _draw(search: PhaseSearch, change: str) -> Drawn | None:
         return None  # the time makes no difference
     rows = _list_rows(columns, change)
     ranked = sorted((period for row in rows for period in columns.list_periods(row)), key=columns.rank, reverse=True)
-    resources = list(dict.fromkeys(period.row.resource for period in ranked))
+    resources = distinct(period.row.resource for period in ranked)
     if resources and all(resources) and columns.has_optional_phases and len({row.resource for row in rows} - {""}) > 1:
         return _draw_apart(search, resources, change)
     if not 0 < len(columns.items) <= MAX_COLUMNS:

@@ -10,6 +10,7 @@ from failsim.history.fates import Cause, Fate
 from failsim.judge.loss_picture import DOWN, PASSIVE, PictureRow
 from failsim.judge.wording import format_elapsed, join_with_and
 from failsim.scenario.model import Script
+from failsim.syntax.sequences import distinct
 
 _LEGEND = {
     Fate.STRANDED: "STRANDED: only on that node, until the next restore there reverts it.",
@@ -77,7 +78,7 @@ def _describe_state(columns: Columns, period: Period) -> str:
     ]
     if period.first or len(own) != 1 or not columns.search.has_write_times:
         return ""
-    state, *later = dict.fromkeys(column.phase.states[own[0]] for column in columns.items[: period.end])
+    state, *later = distinct(column.phase.states[own[0]] for column in columns.items[: period.end])
     subject = columns.places[own[0]][1] if state in (PASSIVE, DOWN) else row.resource
     is_reason = state not in ("online", "stopping")
     return f", because {subject} is {state}{' at first' if later else ''}" if is_reason else ""

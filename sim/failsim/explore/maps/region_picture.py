@@ -15,12 +15,13 @@ from failsim.history.fates import LOSSES
 from failsim.judge.loss_picture import Cell, LossPicture, PictureRow
 from failsim.judge.wording import format_elapsed
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 
 def draw_regions(drawing: Drawing, scenario: Scenario) -> LossPicture | None:
     """Return None if the map has no labeled write, or too many periods."""
     pieces = [(ending.outcome, round_ties(piece.first)) for ending, piece in drawing.list_pieces()]
-    labels = list(dict.fromkeys(label for outcome, _ in pieces for label, _, _ in outcome.writes))
+    labels = distinct(label for outcome, _ in pieces for label, _, _ in outcome.writes)
 
     def list_cells(column: Bounds) -> list[Cell]:
         outcomes = [outcome for outcome, (low, high) in pieces if low <= column[0] and column[1] <= high]

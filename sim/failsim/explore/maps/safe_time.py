@@ -24,6 +24,7 @@ from failsim.history.fates import Fate
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Step
+from failsim.syntax.sequences import distinct
 
 MAX_COMMAND = 60
 
@@ -69,7 +70,7 @@ def _build_edit(search: PhaseSearch, verdict: Verdict, number: int) -> Step | No
     if isinstance(step.act, Do):
         return step
     own = select_top_level_writes([write.event for write in verdict.writes if write.step == number])
-    lines = dict.fromkeys(verdict.command_writer.edit(event, scenario.cluster.nodes[0]) for event in own)
+    lines = distinct(verdict.command_writer.edit(event, scenario.cluster.nodes[0]) for event in own)
     try:
         acts = [parse_line(line, scenario, verdict) for line in lines if line]
     except CommandError:

@@ -17,6 +17,7 @@ from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.registry import KeyPath, physical
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import group_by
 
 
 class _UsedKey(NamedTuple):
@@ -108,9 +109,7 @@ def keep_groups(whole: ClusterPlan, groups: frozenset[str]) -> ClusterPlan:
     resources = sorted(
         (name for each in groups for name in whole.groups[each].resources), key=resource_order.__getitem__
     )
-    held: dict[str, list[str]] = {}
-    for name in (*resources, WITNESS):
-        held.setdefault(whole.storage_of.get(name, ""), []).append(name)
+    held = group_by((*resources, WITNESS), lambda name: whole.storage_of.get(name, ""))
     return replace(
         whole,
         groups={name: whole.groups[name] for name in sorted(groups, key=group_order.__getitem__)},

@@ -333,7 +333,7 @@ def _find_best_lines(case: LossCase) -> _Trial | None:
 
 def _propose_lines(case: LossCase) -> Iterator[_Lines]:
     """Yield command sequences that repeat the step's edit with other commands around it, fewest added first."""
-    nodes = dict.fromkeys((str(case.lost[0].node), *case.run.scenario.cluster.nodes))  # the step's own node first
+    nodes = distinct((str(case.lost[0].node), *case.run.scenario.cluster.nodes))  # the step's own node first
     changes = [change for node in nodes for change in propose_added_commands(case, node)]
     for change in sorted(changes, key=lambda change: len(change.before) + len(change.after)):
         if edits := _list_edits(case, change.node):

@@ -322,7 +322,7 @@ class LossCase:
 def parse_line(line: str, scenario: Scenario, verdict: Verdict) -> Do | Script:
     """Parse a suggested command. Raises CommandError."""
     cluster, resources = scenario.cluster, verdict.reading.resources
-    groups = dict.fromkeys((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
+    groups = distinct((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
     names = ClusterNames(cluster.nodes, tuple(groups), tuple(resources), node_ids=cluster.node_ids)
     try:
         return Do((parse_command(line, names, FileReaders(lambda _: None, lambda _: None)),))

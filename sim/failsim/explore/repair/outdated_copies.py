@@ -9,7 +9,6 @@ What no single history shows, such as another timing or an edit of a missing sub
 
 from msgspec.structs import replace
 
-from failsim.history.events import Change
 from failsim.history.questions import FAILS
 from failsim.judge.findings.warnings import Removal, list_permanent_removals
 from failsim.judge.fixes.machine_keys import is_machine_wide
@@ -37,7 +36,7 @@ def list_forgotten_removals(verdict: Verdict) -> list[Removal]:
     if monitor.has_stopped_early or FAILS in monitor.run_setup.answers.values():
         return []
     writes = (record.event for record in monitor.records.values())
-    deleted = [write.key for write in writes if write.change is Change.DELETE and write.value is None]
+    deleted = [write.key for write in writes if write.is_deletion and write.value is None]
     return [
         removal
         for removal in list_permanent_removals(verdict.history)

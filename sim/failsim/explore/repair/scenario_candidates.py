@@ -112,7 +112,7 @@ def propose_added_commands(case: LossCase, node: str | None = None) -> Iterator[
     changes = [
         ScenarioChange(node=node, before=before, after=after) for before, after in _list_surroundings(case, node)
     ]
-    yield from sorted(dict.fromkeys(changes), key=lambda change: change.size)
+    yield from sorted(distinct(changes), key=lambda change: change.size)
 
 
 def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple[str, ...], tuple[str, ...]]]:
@@ -140,7 +140,7 @@ def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple
         if is_node_down:
             befores += (writer.start(node),), (writer.start(node), online)
         if not starts_failed_resource(reading, resource, position):
-            yield from product(dict.fromkeys(befores), [(), (offline,), (offline, online)])
+            yield from product(distinct(befores), [(), (offline,), (offline, online)])
 
         # Adding a checkpoint saves the key as it is.
         remove, add = writer.remove(resource, key), writer.add(resource, key)

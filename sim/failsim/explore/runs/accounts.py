@@ -14,7 +14,7 @@ from failsim.history.account import NO_ELEMENTS, NOT_UNDONE, STOPPED, Entry, Loc
 from failsim.history.notes import ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.judge.findings.warnings import list_failed_steps, list_unchecked_state
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.write_warnings import WriteWarning
@@ -107,4 +107,4 @@ def describe_unresolved(entry: Entry) -> str:
 def entries_to_json(**lists: Iterable[Entry]) -> JsonObject:
     """The lists that are not empty, for a JSON document."""
     converted = {name: [entry.to_json() for entry in merge_sites(entries)] for name, entries in lists.items()}
-    return {name: entries for name, entries in converted.items() if entries}
+    return without_empty(converted)

@@ -24,7 +24,7 @@ from failsim.registry import KeyPath, overlap, physical
 from failsim.scenario.cases import with_holders
 from failsim.scenario.model import AssumedCheckpoint, Do, Fault, Scenario, Script
 from failsim.syntax import lazy_re as re
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_by
 
 _CHECKPOINT_COMMAND = re.compile(r"-ClusterCheckpoint|/(?:add|remove)?check|RegSync", re.IGNORECASE)
 
@@ -49,9 +49,7 @@ class Variant(NamedTuple):
 
 def list_variants(scenario: Scenario, runs: Iterable[Verdict]) -> list[Variant]:
     """The variants in which these runs of the scenario could end differently. The first is the scenario's own plan."""
-    families: dict[tuple[str, ...], list[AssumedCheckpoint]] = {}
-    for assumed in scenario.assumed_checkpoints:
-        families.setdefault(assumed.resources, []).append(assumed)
+    families = group_by(scenario.assumed_checkpoints, lambda assumed: assumed.resources)
     verdicts = list(runs) if families else []
 
     # Combine every variant of each family with every variant of the others.

@@ -237,7 +237,7 @@ def summarize_outcome(verdict: Verdict) -> Outcome:
             (label, tuple(fate for fate in Fate if fate in fates), tuple(cause for cause in Cause if cause in causes))
         )
     anomalies = sorted({str(anomaly.kind) for anomaly in verdict.anomalies})
-    failures = dict.fromkeys(failure.untimed for failure in verdict.untimed_failed)
+    failures = distinct(failure.untimed for failure in verdict.untimed_failed)
     return Outcome(tuple(writes), tuple(anomalies), tuple(failures))
 
 

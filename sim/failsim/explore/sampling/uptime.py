@@ -12,6 +12,7 @@ from failsim.explore.sampling.confidence import student_factor
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages import OutageCause
 from failsim.scenario.times import UNITS
+from failsim.syntax.sequences import distinct
 
 YEAR = 365 * UNITS["d"]
 
@@ -129,5 +130,5 @@ def _warn_of_rare_outages(causes: dict[str, CauseShare], ranked: Sequence[int]) 
 def estimate_lost_changes(runs: Sequence[RunFigures], length: int) -> dict[str, Estimate]:
     """Return the number of changes that each step loses in a year."""
     counts = [run.lost for run in runs if run.lost is not None]
-    labels = dict.fromkeys(label for lost in counts for label in lost)
+    labels = distinct(label for lost in counts for label in lost)
     return {label: estimate_mean([lost.get(label, 0) for lost in counts]).scaled(YEAR / length) for label in labels}

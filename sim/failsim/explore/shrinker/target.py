@@ -80,7 +80,7 @@ class FailureTarget(Frozen):
 
     def story(self, verdict: Verdict) -> tuple[str, ...]:
         """Return the explanation of the outages, or else of the first write that went wrong."""
-        reasons = dict.fromkeys(f"Outage: {outage.reason}." for outage in _list_outages(verdict, self.line))
+        reasons = distinct(f"Outage: {outage.reason}." for outage in _list_outages(verdict, self.line))
         return tuple(reasons) or _explain_first_loss(verdict)
 
 

@@ -29,6 +29,7 @@ from failsim.judge.tracking.write_record import (
     get_written_data,
     has_written_data,
 )
+from failsim.syntax.sequences import distinct
 
 
 def judge(monitor: Monitor, write: int) -> Judgment:
@@ -169,7 +170,7 @@ def find_deciding_resource(course: WriteRecord, covering: list[Checkpoint]) -> s
 
     Prefer one that was Online on the write's node, then one in transition there, then the first.
     """
-    return min(dict.fromkeys(name for name, _ in covering), key=course.distance)
+    return min(distinct(name for name, _ in covering), key=course.distance)
 
 
 def find_holding_checkpoint(

@@ -12,6 +12,7 @@ from failsim.history.instance_changes import UNKNOWN
 from failsim.history.notes import CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA
 from failsim.judge.nodes.database_copies import list_nodes
 from failsim.judge.tracking.monitor import Monitor
+from failsim.syntax.sequences import distinct
 
 
 def list_uneven_nodes(monitor: Monitor) -> Iterator[tuple[Location | None, str, str]]:
@@ -32,7 +33,7 @@ def list_uneven_nodes(monitor: Monitor) -> Iterator[tuple[Location | None, str, 
         # Each instance that this statement changes needs the change on every node.
         same = [each for each in changes if each.change == change]
         instances = sorted({each.instance for each in own})
-        missing = dict.fromkeys(
+        missing = distinct(
             # The statement does run on a node if it changes another instance there.
             f"{node}\\{instance}" if instance and any(each.node == node for each in own) else node
             for node in members

@@ -10,7 +10,7 @@ from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLo
 from failsim.history.run_facts import InitialVotes
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
-from failsim.syntax.sequences import group_by
+from failsim.syntax.sequences import distinct, group_by
 
 QUORUM_LOST = 1177
 WITNESS = "the witness"
@@ -224,7 +224,7 @@ def explain_faults(faults: Sequence[Fault], stopped: Sequence[Part] = ()) -> Par
     details = list(stopped)
     for (kind, at), group in alike.items():
         nodes = (fault.node for fault in group if fault.node and "site" not in fault.parameters)
-        sites = dict.fromkeys(fault.parameters["site"] for fault in group if "site" in fault.parameters)
+        sites = distinct(fault.parameters["site"] for fault in group if "site" in fault.parameters)
         if kind in FAULTS:
             details.append(Part(Phrase.FAULT, tuple(nodes), tuple(sites), at=at, text=kind))
         else:

@@ -13,6 +13,7 @@ from failsim.judge.tracking.monitor_state import MonitorState
 from failsim.judge.tracking.write_record import get_written_data
 from failsim.judge.wording import format_target, summarize_names
 from failsim.registry import KeyPath
+from failsim.syntax.sequences import distinct
 
 ImageId = tuple[str, KeyPath, int]
 """A checkpoint's resource, key and version."""
@@ -95,7 +96,7 @@ class AnomalyState(msgspec.Struct):
         ]
         if missed:
             self.missed.update(missed)
-            targets = dict.fromkeys(format_target(monitor.records[write].event) for write in sorted(missed))
+            targets = distinct(format_target(monitor.records[write].event) for write in sorted(missed))
             places = summarize_names([*targets])
             self._report(
                 AnomalyKind.STALE_READ, event, f"{event.resource} started without the latest change to {places}"

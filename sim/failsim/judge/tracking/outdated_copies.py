@@ -138,7 +138,7 @@ def find_outdated_copies(ledger: Ledger) -> OutdatedCopies | None:
     """Compare each checkpoint with every node, before the first event. Return None if all agree."""
     begin = ledger.begin
     found = (setting for node in begin.registry for setting in list_outdated_settings(begin, node))
-    settings = {(each.resource, events.cell(each.key, each.name)): each for each in found}
+    settings = {(each.resource, each.cell): each for each in found}
     return OutdatedCopies(tuple(settings.values())) if settings else None
 
 
@@ -147,7 +147,7 @@ def copies_outdated_data(monitor: MonitorState, write: events.Write) -> bool:
     for copy in monitor.key_copies:
         if copy.command == write.command and not write.rejected:
             for setting, data in copy.source.outdated:
-                is_same = write.cell == events.cell(setting.key, setting.name) and get_written_data(write) == data
+                is_same = write.cell == setting.cell and get_written_data(write) == data
                 if is_same or (write.value is None and write.key.covers(setting.key)):
                     return True
     return False
@@ -189,7 +189,7 @@ def _may_replace(monitor: MonitorState, resource: str, other: str) -> bool:
 
 def _list_writes(monitor: MonitorState, setting: Setting) -> Iterator[tuple[events.Write, object]]:
     """Yield each write of the setting on any node, or of the key around it, with the data that it leaves there."""
-    cell = events.cell(setting.key, setting.name)
+    cell = setting.cell
     for record in monitor.records.values():
         write = record.event
         if write.rejected or copies_outdated_data(monitor, write):

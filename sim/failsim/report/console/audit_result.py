@@ -4,6 +4,7 @@ from rich.console import Console
 
 from failsim.declarations.risks import Urgency
 from failsim.inventory.audit import FAILING, Audit, Finding, Kind
+from failsim.json_types import without_empty
 from failsim.judge.wording import format_count, join_with_and
 from failsim.registry import Value, as_typed
 from failsim.report.console.summary import show_last_line
@@ -89,7 +90,7 @@ def list_remarks(audit: Audit) -> dict[str, list[str]]:
         "Simulated edits": list(audit.edits),
         "Not checked": list(distinct([*list_unchecked_items(audit), *audit.unreviewed])),
     }
-    return {heading: items for heading, items in remarks.items() if items}
+    return without_empty(remarks)
 
 
 def show_audit(audit: Audit, out: Console) -> None:

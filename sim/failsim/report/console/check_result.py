@@ -37,6 +37,7 @@ from failsim.report.console.terminal import (
 )
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary
 from failsim.report.search_reason import has_slow_loss
+from failsim.syntax.sequences import distinct
 
 Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
@@ -192,7 +193,7 @@ def _show_label(label: str, document: Document, expect: Expect, examples: _Examp
         if is_expected_loss(expect, label, fate, writes["causes"]):
             scope += ", as expected"
 
-        nodes = dict.fromkeys(write.node for write in own)
+        nodes = distinct(write.node for write in own)
         shown = failing or [min((write for write in own if write.node == node), key=is_detail) for node in nodes]
         for write in shown:
             show_heading(write, out, scope)

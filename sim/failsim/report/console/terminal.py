@@ -468,7 +468,7 @@ def _name_target(event: events.Write) -> str:
 
 
 def _list_targets(before: str, writes: Collection[int], by_id: dict[int, events.Write]) -> str:
-    names = dict.fromkeys(_name_target(by_id[write]) for write in writes)
+    names = distinct(_name_target(by_id[write]) for write in writes)
     return before + summarize_names(list(names)) if names else ""
 
 

@@ -91,7 +91,7 @@ def include_cluster(source: Source, document: YamlNode, load: Load, parents: tup
         inherited.keys |= own.keys
         merged.value["matrix"] = inherited
     if (inherited := taken.get("accept_warnings")) and (own := document.get("accept_warnings")):
-        codes = dict.fromkeys(code.value for listed in (inherited, own) for code in as_item_list(listed))
+        codes = distinct(code.value for listed in (inherited, own) for code in as_item_list(listed))
         merged.value["accept_warnings"] = to_yaml_node(list(codes), own)
     if other.read or "registry" in document.value:
         layers = [(other, included.get("registry")), (source, document.get("registry"))]

@@ -10,6 +10,7 @@ from failsim.declarations.replica_modes import Failover
 from failsim.scenario.cases import list_possible_owners
 from failsim.scenario.loading.source import Source
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, quoted
 
 _REFERENCE = re.compile(r"(?i)<(first|other)[-_ ]?(owner|node)[^<>\n]*>")  # also matches misspellings
@@ -19,7 +20,7 @@ _ALL_OTHERS = "<other-nodes>"
 
 def list_other_owners(plan: ClusterPlan, role: str) -> list[str]:
     """Return the nodes to which a role can move without data loss: automatic replicas and preferred owners first."""
-    ordered = dict.fromkeys((*plan.groups[role].preferred_owners, *plan.nodes_by_id))
+    ordered = distinct((*plan.groups[role].preferred_owners, *plan.nodes_by_id))
     others = [node for node in ordered if node != plan.first_owner(role)]
     if modes := plan.replica_modes.get(role):
         replicas = filter(plan.get_limits(role).can_run_on, filter(plan.list_first_replicas(role).__contains__, others))

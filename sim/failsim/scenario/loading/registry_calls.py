@@ -23,7 +23,7 @@ FUNCTIONS: dict[type, str] = {
 def format_call(request: RegistryCall) -> str:
     """Return the call that has the effect of a successful request."""
     computer = "" if request.target.node is None else f"\\\\{request.target.node}\\"
-    arguments: list[object] = [computer + "\\".join(("HKLM", *request.target.key.names))]
+    arguments: list[object] = [computer + request.target.key.hklm]
     if isinstance(request, SetValue | DeleteValue):
         arguments.append(request.name)
     if isinstance(request, SetValue):

@@ -139,7 +139,7 @@ def _with_role_held(source: Source, cluster: YamlNode, group: str, main: str | N
 
     known = (*volumes, *get_section(cluster, "storage").value)
     names = [_load_place(source, each, known) for each in as_item_list(item)]
-    storage, *others = dict.fromkeys(find_storage(cluster, name) or name for name in names)
+    storage, *others = distinct(find_storage(cluster, name) or name for name in names)
     if others:
         problem = f"a role can be on only one storage, but these are on {quoted(storage)} and {quoted(others[0])}"
         raise source.fail(item, f"{problem}; keep the volume that it needs most, or put all on the same storage")

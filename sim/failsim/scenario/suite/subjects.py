@@ -25,6 +25,7 @@ from failsim.scenario.cases import with_holders
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.model import Scenario
 from failsim.sql_server.instance import DEFAULT_INSTANCE
+from failsim.syntax.sequences import distinct
 
 Names = dict[str, Any]
 """The values of placeholders. The first entry of a list's item is its name."""
@@ -156,7 +157,7 @@ def _list_spare_networks(plan: ClusterPlan, _: str) -> Iterable[Names]:
 
 
 def _list_keys(plan: ClusterPlan, role: str) -> Iterable[Names]:
-    keys = dict.fromkeys("\\".join(key.names) for each in list_resources(plan, role) for key in each.checkpoints)
+    keys = distinct("\\".join(key.names) for each in list_resources(plan, role) for key in each.checkpoints)
     return ({"key": f"HKLM\\{key}", "path": f"HKLM:\\{key}"} for key in keys)
 
 

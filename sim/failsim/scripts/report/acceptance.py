@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from failsim.history.account import Suppression, find_suppression
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.judge.result import Result
 from failsim.judge.rule_ids import (
     ALREADY_SET,
@@ -76,7 +76,7 @@ class Acceptance:
             "unused_suppressions": [warning for warning in warnings if warning["id"] == UNUSED],
             "strict_failures": warnings if self.strict else [],
         }
-        return {name: entries for name, entries in lists.items() if entries}
+        return without_empty(lists)
 
 
 def format_tolerated(count: int) -> str:

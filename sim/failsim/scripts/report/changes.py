@@ -123,7 +123,7 @@ def _describe_ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, 
             nodes = summarize_names([*own, *find_lacking_replicas(verdict.monitor, event)])
             if not nodes:
                 return " is not in a checkpoint"
-            if event.change is Change.DELETE:
+            if event.is_deletion:
                 return f" still exists on {nodes}"
             return f": this change is not made on {nodes}"
         case Fate.SUPERSEDED:
@@ -141,7 +141,7 @@ def _describe_reversion(verdict: Verdict, event: Write, data: object, *, future:
     """Describe what happens, or will happen, to a change when `data` replaces it."""
     comes, is_, reverts = ("will come", "will be", "will revert") if future else ("comes", "is", "reverts")
     is_previous = isinstance(data, Value) and data.expression() == CURRENT_VALUE
-    if event.change is Change.DELETE:
+    if event.is_deletion:
         if isinstance(data, Value) and not is_previous and not is_stand_in(data):
             return f"{comes} back as {format_value(event, data)}"
         return f"{comes} back"

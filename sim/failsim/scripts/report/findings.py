@@ -80,7 +80,7 @@ def label_kind(kind: str, rule: str) -> str:
 
 def findings(verdict: Verdict) -> Iterator[LineFinding]:
     """Yield the changes that do not survive, the other failures, the warnings and the skipped commands."""
-    yield from dict.fromkeys(_list_failing_writes(verdict))
+    yield from distinct(_list_failing_writes(verdict))
     for failure in verdict.failed:
         if failure.subject is Subject.COMMANDS:
             yield LineFinding(failure.location or FIRST_LINE, str(Fate.REJECTED), failure.why, str(Fate.REJECTED))

@@ -317,7 +317,7 @@ def _show_disturbances(
 
 def _list_rows(result: CheckedTimings) -> Iterator[FindingRow]:
     """The findings of a check. Those that depend on the timing name one in which they occur."""
-    runs = dict.fromkeys(failure.run for failure in result.failing if failure.run is not None)
+    runs = distinct(failure.run for failure in result.failing if failure.run is not None)
     rows_by_run = {run: list(list_failing_rows(run)) for run in runs}
     labels = {run: {str(failure): failure.name for failure in run.failed} for run in runs}
 

@@ -24,6 +24,7 @@ from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
+from failsim.syntax.sequences import distinct
 
 
 def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> tuple[Entry, ...]:
@@ -135,7 +136,7 @@ def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
                 return True
         return False
 
-    entries = dict.fromkeys(entry for case in cases for entry in case.unresolved if entry.code in SKIPPED)
+    entries = distinct(entry for case in cases for entry in case.unresolved if entry.code in SKIPPED)
     return [entry for entry in entries if not is_accounted(entry.statement, entry.code)]
 
 

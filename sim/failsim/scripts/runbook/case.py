@@ -26,6 +26,7 @@ from failsim.registry.unlisted import CONTENTS, make_stand_in
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.repair.checkpoint_routine import find_unchanged_lines
 from failsim.syntax.code_text import get_subcommand, split_commands
+from failsim.syntax.sequences import distinct
 
 SKIPPED = (STOPPED, NO_ELEMENTS)
 """The codes of commands that a case is known to skip, and that another case may run."""
@@ -285,7 +286,7 @@ def find_failing(cases: Sequence[CheckedCase], *, is_partial: bool = False) -> d
                 return not (is_partial and _reaches_every_node(action, cases))
         return False
 
-    failing = dict.fromkeys(action for case in cases for action in case.actions if case.fails(action))
+    failing = distinct(action for case in cases for action in case.actions if case.fails(action))
     return {action: is_certain(action) for action in failing}
 
 
@@ -305,7 +306,7 @@ def _reaches_every_node(action: Action, cases: Sequence[CheckedCase]) -> bool:
 def list_example_tokens(check: Check) -> list[str]:
     """The tokens of the shortest run to each failure, and to each fate and cause of a write."""
     fates = (shown for writes in check.writes.values() for shown in (*writes.fates.values(), *writes.causes.values()))
-    return list(dict.fromkeys(shown.replay for shown in (*check.failing.values(), *fates) if shown.replay))
+    return list(distinct(shown.replay for shown in (*check.failing.values(), *fates) if shown.replay))
 
 
 def to_action(verdict: Verdict, write: WriteVerdict) -> Action:

@@ -25,6 +25,7 @@ from failsim.scripts.runbook.disturbances.slicing import find_used_groups
 from failsim.scripts.runbook.failover import list_written_resources
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Answers, CaseSearch, CheckCase
+from failsim.syntax.sequences import distinct
 
 TRIALS = 4
 """Unless all are asked for, this many single moves are tried, and as many combinations of moves."""
@@ -154,7 +155,7 @@ def _list_touched_roles(decision: Decision) -> list[str]:
 def _list_changed_roles(decision: Decision) -> list[str]:
     resources = decision.searched.search.scenario.cluster.resources
     names = (name for case in decision.cases for verdict in case.verdicts for name in _list_changed_resources(verdict))
-    return list(dict.fromkeys(resources[name].group for name in names if name in resources))
+    return list(distinct(resources[name].group for name in names if name in resources))
 
 
 def _list_changed_resources(verdict: Verdict) -> Iterable[str]:

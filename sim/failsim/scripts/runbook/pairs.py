@@ -202,7 +202,7 @@ class PairChecks:
         new_failures = _find_new(checked, known)
 
         # An unmeasured loss that occurs makes the result inconclusive, and is no failure.
-        doubts = dict.fromkeys(doubt for loss, doubt in unmeasured.items() if new_failures.pop(loss, None))
+        doubts = distinct(doubt for loss, doubt in unmeasured.items() if new_failures.pop(loss, None))
         failing = {failure.line: failure.shown for failure in new_failures.values() if not failure.lacks_quorum}
         checked = replace(checked, unresolved=(*checked.unresolved, *doubts), failing=failing)
         # A step that waits for a lost quorum is no failure of the procedure. If every node is down, nothing can finish.

@@ -63,6 +63,7 @@ from failsim.scripts.runbook.search import CaseSearch, CheckCase, Measured, RunS
 from failsim.scripts.runbook.timings import describe_timings, find_delayed_failure, list_race_free, needs_timings
 from failsim.scripts.runbook.undo import UndoCheck, check_undo_modes
 from failsim.scripts.runbook.workers import SearchWorkers, bind_merge
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import read_bytes
 
 PACE, PACES = "30s", "5s-10min"
@@ -477,7 +478,7 @@ class Procedure:
         """The findings that are suppressed in any run on which the result depends, or among `more`."""
         if not self.own_scenario.suppressions:
             return ()
-        cases = list(dict.fromkeys(case for decision in decisions for case in decision.cases))
+        cases = list(distinct(case for decision in decisions for case in decision.cases))
         entries = [
             entry
             for case in cases

@@ -47,6 +47,7 @@ from failsim.scripts.report.runbook_result import (
 )
 from failsim.scripts.report.uncertainty import describe_cases, describe_unfinished, list_unfinished_warnings
 from failsim.scripts.runbook.case import list_example_tokens
+from failsim.syntax.sequences import distinct
 
 
 class Correction(Frozen):
@@ -395,7 +396,7 @@ def _add_new(existing: Sequence[LineFinding], more: Iterable[LineFinding]) -> li
 
 def list_check_warnings(checks: Iterable[Check]) -> list[LineFinding]:
     """The likely mistakes in the writes of all disturbed runs."""
-    warnings = dict.fromkeys(warning for check in checks for warning in check.warnings)
+    warnings = distinct(warning for check in checks for warning in check.warnings)
     return [LineFinding(location or FIRST_LINE, WARNING, warning.text, warning.id) for location, warning in warnings]
 
 

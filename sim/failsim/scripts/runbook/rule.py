@@ -309,7 +309,7 @@ def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> tuple[Sc
     deciding = {note.key: note for note in _list_deciding(decision)}
     cases = [case for each in (decision, *disturbed) for case in each.cases]
     notes = (note for case in cases for note in (*case.verdict.scenario_notes, *case.outcome.scenario_notes))
-    recorded = dict.fromkeys(notes)
+    recorded = distinct(notes)
     return *(note for note in recorded if note.is_warning or note.key not in deciding), *deciding.values()
 
 

@@ -17,10 +17,9 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from failsim.cluster.database import listed_checkpoints
 from failsim.driver.run import RunError
 from failsim.history.account import Entry, Location, may_write_registry
-from failsim.history.events import Cell, Change, Write
+from failsim.history.events import Cell, Write
 from failsim.history.fates import Fate
 from failsim.history.notes import (
     ScenarioNote,
@@ -162,7 +161,7 @@ def _with_other_data(cluster: Scenario, writes: Iterable[Write], *, unknown: boo
     """Return the cluster with other data wherever these writes go, on every node."""
     registry = {node: cluster.registry.get(node, EMPTY) for node in cluster.cluster.nodes}
     for write in writes:
-        if write.nodes is None and (write.value is not None or write.change is Change.DELETE):
+        if write.nodes is None and (write.value is not None or write.is_deletion):
             data = write.data or Value.sz("")
             if unknown or contains_unknown(data):
                 data = unknown_value(data.type, str(write.cell), "the changed data")
@@ -343,7 +342,7 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
     # Where the holder of a checkpoint is only assumed, the case has one of several, and the undo must try them all.
     resources = dict(cluster.cluster.resources)
     for name in () if cluster.assumed_checkpoints else resources.keys() & world.plan.resources.keys():
-        listed = listed_checkpoints(world.plan, world.database.root, name)
+        listed = world.list_checkpoints(name)
         resources[name] = replace(resources[name], checkpoints=tuple(checkpoint.key for checkpoint in listed))
 
     database = KeyPath.parse("Cluster")

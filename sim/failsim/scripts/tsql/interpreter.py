@@ -213,7 +213,7 @@ class SqlInterpreter:
                 connection = connection or self._connect(view)
                 sql = connection.instance
                 applies = (not sql.availability_group) == bool(INSTANCE_HEALTH.fullmatch(step.text))
-                applies |= any(sql.resource in engines for engines in view.plan.clustered_replicas.values())
+                applies |= view.plan.hosts_replica(sql.resource)
                 if applies and (build := parse_group_statement(step.text)):
                     command = build(view, connection, text=step.text)
                     self.ledger.execute(1 << at)

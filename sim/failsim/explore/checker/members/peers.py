@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from itertools import groupby
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile, shortest
+from failsim.cluster.profile import shortest
 from failsim.cluster.properties import enforces_anti_affinity
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.json_types import Frozen
@@ -45,7 +45,7 @@ class Peers(Frozen):
 def may_have_peers(scenario: Scenario) -> bool:
     """Return whether only plain faults occur, and the witness is tied to no role."""
     plan = scenario.cluster
-    if scenario.applications or plan.clocks or plan.profile is Profile.NT4:
+    if scenario.applications or plan.clocks or plan.is_nt4:
         return False
     faults = [act for act in scenario.acts if isinstance(act, Fault)]
     lost = {fault.network for fault in faults if not (fault.node or fault.between)}

@@ -3,7 +3,6 @@
 from failsim.checkpoint.policy import Policy
 from failsim.cluster import database
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.cluster.state import Mode
 from failsim.commands.requests import GroupVerb, OnGroup, OnNode, OnResource, Request, SetValue
 from failsim.commands.side_effects import is_read_only
@@ -20,7 +19,7 @@ FAULTS = NODE_FAILURES | SEPARATIONS | {FaultKind.BOOT, FaultKind.START_SERVICE,
 def is_maintenance(scenario: Scenario, policy: Policy | None) -> bool:
     """Return whether the scenario has optional faults, and only edits values or changes states of nodes and roles."""
     plan = scenario.cluster
-    is_plain = plan.profile is not Profile.NT4 and (policy or plan.policy) is Policy.OVERWRITE and not plan.clocks
+    is_plain = not plan.is_nt4 and (policy or plan.policy) is Policy.OVERWRITE and not plan.clocks
     has_more = scenario.operator or scenario.failure_rates or scenario.recorded or scenario.choices
     return (
         bool(scenario.may) and is_plain and not has_more and all(_is_plain_act(scenario, act) for act in scenario.acts)

@@ -89,7 +89,7 @@ def _follow_route(whole: CheckJob, route: Sequence[Mark], searched: str, role: s
     fault = next((mark for mark in route if mark.subject == FAULT), Mark(FAULT))
     picks = {name: value for name, value in fault.picks.items() if name.startswith(OF_MEMBERSHIP)}
     undisturbed = {name: value for name, value in picks.items() if not name.startswith("may/")}
-    entries = dict.fromkeys(name.split("/")[1] for name in picks.keys() - undisturbed.keys())
+    entries = distinct(name.split("/")[1] for name in picks.keys() - undisturbed.keys())
 
     follow = partial(_Follower, whole, role, owners, fault)
     for time in _list_moments(whole, follow(undisturbed), fault, searched, role):

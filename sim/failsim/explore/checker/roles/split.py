@@ -9,7 +9,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.components.interfaces import may_lose_routes
 from failsim.cluster.migration import prefers_live
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile, longest
+from failsim.cluster.profile import longest
 from failsim.cluster.properties import isolation_period
 from failsim.commands.requests import FOREVER, NodeVerb, OnGroup, OnNode, OnResource
 from failsim.explore.checker.recovery.stages import SEPARATIONS
@@ -20,6 +20,7 @@ from failsim.explore.parts.influence import count_checkpoints, find_parts
 from failsim.explore.parts.own import RESTORE, list_named_groups, list_requests, project, restores_read_key
 from failsim.json_types import Frozen
 from failsim.scenario.model import Do, Fault, FaultKind, Scenario, Script
+from failsim.syntax.sequences import distinct
 
 FAULTS = PLAIN_FAULTS | SEPARATIONS | {FaultKind.HEAL, FaultKind.SHARE_OFFLINE, FaultKind.SHARE_ONLINE}
 
@@ -58,7 +59,7 @@ def split_job(work: CheckJob) -> list[RolePart]:
 
     shared = frozenset().union(*map(needed.__getitem__, named))
     part_of = {group: groups | shared for group, groups in needed.items()}
-    candidates = dict.fromkeys(part_of.values())
+    candidates = distinct(part_of.values())
     contained = {part_of[group] for groups in candidates for group in groups if part_of[group] != groups}
     parts = [groups for groups in candidates if groups not in contained]
     in_all = frozenset.intersection(*parts)
@@ -95,7 +96,7 @@ def _always_drains(scenario: Scenario) -> bool:
 def _has_plain_setup(work: CheckJob) -> bool:
     """Return whether the cluster and the expectations are of the kinds that the proof covers."""
     scenario, plan = work.scenario, work.scenario.cluster
-    if scenario.operator or scenario.recorded or scenario.case or plan.has_local_storage or plan.profile is Profile.NT4:
+    if scenario.operator or scenario.recorded or scenario.case or plan.has_local_storage or plan.is_nt4:
         return False
     expects = (scenario.expect, *(step.expect for step in scenario.steps if step.expect))
     if any(each.registry or each.events is not None or each.anomalies for each in expects):

@@ -123,7 +123,7 @@ def _finish_program(shell: PSState, stage: PipelineStage, machine: BatchInterpre
     """Store the program's exit code and write its output line by line."""
     status = machine.status
     if isinstance(status, UnknownStatus):
-        unknown = machine.unknowns[unknowns.decode_placeholder_index(status.mark)]
+        unknown = machine.origin(status.mark)
         # The candidates: the exit code if only the listed keys and values exist, and success if there are more.
         codes = () if unknown.alone is None else (int(unknown.alone or 0), 0)
         shell.status = Unknown(unknown.why, among=codes, about=unknown.about)
@@ -169,5 +169,5 @@ def _convert_line(machine: BatchInterpreter, line: str) -> str | Unknown:
     placeholder = unknowns.UNKNOWN.search(line) or unknowns.DOUBTFUL.search(line)
     if placeholder is None:
         return line
-    why = machine.unknowns[unknowns.decode_placeholder_index(placeholder[0])].why
+    why = machine.origin(placeholder[0]).why
     return Unknown(why) if unknowns.UNKNOWN.match(placeholder[0]) else Assumed(unknowns.decode_assumed(line), why)

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.commands.requests import Command, GroupVerb, OnGroup, RegistryRequest, Shell
 from failsim.commands.side_effects import is_read_only
 from failsim.explore.runs.deadline import is_out_of_time
@@ -162,6 +161,6 @@ def _may_write_elsewhere(scenario: Scenario, writing_steps: set[int]) -> bool:
 
 def _make_move_command(plan: ClusterPlan, group: str) -> Command:
     request = OnGroup(GroupVerb.MOVE, group)
-    if plan.profile is Profile.NT4:
+    if plan.is_nt4:
         return Command(f'cluster group "{group}" /move', Shell.CLUSTER, request)
     return Command(f"Move-ClusterGroup {quote_powershell(group, double=True)}", Shell.POWERSHELL, request)

@@ -17,11 +17,12 @@ from failsim.cluster import database
 from failsim.commands.arguments import find_name
 from failsim.commands.services import LOCAL_SERVICES, normalize_service_name
 from failsim.declarations.resource_types import ResourceType
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.registry import KeyPath, as_typed, overlap
 from failsim.scripts.runbook.loading.infer_clues import Clue, Kind
 from failsim.sql_server.instance import DEFAULT_INSTANCE, INSTANCE_ID, MAJOR_VERSIONS, PRODUCT_KEY, SERVICES_KEY
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import distinct
 from failsim.windows.windows_defaults import is_windows_key
 
 DEFAULT_VERSION = 2019
@@ -140,7 +141,7 @@ class Guess(Struct):
 
 
 def _drop_empty(**fields: object) -> JsonObject:
-    return {name: value for name, value in fields.items() if value}
+    return without_empty(fields)
 
 
 def relative_key(key: KeyPath) -> str:
@@ -188,11 +189,11 @@ def _distinct(names: Iterable[str], *, without: Iterable[str] = ()) -> list[str]
 
 
 def _keys(clues: Sequence[Clue], kind: Kind) -> list[KeyPath]:
-    return list(dict.fromkeys(clue.key for clue in clues if clue.kind is kind))
+    return list(distinct(clue.key for clue in clues if clue.kind is kind))
 
 
 def _outermost(keys: Iterable[KeyPath]) -> list[KeyPath]:
-    every = list(dict.fromkeys(keys))
+    every = distinct(keys)
     return [key for key in every if not any(other != key and other.covers(key) for other in every)]
 
 

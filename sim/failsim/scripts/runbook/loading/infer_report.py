@@ -8,6 +8,7 @@ from failsim.registry import KeyPath, as_typed
 from failsim.scenario.script_protocol import Inputs
 from failsim.scripts.runbook.loading.infer import Guess, GuessedInstance, GuessedResource, relative_key
 from failsim.syntax.quoting import quote_argument
+from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_writer import write
 
 LISTED = 3
@@ -68,7 +69,7 @@ def _keys(keys: Iterable[KeyPath]) -> str:
 
 def _join(names: Iterable[str], limit: int = LISTED) -> str:
     """`A, B and C`, or `A, B, C and 2 more`. It never says "1 more", for which the name itself has room."""
-    listed = list(dict.fromkeys(names))
+    listed = distinct(names)
     if len(listed) > limit + 1:
         listed[limit:] = [f"{len(listed) - limit} more"]
     *others, last = listed

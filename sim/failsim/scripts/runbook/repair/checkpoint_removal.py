@@ -489,7 +489,7 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
     for line in group:
         if not _REG_EDIT.match(barriers.lines[line]):
             return None
-        keys = dict.fromkeys(as_typed(write.key) for write in removal.copied)
+        keys = distinct(as_typed(write.key) for write in removal.copied)
         remote = _repeat_reg(barriers, line)
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
     is_local = not any(_has_remote_key(barriers, line) or _REMOTE_ADD.search(barriers.lines[line]) for line in group)

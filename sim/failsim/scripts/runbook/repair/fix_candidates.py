@@ -639,7 +639,7 @@ class FixCandidates:
                     yield enclosed
         elif not (removal.copied or removal.per_edit):
             lost = [write.event for write in self._list_lost_on(group)]
-            is_deleted = any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost)
+            is_deleted = any(event.is_deletion and event.key.covers(physical(key)) for event in lost)
             renamed = self._find_new_names(lost) if is_deleted else []
             for keys in ([key], renamed, [key, *renamed]) if renamed else ([key],):
                 adds = (tool.add(resource, new) for new in keys)

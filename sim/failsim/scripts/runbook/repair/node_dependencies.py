@@ -34,6 +34,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.reason import with_arguments
+from failsim.syntax.sequences import distinct
 
 RUN_WHOLE = "carry out the whole procedure on"
 PASS_OWNER = "pass the node that owns the role"
@@ -108,7 +109,7 @@ def find_node_dependency(old: TracedRun, new: TracedRun, shell: str, follows_own
     """If `new` sends an edit to another node although something depends on its node, return the manual fix."""
     already_made = {(repr(edit.what), edit.node) for edit in old.edits}
     added = [edit for edit in new.edits if (repr(edit.what), edit.node) not in already_made]
-    destinations = dict.fromkeys((repr(edit.what), edit.node) for edit in added)
+    destinations = distinct((repr(edit.what), edit.node) for edit in added)
     # Each original edit, with each node on which only the new text makes it.
     sent = [(edit, node) for edit in old.edits for what, node in destinations if repr(edit.what) == what]
     # The variables that chose a computer, and that the new text replaces by a fixed name.

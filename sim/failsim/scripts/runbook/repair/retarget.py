@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from failsim.commands.hints import PROMPT
+from failsim.files.text import measure_indent
 from failsim.sql_server import tools
 from failsim.syntax import lazy_re as re
 
@@ -25,7 +26,7 @@ def retarget_reg(line: str, nodes: Sequence[str]) -> str | None:
     key = None if program is None else _KEY.search(line, program.end())
     if program is None or key is None:
         return None
-    start = prompt.end() if prompt is not None else len(line) - len(line.lstrip())
+    start = prompt.end() if prompt is not None else measure_indent(line)
     before, after = line[: key.start()], line[key.end() :]
     lines = [rf"{before}\\{node}\{key[1]}{after}" for node in nodes]
     if program.start() > start and "|" not in line and not _CONDITION.match(line):  # do not repeat the step's prose

@@ -148,7 +148,7 @@ def call_key_method(
     if method != "setvalue" and len(given) > 1 and type(given[1]) is Unknown:
         raise values.UnknownValueError(given[1])
     view = values.expect(of.get(members.VIEW) or NATIVE, int)
-    subkey = physical(KeyPath((*key.names, *normalize_key(name).names)), view)
+    subkey = physical(key.descend(normalize_key(name).names), view)
 
     if method in _READS:
         frame.push(None)

@@ -612,7 +612,7 @@ def _new_item(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 def _new_key(shell: PSState, stage: PipelineStage, key: KeyPath, _: CmdletObject | None) -> None:
     given = stage.arguments
     if given.get("Name") is not None:
-        key = KeyPath((*key.names, *paths.normalize_key(unknown_registry.to_placeholder(given["Name"])).names))
+        key = key.descend(paths.normalize_key(unknown_registry.to_placeholder(given["Name"])).names)
     force = bool(given.get("Force"))
     default = infer_value(given["Value"]) if given.get("Value") is not None else None
     if stage.what_if:
