@@ -61,6 +61,7 @@ from failsim.scenario.times import Time, to_microseconds
 from failsim.scripts.runbook.options import ProcedureOptions, with_settings
 from failsim.simulated.run import collect_final_images, start_run
 from failsim.syntax import yaml_writer
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import quoted
 
 if TYPE_CHECKING:
@@ -591,7 +592,7 @@ def load_designs(cluster: ScenarioOrPath | Design) -> list[Design]:
         return [cluster]
     if isinstance(cluster, str | PathLike) and is_collected(Path(cluster)):
         imported, scenario = read_collected(fspath(cluster))
-        document = {key: section for key, section in imported.document.items() if key in SECTIONS}
+        document = select_keys(imported.document, SECTIONS)
         return [Design(fspath(cluster), scenario, document, dict(imported.files), collected=imported.collected)]
     if isinstance(cluster, Mapping):
         return [Design.from_scenario(variant) for variant in variants(cluster)]

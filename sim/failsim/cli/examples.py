@@ -9,6 +9,7 @@ import click
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
+from failsim.files.text import collapse_spaces
 from failsim.judge.wording import format_count
 from failsim.report.console.terminal import console, make_printable, print_paragraph
 from failsim.syntax.sequences import distinct
@@ -83,7 +84,7 @@ def read_title(name: str, data: bytes) -> str:
     if name.endswith(".json"):
         return str(json.loads(data)["note"])
     if name.endswith(".yaml"):
-        return " ".join(compose(data, name).value["scenario"].value.split())
+        return collapse_spaces(compose(data, name).value["scenario"].value)
     return data.decode("utf-8").splitlines()[0].removeprefix("rem ").removeprefix("# ")
 
 

@@ -18,6 +18,7 @@ from failsim.judge.result import exit_code
 from failsim.lab.comparison import Comparison
 from failsim.lab.results import Results, read_results
 from failsim.sql_server.template import CHECKPOINTS
+from failsim.syntax.sequences import without_keys
 from failsim.syntax.yaml_document import ScenarioError
 
 COLUMNS = ("predicted", "observed", "result", "sentence")
@@ -112,9 +113,7 @@ def _summarize(results: Results, comparison: Comparison, remark: str) -> Iterato
         yield "No engine settings reproduce all observations. Please report this."
     for name, reason in comparison.withheld.items():
         yield f"Do not change {name}, because {reason}."
-    if settings := {
-        name: value for name, value in (comparison.engine or {}).items() if name not in comparison.withheld
-    }:
+    if settings := without_keys(comparison.engine or {}, comparison.withheld):
         yield f"With 'release: {results.release}', use these cluster settings:"
         yield from ("cluster:", "  engine:")
         yield from (f"    {name}: {str(value).lower()}" for name, value in settings.items())

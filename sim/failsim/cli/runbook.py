@@ -38,6 +38,7 @@ from failsim.scripts.runbook.dependencies import with_dependencies
 from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
 from failsim.scripts.runbook.procedure import PACE, PACES, Procedure
 from failsim.scripts.runbook.search import watch_cases
+from failsim.syntax.sequences import select_instances
 from failsim.syntax.yaml_document import SIZE_LIMIT, ScenarioError, read_bytes
 
 _FOR_ONE_CHECK = {"fixes": "--fix", "page": "--page", "out": "--scenario"}
@@ -291,7 +292,7 @@ def runbook(
         return _report_invalid(error.file, str(error), form)
 
     # One file has several targets if failsim.toml gives it several sets of arguments.
-    targets = [check for check in selection.checks if isinstance(check, Target)]
+    targets = select_instances(Target, selection.checks)
     _refuse_missing_options(given, targets)
     if not is_one or len(targets) > 1:
         _refuse_for_one_check(paths, given, is_one=is_one)

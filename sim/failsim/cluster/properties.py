@@ -25,6 +25,7 @@ from failsim.declarations.settings import (
     stored_value,
 )
 from failsim.registry import Value
+from failsim.syntax.sequences import without_keys
 
 TIMING = {name: each.timer for name, each in SETTINGS.items() if each.timer and each.holder is CLUSTER}
 """The cluster properties that are also settings under `timing:`, each with that setting."""
@@ -58,7 +59,7 @@ def with_cluster_properties(plan: ClusterPlan, properties: dict[str, Value]) -> 
     if properties == plan.properties:
         return plan
     replaced = _effective_timing(plan, plan.properties)
-    stated = {name: span for name, span in plan.timing.stated.items() if name not in replaced}
+    stated = without_keys(plan.timing.stated, replaced)
     stated |= _effective_timing(plan, properties)
     return replace(plan, properties=properties, timing=plan.build_timing(stated))
 

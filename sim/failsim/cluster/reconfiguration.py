@@ -32,6 +32,7 @@ from failsim.declarations.settings import SETTINGS, has_setting
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
 from failsim.registry.values import NamedValues
+from failsim.syntax.sequences import without_key
 
 T = TypeVar("T")
 
@@ -295,8 +296,8 @@ class DeleteResource(ConfigChange):
         group = cluster.plan.groups[planned.group]
         remaining = tuple(name for name in group.resources if name != self.resource)
         cluster = with_group_plan(cluster, group.name, resources=remaining)
-        plan = replace(cluster.plan, resources=_without(cluster.plan.resources, self.resource))
-        return replace(cluster, plan=plan, resources=_without(cluster.resources, self.resource))
+        plan = replace(cluster.plan, resources=without_key(cluster.plan.resources, self.resource))
+        return replace(cluster, plan=plan, resources=without_key(cluster.resources, self.resource))
 
 
 class ChangeGroup(ConfigChange):
@@ -376,8 +377,8 @@ class DeleteGroup(ConfigChange):
     def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         if self.group not in cluster.plan.groups or cluster.plan.groups[self.group].resources:
             return cluster
-        plan = replace(cluster.plan, groups=_without(cluster.plan.groups, self.group))
-        return replace(cluster, plan=plan, groups=_without(cluster.groups, self.group))
+        plan = replace(cluster.plan, groups=without_key(cluster.plan.groups, self.group))
+        return replace(cluster, plan=plan, groups=without_key(cluster.groups, self.group))
 
 
 class SetGroupProperties(ConfigChange):
@@ -620,7 +621,3 @@ def with_group_plan(cluster: ClusterState, name: str, **changed: object) -> Clus
         return cluster
     groups = {**plan.groups, name: replace(plan.groups[name], **changed)}
     return replace(cluster, plan=replace(plan, groups=groups))
-
-
-def _without(by_name: dict[str, T], name: str) -> dict[str, T]:
-    return {key: value for key, value in by_name.items() if key != name}

@@ -69,6 +69,10 @@ class QuorumConfiguration(Frozen, kw_only=True):
         return self.model in WITNESSED
 
     @property
+    def is_disk_only(self) -> bool:
+        return self.model is Model.DISK_ONLY
+
+    @property
     def has_disk(self) -> bool:
         """Whether it has a witness disk or a quorum disk."""
         return self.has_witness and not self.model.is_share
@@ -81,7 +85,7 @@ class QuorumConfiguration(Frozen, kw_only=True):
     @property
     def can_stop_witness(self) -> bool:
         """Whether there is a witness that the cluster can run without."""
-        return self.has_witness and self.model is not Model.DISK_ONLY
+        return self.has_witness and not self.is_disk_only
 
 
 class VoteAssignment(Frozen):
@@ -119,7 +123,7 @@ class VoteAssignment(Frozen):
 
 def configured_votes(quorum: QuorumConfiguration, nodes: Iterable[str]) -> VoteAssignment:
     """Return the static assignment: one vote for each node with a weight, and one for the witness."""
-    if quorum.model is Model.DISK_ONLY:
+    if quorum.is_disk_only:
         return VoteAssignment(frozenset(), witness=True)
     return VoteAssignment(frozenset(nodes) - set(quorum.without_vote), quorum.has_witness)
 
@@ -150,7 +154,7 @@ def _agreed(
     Each member with a weight votes. A dynamic witness votes only if that makes the total odd. If the total is still
     even, one node may lose its vote. An assignment that would be too small is not made, so `votes` remains.
     """
-    if not quorum.dynamic or quorum.model is Model.DISK_ONLY:
+    if not quorum.dynamic or quorum.is_disk_only:
         return configured_votes(quorum, nodes)
     voting = [node for node in nodes if node in members and node not in quorum.without_vote]
     witness_votes = quorum.has_witness and (not quorum.dynamic_witness or (witness and len(voting) % 2 == 0))

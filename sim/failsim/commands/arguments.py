@@ -289,7 +289,7 @@ def show(text: str) -> str:
     return quoted(text)
 
 
-_OTHER_ROOT = re.compile(r"(?:HKCU|HKU|HKCR|HKCC|HKEY_(?!LOCAL_MACHINE)\w+)(?:\\|\Z)", re.IGNORECASE)
+_OTHER_ROOT = re.compile_nocase(r"(?:HKCU|HKU|HKCR|HKCC|HKEY_(?!LOCAL_MACHINE)\w+)(?:\\|\Z)")
 
 
 def parse_target(word: Word, view: int, *, powershell: bool = False) -> Target:

@@ -14,7 +14,7 @@ from failsim.registry.unknown_text import show_unknown
 from failsim.registry.values import Type
 from failsim.syntax import lazy_re as re
 
-EDIT = re.compile(r"[-/\u2013](?:set|del)reg", re.IGNORECASE)
+EDIT = re.compile_nocase(r"[-/\u2013](?:set|del)reg")
 """The switches that change the registry. Other patterns include this one, so it has no groups."""
 
 CMDLET_VALUES = {
@@ -42,8 +42,8 @@ _KEYS = {
 """The key below HKLM for each prefix that a value's name can have."""
 
 # A wildcard, a whole key such as `CA` or `CA\CSP\`, or a placeholder such as `<name>`
-_NOT_ONE_VALUE = re.compile(r"\*|\\\Z|\A(?:<|(?:ca|policy|exit)?\Z)", re.IGNORECASE)
-_OPTION = re.compile(r"[-/\u2013](config|f|v|silent|unicode|gmt|seconds|user|enterprise|grouppolicy)", re.IGNORECASE)
+_NOT_ONE_VALUE = re.compile_nocase(r"\*|\\\Z|\A(?:<|(?:ca|policy|exit)?\Z)")
+_OPTION = re.compile_nocase(r"[-/\u2013](config|f|v|silent|unicode|gmt|seconds|user|enterprise|grouppolicy)")
 
 
 def parse(arguments: Sequence[str], names: ClusterNames, registry: KeyTree | None) -> SetValue | DeleteValue:
@@ -104,14 +104,14 @@ def _expand_prefix(folders: Sequence[str], authority: str, registry: KeyTree) ->
 def _build_set_request(target: Target, name: str, data: str) -> SetValue:
     """Data that depends on the old value, a file, the time or the name of a flag is unknown."""
     # `+4`, `-0x40` or `+EDITF_ATTRIBUTEENDDATE`
-    is_flag = re.fullmatch(r"[-+](?:\d+|0x\w+)|[-+]?[A-Z]+_[A-Z0-9_]+", data, re.IGNORECASE) is not None
+    is_flag = re.fullmatch_nocase(r"[-+](?:\d+|0x\w+)|[-+]?[A-Z]+_[A-Z0-9_]+", data) is not None
     if is_flag or data.startswith(("+", "-", "@")) or UNKNOWN_TEXT.search(data):
         kind_by_prefix = {"@": Type.BINARY, "+": Type.MULTI_SZ, "-": Type.MULTI_SZ}
         kind = Type.DWORD if is_flag else kind_by_prefix.get(data[0], Type.SZ)
         return SetValue(target, name, unknown_value(kind, data, show_unknown(data)), keeps_type=True)
 
     # `52`, `0x34`, or `52i64` for a QWORD
-    if match := re.fullmatch(r"(?:(\d{1,19})|0x([\da-f]{1,16}))(i64)?", data, re.IGNORECASE):
+    if match := re.fullmatch_nocase(r"(?:(\d{1,19})|0x([\da-f]{1,16}))(i64)?", data):
         decimal, hexadecimal, is_64_bit = match.groups()
         number = int(decimal) if decimal else int(hexadecimal, 16)
         if is_64_bit:

@@ -261,7 +261,7 @@ def parse_cluster_name(words: Sequence[Word]) -> str | None:
     return None
 
 
-_LISTS_ONLY = re.compile(r"/(?:stat(?:us)?|list\w*|prop(?:erties)?|priv(?:properties)?)(?::\w+)?\Z", re.IGNORECASE)
+_LISTS_ONLY = re.compile_nocase(r"/(?:stat(?:us)?|list\w*|prop(?:erties)?|priv(?:properties)?)(?::\w+)?\Z")
 """The switches that change nothing, if no `Name=Value` follows."""
 
 

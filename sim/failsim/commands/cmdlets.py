@@ -51,7 +51,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.reason import refused
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 _CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"
 UNMODELLED: dict[str, dict[str, str]] = {
@@ -192,7 +192,7 @@ def parse(line: str, names: ClusterNames, view: int, *, answered: bool = True) -
 def parse_cluster_parameter(line: str) -> str:
     """Return the cluster named in a line that `parse` accepted, or "". Raises NeedsShellError for several."""
     # Avoid a second parse if it can find nothing. Only Get-ClusterQuorum takes the name without -Cluster or its prefix.
-    if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
+    if "cluster" not in line.lower() or not re.search_nocase(r"\W-c|quorum", line):
         return ""
 
     property_access = _PROPERTY_OF.match(line)
@@ -250,7 +250,7 @@ def _parse_pipeline(line: str) -> list[_Call]:
         )
 
     elements = body[0].elements if isinstance(body[0], ast.Pipeline) else body
-    commands = [element for element in elements if isinstance(element, ast.Command)]
+    commands = select_instances(ast.Command, elements)
     if len(commands) < len(elements):
         raise _needs_script("this statement", body[0].at)
     return [

@@ -6,6 +6,7 @@ Sources:  the reference page of each type.
 """
 
 from failsim.syntax import lazy_re as re
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.powershell.dotnet_types import DATABASE_OBJECTS, OBJECTS, SMO_TYPES
 
 ON_ANY_OBJECT = frozenset(
@@ -24,9 +25,7 @@ BY_METHOD_NAME = re.compile(
 )
 """Further names, as typed, that only read: `ToArray`, but not `Toggle`. They may update the object."""
 
-SECURITY_ORIGIN = re.compile(
-    r"\bGet-Acl\b|GetAccessControl|\bCert:|Security\.(?:Cryptography|AccessControl)\.", re.IGNORECASE
-)
+SECURITY_ORIGIN = re.compile_nocase(r"\bGet-Acl\b|GetAccessControl|\bCert:|Security\.(?:Cryptography|AccessControl)\.")
 """Matches the command, path or type that gives an unknown ACL, certificate or key."""
 
 SECURITY_METHODS = re.compile(
@@ -92,13 +91,9 @@ _SOME_STATIC = {
 """Name prefixes of the harmless static methods of other types."""
 
 
-def _short(kind: str) -> str:
-    return kind.lower().removeprefix("system.")
-
-
 def find_listed_type(kind: str) -> str | None:
     """Return the key of `OBJECTS` for a type as a script names it; None if it is not listed."""
-    return _BY_NAME.get(_short(kind))
+    return _BY_NAME.get(normalize_type_name(kind))
 
 
 def find_smo_type(kind: str) -> str | None:
@@ -113,11 +108,11 @@ def find_database_methods(kind: str) -> str | None:
 
 def is_harmless_static(kind: str, method: str) -> bool:
     """Return whether `[kind]::method()` changes nothing. `kind` is the full name, with or without `System`."""
-    name, low = _short(kind), method.lower()
+    name, low = normalize_type_name(kind), method.lower()
     creates = low == "new" and (name in _BY_NAME or name in _SMO_BY_NAME or name in _DATABASE_BY_NAME)
     return creates or name in _STATIC or low.startswith(_SOME_STATIC.get(name, ()))
 
 
 def has_local_settings(kind: str) -> bool:
     """Whether setting a static property of this type affects only the process. Any other type's setter may write."""
-    return _LOCAL_SETTINGS.fullmatch(_short(kind)) is not None
+    return _LOCAL_SETTINGS.fullmatch(normalize_type_name(kind)) is not None

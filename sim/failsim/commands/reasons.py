@@ -43,7 +43,7 @@ SHOW_CODE = (
 # Follows a command's name, and rejects it if its path is plainly outside HKLM: `HKCU:\App`, `-Path 'C:\Temp'`.
 _OTHER_DRIVE = r"(?!\s+(?:-(?:Literal)?Path\s+)?['\"]?(?:HKCU|HKEY_CURRENT_USER|(?:[a-z]|Cert|Env|IIS|AD):))"
 # A cmdlet's name, to look up in the catalog. `Remove-Item C:\Temp\a` is left out because of its drive.
-_CMDLET = re.compile(rf"(?<![\w$-])[a-z]+-(?:(?:Item|ItemProperty|Acl)\b{_OTHER_DRIVE}|(?!Item|Acl)\w+)", re.IGNORECASE)
+_CMDLET = re.compile_nocase(rf"(?<![\w$-])[a-z]+-(?:(?:Item|ItemProperty|Acl)\b{_OTHER_DRIVE}|(?!Item|Acl)\w+)")
 _KNOWN_CHANGE = re.compile(
     # T-SQL: xp_instance_regwrite, ALTER AVAILABILITY GROUP.
     r"\b(?:xp_(?:instance_)?reg(?:write|delete|add|remove)|sp_set_sqlagent_properties|sp_MSsetalertinfo"
@@ -88,7 +88,7 @@ _CERTAIN_CHANGE = re.compile(
 """The changes that failsim simulates if it knows their arguments. Unlike `_KNOWN_CHANGE`, it has no mere suspicions."""
 
 # `$service.Stop(`. A stopwatch has such methods too, so the object must come from a `_SERVICE_OBJECT`.
-_CONTROL_METHOD = re.compile(r"(?P<variable>\$\w+)?\.(?:Stop|Start|Pause|Continue)(?:Service)?\(", re.IGNORECASE)
+_CONTROL_METHOD = re.compile_nocase(r"(?P<variable>\$\w+)?\.(?:Stop|Start|Pause|Continue)(?:Service)?\(")
 _SERVICE_OBJECT = r"\b(?:Get-Service|gsv|Win32_Service|ServiceController|St(?:op|art)Service)\b"
 
 _CHANGES_SETTINGS = re.compile(
@@ -118,9 +118,7 @@ SUPPLY_FILE = STANDARD_REMEDIES["file-not-supplied"]
 REPLACE_CHECK = "failsim cannot see the server's disks; in a copy of the script, replace the check with its result"
 """The remedy for a test for a folder, a program or anything else that is not an input of the script."""
 
-_INPUT_FILE = re.compile(
-    r"[^*?]*\.(?:reg|hiv|txt|log|csv|xml|json|ini|cfg|conf|config|ps[md]?1|cmd|bat|sql)\"?", re.IGNORECASE
-)
+_INPUT_FILE = re.compile_nocase(r"[^*?]*\.(?:reg|hiv|txt|log|csv|xml|json|ini|cfg|conf|config|ps[md]?1|cmd|bat|sql)\"?")
 
 FILE_NOT_FOUND = "file-not-found"
 """The code of a reason: a command needs a file that is not on its node."""
@@ -191,7 +189,7 @@ def is_certain_change(text: str, script: str = "") -> bool:
         origin = (
             rf"{_SERVICE_OBJECT}.*\|" if call["variable"] == "$_" else rf"{receiver}\s*(?:=|in\s).*{_SERVICE_OBJECT}"
         )
-        if re.search(_SERVICE_OBJECT, text, re.IGNORECASE) or (receiver and re.search(origin, script, re.IGNORECASE)):
+        if re.search_nocase(_SERVICE_OBJECT, text) or (receiver and re.search_nocase(origin, script)):
             return True
 
     # Without its punctuation, `Start-Process reg -ArgumentList 'add', 'KEY'` contains `reg add KEY`.

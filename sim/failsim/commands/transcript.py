@@ -18,30 +18,29 @@ from failsim.syntax.code_text import TOKENS
 from failsim.syntax.procedure_file import read_procedure_file
 from failsim.syntax.yaml_document import YamlNode
 
-COMMENT = re.compile(r"\s*(?:@?rem\b|::|#|//\s)", re.IGNORECASE)
+COMMENT = re.compile_nocase(r"\s*(?:@?rem\b|::|#|//\s)")
 
-SESSION = re.compile(
-    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*",
-    re.IGNORECASE,
+SESSION = re.compile_nocase(
+    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*"
 )
 """`etsn NODE1` or `Enter-PSSession -ComputerName NODE1`. The session lasts until SESSION_END."""
 
 SESSION_END = re.compile_nocase(r"(?P<before>[^#\n]*; *)?exit(?: 0|-PSSession)?(?: +#.*)?")
 """A line that leaves a session, with the commands `before` that."""
 
-_AT_KEY = re.compile(r"\bPS (HKLM:[^>]*)>", re.IGNORECASE)
+_AT_KEY = re.compile_nocase(r"\bPS (HKLM:[^>]*)>")
 """A prompt whose current location is a registry key."""
 
 # `for /f "tokens=2" %i in`, as typed at a prompt
-_LOOP = re.compile(r"\bfor\s+(?:/[a-z]\s+)?(?:\"[^\"]*\"\s+)?%[a-z]\s+in\b", re.IGNORECASE)
+_LOOP = re.compile_nocase(r"\bfor\s+(?:/[a-z]\s+)?(?:\"[^\"]*\"\s+)?%[a-z]\s+in\b")
 # The single `%` of `%i` or `%~nxi`
-_LETTER = re.compile(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))", re.IGNORECASE)
+_LETTER = re.compile_nocase(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))")
 
 # The end of a line that continues: PowerShell's backtick after a blank, or cmd.exe's caret
 _CONTINUATION_MARK = re.compile(r"(?:(?<=\s)`|\^)\Z")
 CONTINUATION_PROMPT = re.compile(r"(?:>>|More\?) ?")
 
-_BLOCK = re.compile(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b", re.IGNORECASE)
+_BLOCK = re.compile_nocase(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b")
 """A command whose braces may hold several lines."""
 
 _STARTS = (
@@ -50,7 +49,7 @@ _STARTS = (
 )
 """First words of commands, apart from the modelled programs."""
 
-_CMDLET = re.compile(r"[a-z]+-[a-z]+\b", re.IGNORECASE)
+_CMDLET = re.compile_nocase(r"[a-z]+-[a-z]+\b")
 
 
 class SourceLine(YamlNode):

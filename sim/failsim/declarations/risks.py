@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from failsim.history.notes import RISKY_SETTING
 from failsim.json_types import Frozen, JsonObject
+from failsim.syntax.sequences import without_key
 
 _STATED = "the file or the collection states it"
 _UNSIMULATED = "its effect is not simulated"
@@ -89,7 +90,7 @@ class Risk(Frozen):
     brief: str = ""
 
     def to_json(self) -> JsonObject:
-        return {key: value for key, value in json.decode(json.encode(self)).items() if key != "brief"}
+        return without_key(json.decode(json.encode(self)), "brief")
 
     @property
     def fails_strict(self) -> bool:

@@ -22,6 +22,7 @@ from failsim.design.requirements import is_in_class
 from failsim.design.results import CAN_STAY_DOWN, Answer, Cell, Survival, Survives, format_bound
 from failsim.design.targets import find_targets, list_lossless_targets
 from failsim.registry import KeyPath, as_typed, physical
+from failsim.registry.names import is_covered
 from failsim.report.survival.comparison import Change, Comparison, Difference
 from failsim.syntax.sequences import distinct
 
@@ -185,7 +186,7 @@ def _compare_settings(new: Design, old: Design, counterparts: Counterparts) -> I
             yield Difference(Change.INCONCLUSIVE, roles, [], f"{stopped[0]} online", "offline", reason)
         kept = _list_checkpoints(new, roles)
         for key in _list_checkpoints(old, [was]):
-            if not roles or any(root.covers(key) for root in kept):
+            if not roles or is_covered(key, kept):
                 continue
             if gap := unknown.get(roles[0]):
                 yield Difference(Change.INCONCLUSIVE, roles, [], as_typed(key), "unknown", f"{gap.why}; {gap.remedy}")

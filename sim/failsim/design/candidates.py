@@ -38,7 +38,7 @@ def list_witness_changes(design: Design, *, replaces_disk: bool = False) -> Iter
     places = [design.witness_site, *(plan.storage[holder].sites if holder else ())]
     if not plan.quorum.has_witness:
         verb = "Add"
-    elif plan.quorum.model is Model.DISK_ONLY:
+    elif plan.quorum.is_disk_only:
         verb = "Use node majority with"
     elif plan.witness_host or set(plan.sites.values()).intersection(places) or replaces_disk:
         verb = "Use"

@@ -11,7 +11,6 @@ from failsim.cluster.components.blockers import find_blocker
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import failover_threshold
 from failsim.cluster.state import State, initial_cluster, with_resources
-from failsim.cluster.votes import Model
 from failsim.design.failures import Combination, Kind
 from failsim.registry import Value
 from failsim.scenario.cases import list_possible_owners
@@ -55,7 +54,7 @@ def loses_quorum(plan: ClusterPlan, combination: Combination) -> bool:
     """Return whether all nodes are isolated at once, and one node with the witness is no majority."""
     failed = {failure.names[0] for failure in combination.failures if failure.kind is Kind.NETWORK and not failure.node}
     voters = set(plan.nodes).difference(plan.quorum.without_vote)
-    return failed.issuperset(plan.internal_networks) and len(voters) > 2 and plan.quorum.model is not Model.DISK_ONLY
+    return failed.issuperset(plan.internal_networks) and len(voters) > 2 and not plan.quorum.is_disk_only
 
 
 def limit_failovers(scenario: Scenario, lost: set[str]) -> Scenario:

@@ -17,6 +17,7 @@ from failsim.registry import EMPTY
 from failsim.scenario.model import Scenario
 from failsim.scenario.operator import Operator, list_attended_roles
 from failsim.sql_server.instance import find_instances
+from failsim.syntax.sequences import has_instance, select_instances
 
 
 class ManualRecovery(NamedTuple):
@@ -92,10 +93,10 @@ def _simulate(scenario: Scenario, role: str) -> ManualRecovery | None:
 def _read_steps(plan: ClusterPlan, run: RunResult, role: str) -> ManualRecovery | None:
     """Return None if the role came back without a command."""
     verdict = run.verdict()
-    commands = [each for each in run.history if isinstance(each, events.Command)]
+    commands = select_instances(events.Command, run.history)
     forced = [each for each in run.history if isinstance(each, events.QuorumForced) and each.by_command]
     can_lose_data = any(note.code == POSSIBLE_DATA_LOSS and note.key != "operator" for note in verdict.scenario_notes)
-    is_forced = can_lose_data or any(isinstance(each, events.ForcedFailover) for each in run.history)
+    is_forced = can_lose_data or has_instance(events.ForcedFailover, run.history)
     failover = "forced" if is_forced else "manual"
 
     _, node = verdict.monitor.around[plan.groups[role].resources[0]]

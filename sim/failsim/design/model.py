@@ -26,6 +26,7 @@ from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.sql_server import expand_sql_server
 from failsim.scenario.model import Scenario
 from failsim.scenario.operator import UNUSED
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import ScenarioError, to_yaml_node
 
 SECTIONS: tuple[str, ...] = ("cluster", "registry")
@@ -56,7 +57,7 @@ class Design(Frozen, dict=True):
     def from_scenario(cls, scenario: Scenario) -> Design:
         """Return the design of a scenario that has a file or a text. Its steps and expectations are ignored."""
         whole, folder = read_document(scenario)
-        document = {key: section for key, section in whole.items() if key in SECTIONS}
+        document = select_keys(whole, SECTIONS)
         source, files = Source(scenario.file, folder), {}
         for keys in (document.get("registry") or {}).values():
             for name in _list_strings((keys or {}).get("file")):

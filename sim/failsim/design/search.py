@@ -13,7 +13,6 @@ from itertools import count
 from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
-from failsim.cluster.votes import Model
 from failsim.design.cell_errors import try_cell
 from failsim.design.components import explain_data_share, explain_unknown_site
 from failsim.design.cross_check import cross_check
@@ -262,7 +261,7 @@ class _Reviewer:
             for site in link.names
         ]
         if sites := [each.names[0] for each in failures if each.kind is Kind.SITE]:
-            if plan.quorum.model is Model.DISK_ONLY:
+            if plan.quorum.is_disk_only:
                 return Answer(Survives.NO)
             wider = (replace(one, stops=one.stops | {WITNESS}) if one.kind is Kind.SITE else one for one in failures)
             variants.insert(0, (" or ".join(sites), tuple(wider)))

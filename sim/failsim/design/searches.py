@@ -29,6 +29,7 @@ from failsim.json_types import Frozen
 from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
 from failsim.scenario.loading.sharing import share
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import without_key
 
 POLICY = {Phrase.NOT_RESTARTED, Phrase.NOT_RESTARTED_AGAIN, Phrase.STAYED_FAILED, Phrase.OBSTACLES}
 
@@ -94,7 +95,7 @@ class PartSearch(Frozen):
         resources = dict(scenario.cluster.resources)
         for name, resource in scenario.cluster.resources.items():
             if not (name in failed or resource.failed):
-                properties = {key: value for key, value in resource.properties.items() if key != "RestartAction"}
+                properties = without_key(resource.properties, "RestartAction")
                 resources[name] = replace(resource, properties=properties)
         scenario = replace(scenario, title="", cluster=replace(scenario.cluster, resources=resources))
         sharing = self.sharing.shared, self.sharing.is_queued, self.sharing.tracking

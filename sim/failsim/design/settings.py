@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from failsim.design.model import Design
 from failsim.registry import EMPTY, KeyPath, Value, as_typed, diff
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import NOT_COLLECTED
 from failsim.registry.views import physical
 from failsim.scenario.cases import list_possible_owners
@@ -58,7 +59,7 @@ def _list_differences(
         generated = (scenario.own_assumed_values.get(node, scenario.assumed_values) for node in nodes)
         if data == tuple(tree.value_at(key, change.name or "") for tree in generated):  # they have other instances
             continue
-        is_collected = all(any(top.covers(key) for top in keys) for keys in collected)
+        is_collected = all(is_covered(key, keys) for keys in collected)
         is_known = is_collected and Value.sz(NOT_COLLECTED) not in data
         if change.name is not None and is_known and not is_engine_state(key, change.name):
             yield key, f"{as_typed(key)}\\{change.name or '(default)'}", *data

@@ -17,7 +17,7 @@ from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.driver.execution.scripts import RunScript
 from failsim.driver.quiescence import is_quiescent
-from failsim.scenario.model import At, Fault, Scenario, Script, Step
+from failsim.scenario.model import Fault, Scenario, Script, Step
 from failsim.scenario.script_protocol import Pause
 
 SETTLE_TIME = 60_000_000
@@ -130,6 +130,6 @@ def _measure_progress(world: World, scripts: list[RunningScript]) -> object:
 
 def _longest_delay(step: Step) -> int:
     """Return the longest delay of a step, including the pauses between the lines of its script, or its `within`."""
-    when = step.when.time if isinstance(step.when, At) else step.when.delay
+    when = step.span
     pauses = longest(step.act.pace) * len(step.act.text.splitlines()) if isinstance(step.act, Script) else step.within
     return longest(when) + pauses + (step.repeat - 1) * (step.every + pauses)

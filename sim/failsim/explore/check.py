@@ -131,7 +131,7 @@ from failsim.scenario.loading.expectations import add_default_labels
 from failsim.scenario.model import Fault, Scenario
 from failsim.simulated.run import start_run
 from failsim.syntax.reason import with_arguments
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 ALONE = 500
 """Up to this many schedules are explored without starting worker processes."""
@@ -656,7 +656,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
 
 def show_run(work: CheckJob, result: RunResult) -> Shown:
     """Describe a run that the search did not count."""
-    deviations = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
+    deviations = without_keys(result.taken, work.scenario.choices)
     return Shown(schedules=0, replay=work.make_token(result), departures=describe_deviations(work.scenario, deviations))
 
 
@@ -700,7 +700,7 @@ def without_accepted(checked: Check, windows: list[LossWindow], losses: Losses) 
     """Remove the accepted failures. A failure may have hidden doubts, which then make the check inconclusive."""
     remaining = [window for window in windows if not window.accepted]
     accepted = list_accepted_failures(windows)
-    failing = {line: shown for line, shown in checked.failing.items() if line not in accepted}
+    failing = without_keys(checked.failing, accepted)
     if failing:
         return replace(checked, failing=failing)
 
@@ -1106,7 +1106,7 @@ class _Searcher(Frozen):
 def _count_run(tally: Tally, work: CheckJob, result: RunResult, paths: Mapping[Outcome, int]) -> None:
     """Add a run that no search has made. If its outcome is new, it stands for the `paths` that have it, or for one."""
     outcome = summarize_outcome(result.verdict())
-    choices = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
+    choices = without_keys(result.taken, work.scenario.choices)
     schedules = 0 if outcome in tally.found else paths.get(outcome, 1)
     tally.count(outcome, OutcomeCount(schedules, ExampleSchedule.of(choices, result.history), 0))
     tally.accounts.add(result.monitor)

@@ -33,7 +33,7 @@ from failsim.judge.shown_failures import describe_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import name_change
 from failsim.scenario.model import Scenario
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
 """A search repeats at most this many examples, and no more once they have this many events."""
@@ -62,7 +62,7 @@ def find_deciding(
 
     def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
         # A choice that only the changed scenario pins must reach these runs too.
-        added = {name: option for name, option in changed.choices.items() if name not in scenario.choices}
+        added = without_keys(changed.choices, scenario.choices)
         return [Job(changed, job.policy, until).rerun(PinnedSource(added, source)).verdict() for source in sources]
 
     def compare(plan: ClusterPlan, until: int | None = job.until) -> str:

@@ -29,7 +29,7 @@ from failsim.explore.checker.search import Progress
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import GroupOwner, NodeState
 from failsim.scenario.model import Do, Fault, Scenario, Script
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance
 
 MAX_ORDERS, EFFORT = 20, 3_000
 """The limits on other orders, and on the branches of all their searches, multiplied by the number of nodes."""
@@ -49,8 +49,8 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
         return checked
 
     # The order decides nothing if nothing fails, no role moves, and no node stops.
-    has_faults = scenario.may or any(isinstance(act, Fault) for act in scenario.acts)
-    if not (has_faults or any(isinstance(event, GroupOwner | NodeState) for event in checked.job.rerun().history)):
+    has_faults = scenario.may or has_instance(Fault, scenario.acts)
+    if not (has_faults or has_instance(GroupOwner | NodeState, checked.job.rerun().history)):
         return checked
 
     def assume(text: str, why: str) -> Check:
@@ -98,7 +98,7 @@ def _may_change_preferred_owners(scenario: Scenario, role: str) -> bool:
                 return True
             case _ if "preferredowners" in command.text.lower():  # the value in the cluster database
                 return True
-    return any(isinstance(act, Script) for act in scenario.acts)
+    return has_instance(Script, scenario.acts)
 
 
 def _have_ids_decided(checked: Check) -> bool:

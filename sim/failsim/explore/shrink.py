@@ -27,6 +27,7 @@ from failsim.scenario.matrix import select_variant, split_variant
 from failsim.scenario.model import Scenario
 from failsim.scenario.spelling import normalize
 from failsim.scenario.times import parse_time
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import ScenarioError, compose, read_bytes, to_yaml_node
 from failsim.syntax.yaml_writer import write
 
@@ -170,7 +171,7 @@ class _Search:
         )
         if not (is_faithful and self.target.shown_by(result.verdict())):
             return None
-        pinned = {name: value for name, value in result.taken.items() if name in scenario.choices}
+        pinned = select_keys(result.taken, scenario.choices)
         return omit_keys(document, "choices") | build_choices_section(pinned)
 
 

@@ -29,7 +29,7 @@ from failsim.history.notes import ScenarioNote, summarize_names
 from failsim.judge.findings.upgrade_notes import make_upgrade_note
 from failsim.registry import Value
 from failsim.scenario.model import Act, Fault, FaultKind, Scenario
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances, without_keys
 
 _SECTIONS = ("steps", "may", "failure_rates")
 _FAR = "CrossSubnetThreshold"
@@ -97,7 +97,7 @@ def _describe(corrections: Sequence[Correction], scope: str) -> ScenarioNote:
 def _stretch_subnets(plan: ClusterPlan) -> ClusterPlan:
     subnets = {name: replace(each, nodes=plan.nodes) for name, each in plan.subnets.items() if each.is_inferred}
     resources = {name: replace(each, off_subnet=()) for name, each in plan.resources.items() if each.subnet in subnets}
-    partial_networks = {name: nodes for name, nodes in plan.network_nodes.items() if name not in subnets}
+    partial_networks = without_keys(plan.network_nodes, subnets)
     plan = replace(
         plan, subnets=plan.subnets | subnets, resources=plan.resources | resources, network_nodes=partial_networks
     )
@@ -152,7 +152,7 @@ def _list_corrections(scenario: Scenario, *, is_search: bool) -> Iterator[Correc
     """Yield the corrections of 0.8.0 that can affect the scenario."""
     plan = scenario.cluster
     acts = [each.act for section in _SECTIONS for each in getattr(scenario, section)]
-    faults = [act for act in acts if isinstance(act, Fault)]
+    faults = select_instances(Fault, acts)
 
     if plan.since("2019") and "heartbeats_missed" not in plan.timing.stated:
         yield Correction(

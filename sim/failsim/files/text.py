@@ -90,6 +90,11 @@ def encode_text(text: str, encoding: str) -> bytes:
     return text.encode(encoding, "surrogatepass" if encoding.startswith("utf") else "strict")
 
 
+def collapse_spaces(text: str) -> str:
+    """Return the text on one line, with one space between words."""
+    return " ".join(text.split())
+
+
 def measure_indent(line: str) -> int:
     return len(line) - len(line.lstrip())
 

@@ -15,6 +15,7 @@ from typing import Any
 from failsim.files.path_patterns import to_relative
 from failsim.gate.settings import Layer, Pattern, Position, Settings, read_settings
 from failsim.scripts.runbook.options import ProcedureOptions
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import FileKind, ScenarioError, read_bytes
 
 CONFIG_FILE = "failsim.toml"
@@ -155,4 +156,4 @@ def _merge(layers: Iterable[Layer]) -> tuple[dict[str, Any], dict[str, Position]
             values[key] = value
             places.pop(key, None)
         places |= layer.places
-    return values, {key: place for key, place in places.items() if key in values}
+    return values, select_keys(places, values)

@@ -12,14 +12,14 @@ from failsim.gate.check import Detail, check_target
 from failsim.gate.clusters import load_cluster
 from failsim.gate.config import Target
 from failsim.scripts.report.file_report import FileReport
-from failsim.syntax.sequences import group_by
+from failsim.syntax.sequences import group_by, select_instances
 
 _load_cluster = cache(load_cluster)
 
 
 def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generator[FileReport, None, None]:
     """Yield a report for each check. Without `--jobs`, workers start only if the checks so far show that they pay."""
-    targets = [check for check in checks if isinstance(check, Target)]
+    targets = select_instances(Target, checks)
     for target in targets:
         protect(Path(target.file))  # a worker cannot see where the output goes
     jobs = min((target.options.jobs for target in targets if target.options.jobs), default=None)

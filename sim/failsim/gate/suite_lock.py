@@ -31,6 +31,7 @@ from failsim.scenario.suite.table import read_table
 from failsim.scenario.times import parse_time
 from failsim.scenario.validation import validate_document
 from failsim.sql_server.instance import DEFAULT_INSTANCE
+from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import ScenarioError, read_bytes, to_utf8, to_yaml_node
 from failsim.syntax.yaml_writer import write
 
@@ -159,7 +160,7 @@ class Drift:
 
     def build(self, changes: Iterable[Change]) -> JsonObject:
         """Return the sections of the accepted cluster with only these changes. It may be invalid."""
-        return {key: value for key, value in self._sections.items() if key != _MATRIX} | self._record(changes)
+        return without_key(self._sections, _MATRIX) | self._record(changes)
 
     def _record(self, changes: Iterable[Change]) -> JsonObject:
         """Return those of the sections that the file has."""
@@ -202,7 +203,7 @@ class Drift:
 
 
 def _load(sections: JsonObject) -> Scenario:
-    return of_document(to_yaml_node({key: value for key, value in sections.items() if key != _MATRIX}))
+    return of_document(to_yaml_node(without_key(sections, _MATRIX)))
 
 
 def _set_value(section: JsonObject, path: tuple[str, ...], value: object, *, is_ordered: bool) -> None:

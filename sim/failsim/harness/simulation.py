@@ -54,6 +54,7 @@ from failsim.scenario.spelling import normalize
 from failsim.scenario.times import Time, format_time, to_microseconds
 from failsim.scenario.validation import validate_document
 from failsim.syntax import yaml_writer
+from failsim.syntax.sequences import without_keys
 from failsim.syntax.yaml_document import to_yaml_node
 
 REFUSED = {
@@ -423,7 +424,7 @@ class Simulation:
         self._session.check_thread()
         if self._document is None:
             raise SimulationError("this cluster has no text to export; create the simulation from a path or dictionary")
-        document = {key: each for key, each in self._document.items() if key not in ("matrix", "choices", "expect")}
+        document = without_keys(self._document, ("matrix", "choices", "expect"))
         if self._policy is not None:
             document["cluster"] = document["cluster"] | {"policy": str(self._policy)}
         if self._world.settings.applications:

@@ -21,6 +21,7 @@ from msgspec import UNSET, UnsetType
 from failsim.history.expect import Expect
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Value, upcase
+from failsim.registry.names import is_covered
 
 FORMAT = 1
 """The version of the history's form, in `Begin.format`."""
@@ -166,7 +167,7 @@ class Begin(Event, kw_only=True, tag="begin"):
 
     def list_instances(self, key: KeyPath) -> list[InstanceAtStart]:
         """Return the instances that the key belongs to. Two on different nodes can have the same keys."""
-        return [each for each in self.instances if any(own.covers(key) for own in each.keys)]
+        return [each for each in self.instances if is_covered(key, each.keys)]
 
     def nodes_on(self, network: str) -> tuple[str, ...]:
         """Return the nodes that have an adapter on the network."""

@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from failsim.files.text import collapse_spaces
 from failsim.history import trail
 from failsim.history.account import Entry, Location, Statement, Status
 from failsim.history.questions import Question, QuestionKind
@@ -170,5 +171,5 @@ def _to_cells(kind: QuestionKind, identity: str) -> frozenset[trail.Cell]:
 
 def shorten(text: str) -> str:
     """Return source text as a question shows it."""
-    text = " ".join(text.split())
+    text = collapse_spaces(text)
     return text if len(text) <= MAX_TEXT else f"{text[: MAX_TEXT - 3]}..."

@@ -10,6 +10,7 @@ from failsim.history.expect import Expect, ExpectedResource, ExpectedValue
 from failsim.history.ledger import Ledger
 from failsim.history.service_state import ONLINE, ObservedState
 from failsim.registry import Value, as_typed
+from failsim.syntax.sequences import without_keys
 
 
 def find_mismatches(ledger: Ledger, expect: Expect, *, in_step: bool) -> Iterator[Mismatch]:
@@ -46,7 +47,7 @@ def _check_roles(observed: ObservedState, expect: Expect) -> Iterator[Mismatch]:
 
 def _follow_roles(observed: ObservedState, expect: Expect) -> dict[str, ExpectedResource]:
     """Return what is expected of each resource. A role's state and owner apply to the resources that it has now."""
-    wanted = {name: each for name, each in expect.resources.items() if name not in expect.implied}
+    wanted = without_keys(expect.resources, expect.implied)
     for name in observed.resources:
         if whole := expect.whole_roles.get(observed.role_of[name]):
             own = wanted.get(name, whole)

@@ -6,6 +6,7 @@ as text). Later versions may add fields. All listed fields are required, except 
 
 import msgspec
 
+from failsim.files.text import collapse_spaces
 from failsim.history import events
 from failsim.history.events import FORMAT
 from failsim.history.jsonl import ONLY_IF_SAID
@@ -61,7 +62,7 @@ def schema() -> Schema:
 
     for definition in definitions.values():
         if "description" in definition:
-            definition["description"] = " ".join(definition["description"].split())
+            definition["description"] = collapse_spaces(definition["description"])
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "A line of a failsim history",

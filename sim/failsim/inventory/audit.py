@@ -43,6 +43,7 @@ from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.result import Result, decide, exit_code, warn_of_truth_test
 from failsim.judge.wording import RESULT_WORDS
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Type, Value, as_typed, diff, upcase
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
 from failsim.sql_server.instance import INSTANCE_NAMES
 from failsim.sql_server.node_values import is_engine_state, is_replica_specific, manual_fix
@@ -613,7 +614,7 @@ def uncheckpointed_keys(cluster: Cluster) -> list[tuple[KeyPath, Resource | None
     tops: list[KeyPath] = []
     for top in sorted({top for local in cluster.registry.values() for top in local.tops}):
         is_nested = tops and tops[-1].covers(top)
-        if not is_nested and not any(key.covers(top) for key in covered):
+        if not is_nested and not is_covered(top, covered):
             tops.append(top)
     return [(top, _find_resource(cluster, top)) for top in tops]
 

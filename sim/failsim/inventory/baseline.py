@@ -20,6 +20,7 @@ from failsim.inventory.model import Cluster, ClusterError, CollectedRegistry, ge
 from failsim.inventory.replicas import list_groups
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, as_typed
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import MASKED
 from failsim.syntax.sequences import distinct
 
@@ -165,7 +166,7 @@ def _list_data(finding: Finding, cluster: Cluster) -> Iterable[str | None]:
     """The data that a finding is about; None for a part that cannot be compared between collections."""
     key = finding.key
     if finding.kind in (Kind.MISSING, Kind.SHARED):
-        holders = (resource for resource in cluster.resources if any(top.covers(key) for top in resource.checkpoints))
+        holders = (resource for resource in cluster.resources if is_covered(key, resource.checkpoints))
         yield from sorted(holder.name for holder in holders)
     elif finding.kind in (Kind.EDITED, Kind.DIFFERS):
         owner = next(cluster.host(resource) for resource in cluster.resources if resource.name == finding.resource)

@@ -15,6 +15,7 @@ from xml.etree import ElementTree
 
 from failsim.files.text import TextError, read_text
 from failsim.json_types import JsonObject
+from failsim.syntax.sequences import select_instances
 
 Row = JsonObject
 
@@ -55,7 +56,7 @@ def _parse_json(text: str) -> list[Row]:
         raise ValueError(f"line {error.lineno}: the JSON is invalid or truncated") from None
     if isinstance(given, dict) and isinstance(given.get("value"), list):
         given = given["value"]  # how Windows PowerShell writes some lists
-    return [row for row in (given if isinstance(given, list) else [given]) if isinstance(row, dict)]
+    return select_instances(dict, given if isinstance(given, list) else [given])
 
 
 def _parse_csv(text: str) -> list[Row]:
@@ -135,7 +136,7 @@ def _parse_xml(text: str) -> list[Row]:
     rows: list[Row] = []
     for element in root:
         value = _convert_element(element, objects_by_id)
-        rows += [row for row in (value if isinstance(value, list) else [value]) if isinstance(row, dict)]
+        rows += select_instances(dict, value if isinstance(value, list) else [value])
     return rows
 
 

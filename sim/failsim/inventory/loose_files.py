@@ -20,6 +20,7 @@ from msgspec import Struct
 
 from failsim.declarations.properties import list_relevant
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, PRIVATE, RESOURCE, ROLE
+from failsim.files.text import collapse_spaces
 from failsim.inventory.archive import COLLECT_HINT, Files
 from failsim.inventory.cmdlet_output import Row, is_truncated, parse_rows
 from failsim.inventory.json_values import NODE_STATES, as_dict, as_list, as_text
@@ -532,4 +533,4 @@ def _alphanumeric(text: str) -> str:
 
 
 def format_error_line(error: Exception) -> str:
-    return " ".join(str(error).split()) or type(error).__name__
+    return collapse_spaces(str(error)) or type(error).__name__

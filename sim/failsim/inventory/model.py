@@ -17,6 +17,7 @@ from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, ROLE
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
 from failsim.registry.files import with_end
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import MASKED
 from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import group_pairs
@@ -156,7 +157,7 @@ class CollectedRegistry(msgspec.Struct):
 
     def known(self, key: KeyPath) -> bool:
         """Return whether collection on this node covered the key, even if it was absent."""
-        return any(top.covers(key) for top in (*self.tops, *self.absent))
+        return is_covered(key, (*self.tops, *self.absent))
 
     def written_at(self, key: KeyPath) -> datetime | None:
         """Return the last write time of the key or its nearest existing ancestor."""

@@ -70,7 +70,7 @@ from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.judge.wording import MAX_LISTED, name_change
 from failsim.registry import KeyTree, as_typed
 from failsim.syntax.reason import with_arguments
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances, without_keys
 
 Adviser = Callable[["Verdict", int], Advice]
 """A callback that suggests a fix for a write and tests it by repeating the run."""
@@ -466,7 +466,7 @@ class Verdict:
         for write in self.writes if warnings else ():
             if (save := monitor.records[write.id].displaced) and write.fails:
                 known.add(find_causing_command(self.history, save))
-        return {command: text for command, text in warnings.items() if command not in known}
+        return without_keys(warnings, known)
 
     @cached_property
     def availability(self) -> Availability:
@@ -731,7 +731,7 @@ class Verdict:
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:
         """The entries of `unresolved` as events. One that is not in the history gets the last event's ID and time."""
-        skipped = (event for event in reversed(self.history) if isinstance(event, events.PassedOver))
+        skipped = select_instances(events.PassedOver, reversed(self.history))
         recorded = {(event.step, event.line, event.text, event.why): event for event in skipped}
         entries = distinct((entry.step, entry.location.main_line, entry.text, entry.why) for entry in self.unresolved)
         at_end = partial(events.PassedOver, id=self.history[-1].id, at=self.ended_at)

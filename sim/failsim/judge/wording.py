@@ -36,6 +36,11 @@ def inflect(number: int, singular: str, plural: str) -> str:
     return singular if number == 1 else plural
 
 
+def capitalize(text: str) -> str:
+    """Unlike `str.capitalize`, this keeps the capitals of names."""
+    return text[0].upper() + text[1:]
+
+
 def begin_sentence(clause: str) -> str:
     """Capitalize a leading article. Any other first word may be a name, whose case must stay."""
     return f"The {clause[4:]}" if clause.startswith("the ") else clause

@@ -2,6 +2,7 @@
 
 import re
 
+from failsim.files.text import collapse_spaces
 from failsim.json_types import JsonObject
 from failsim.playground.level import Level
 from failsim.playground.messages import Action, Button, Frame, Node
@@ -58,7 +59,7 @@ def _describe(action: Action) -> tuple[str, str]:
 
 def _normalize(command: str) -> str:
     """Turn `stop-vm -Name 'Node1' -TurnOff -Force` into `STOP-VM NODE1 -TURNOFF`."""
-    return re.sub(r" -(NAME|COMPUTERNAME|FORCE)\b|['\"]", "", " ".join(command.upper().split()))
+    return re.sub(r" -(NAME|COMPUTERNAME|FORCE)\b|['\"]", "", collapse_spaces(command.upper()))
 
 
 def read_power_command(action: Action) -> Action:

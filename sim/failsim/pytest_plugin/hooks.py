@@ -21,6 +21,7 @@ from failsim.pytest_plugin.scenarios import EXPECTED, ONCE, TIMINGS, UPDATED, Sc
 from failsim.pytest_plugin.selection import SELECTION, Selection
 from failsim.pytest_plugin.simulations import UsedSimulations
 from failsim.report.result_observers import RESULT_OBSERVERS
+from failsim.syntax.sequences import without_key
 
 if TYPE_CHECKING:
     from failsim.results import Run
@@ -121,7 +122,7 @@ def _show_suite(terminal: pytest.TerminalReporter, config: pytest.Config, report
     from failsim.log_text import make_log_safe  # noqa: PLC0415
     from failsim.report.suite_result import Outcome, build_block  # noqa: PLC0415
 
-    values = {name: value for name, value in config.stash[SELECTION].values.items() if name != "within"}
+    values = without_key(config.stash[SELECTION].values, "within")
     outcomes = [decode(each, type=Outcome) for each in encoded]
     changes = list(find_changes(outcomes, RunSettings(strict=is_enabled(config, "strict"), **values)))
     block = build_block(outcomes, changes)

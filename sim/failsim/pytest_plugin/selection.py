@@ -19,6 +19,7 @@ from failsim.files.scenario_files import (
     read_keys,
 )
 from failsim.pytest_plugin.items import is_enabled, near, read_values
+from failsim.syntax.sequences import without_key
 
 if TYPE_CHECKING:
     from failsim.gate.config import Target
@@ -39,7 +40,7 @@ class Selection:
         self.scenarios = {file for entry in config.getini("failsim_scenarios") for file in self._find_scenarios(entry)}
         self.overrides = {"every": is_enabled(config, "check") or None, "strict": is_enabled(config, "strict") or None}
         self.values = read_values(config)
-        self.overrides |= {name: value for name, value in self.values.items() if name != "budget"}  # not for scripts
+        self.overrides |= without_key(self.values, "budget")  # not for scripts
         self.targets: dict[str, Target] = {}  # by name; a script's result can depend on the others
         self.runbooks = {file for entry in config.getini("failsim_runbooks") for file in self._find_runbooks(entry)}
         self._resolved = {file.resolve() for file in self.runbooks}

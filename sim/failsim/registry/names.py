@@ -132,3 +132,8 @@ def _parsed(text: str) -> KeyPath:
 def overlap(one: KeyPath, other: KeyPath) -> bool:
     """Return whether either key covers the other."""
     return one.covers(other) or other.covers(one)
+
+
+def is_covered(key: KeyPath, roots: Iterable[KeyPath]) -> bool:
+    """Return whether the key is one of the roots, or lies below one."""
+    return any(root.covers(key) for root in roots)

@@ -4,6 +4,7 @@ import re
 from hashlib import blake2b
 from typing import NamedTuple
 
+from failsim.files.text import collapse_spaces
 from failsim.registry.names import KeyPath
 from failsim.registry.unknown_text import UNKNOWN_TEXT as UNKNOWN_TEXT  # noqa: PLC0414 - part of this interface
 from failsim.registry.values import Type, Value
@@ -43,7 +44,7 @@ def unknown_text(identity: str, expression: str) -> str:
     """
     if UNKNOWN_TEXT.fullmatch(identity):
         return identity
-    shown = " ".join(expression.translate(_NOT_IN_TEXT).split())[:80]
+    shown = collapse_spaces(expression.translate(_NOT_IN_TEXT))[:80]
     return f"<unknown {blake2b(identity.encode('utf-8', 'surrogatepass'), digest_size=6).hexdigest()}: {shown}>"
 
 

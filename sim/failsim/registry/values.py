@@ -16,6 +16,7 @@ from enum import IntEnum
 
 from failsim.json_types import Frozen
 from failsim.registry.unknown_text import UNKNOWN_TEXT, show_unknown
+from failsim.syntax.sequences import select_instances
 
 Json = int | str | list[str] | dict[str, str]
 """A value in JSON: a number, a text, a list of texts, or `{"type": "REG_BINARY", "data": "01 02 ff"}`."""
@@ -239,7 +240,7 @@ def _text_list(data: bytes) -> list[str] | None:
 
 
 def _only_texts(given: Sequence[object]) -> list[str]:
-    texts = [text for text in given if isinstance(text, str)]
+    texts = select_instances(str, given)
     if len(texts) != len(given):
         raise ValueError(f"invalid REG_MULTI_SZ data {given!r}; expected a list of strings")
     return texts

@@ -7,7 +7,7 @@ from msgspec.structs import asdict
 from failsim.declarations.faults import describe_fault
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.judge.wording import describe_bad_value, inflect
+from failsim.judge.wording import capitalize, describe_bad_value, inflect
 from failsim.registry import as_typed
 
 
@@ -125,7 +125,7 @@ def describe_event(event: AnyEvent, witness: str = "quorum disk") -> str:
             return f"Line {event.line} is skipped ({event.why}): {event.text}"
         case events.Fault(fault=fault, parameters=parameters):
             text = describe_fault(fault, parameters)
-            return text[0].upper() + text[1:]
+            return capitalize(text)
         case events.End(reason=reason):
             return "The simulation is interrupted" if reason == "interrupted" else "The simulation ends"
         case _:

@@ -8,6 +8,7 @@ Invariant: scenario text (titles, labels, names, values) is escaped, never inter
 import re
 from collections.abc import Iterator
 
+from failsim.files.text import collapse_spaces
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import convert_long_times
 from failsim.log_text import blank_unprintable
@@ -29,7 +30,7 @@ def markdown(verdict: Verdict) -> str:
 def escape_markdown(text: str) -> str:
     """Escape the text for Markdown and put it on one line."""
     shown = blank_unprintable(text)
-    return _SPECIAL.sub(r"\\\1", " ".join(shown.split()))
+    return _SPECIAL.sub(r"\\\1", collapse_spaces(shown))
 
 
 def inline_code(text: str) -> str:

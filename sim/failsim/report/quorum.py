@@ -14,6 +14,7 @@ from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_vot
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import format_count, summarize_names
 from failsim.registry import KeyPath
+from failsim.syntax.sequences import has_instance
 
 OFFLINE = "offline"
 NO_QUORUM = "no quorum"
@@ -41,7 +42,7 @@ def name_witness(begin: events.Begin) -> str:
 def involves_votes(reading: HistoryIndex) -> bool:
     """Whether the run has an event that the votes and the witness can help to explain."""
     kinds = events.Fault | events.Votes | events.View | events.QuorumOwner
-    return has_votes(reading.begin) and any(isinstance(event, kinds) for event in reading.history)
+    return has_votes(reading.begin) and has_instance(kinds, reading.history)
 
 
 def list_witness_states(history: Sequence[events.AnyEvent]) -> Iterator[tuple[int, str]]:

@@ -9,6 +9,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType
 from failsim.registry import EMPTY, KeyPath, Value, physical
+from failsim.registry.names import is_covered
 from failsim.scenario.model import AssumedCheckpoint, Scenario
 
 DTC_KEY = ("MSDTCPRIVATE", "MSDTC", "Security")
@@ -51,7 +52,7 @@ def with_built_in_keys(scenario: Scenario) -> Scenario:
     for key, names in holders.items():
         root, first = physical(key), resources[names[0]]
         # A listed checkpoint on the key, or above it, leaves nothing to assume.
-        if any(checkpoint.covers(root) for checkpoint in listed):
+        if is_covered(root, listed):
             continue
 
         # As for every assumed checkpoint, the plan has it on the first resource that may hold it.

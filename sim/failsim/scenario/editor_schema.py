@@ -27,6 +27,7 @@ from failsim.scenario.spelling import MAIN_KEYS, NAME_LIST, PRODUCT_WORDS
 from failsim.scenario.suite.template import PLACEHOLDER
 from failsim.scenario.synonyms import BOOLEANS, SYNONYMS, find_word
 from failsim.scenario.times import DAYS, TIME_PATTERN, UNIT_SPELLINGS
+from failsim.syntax.sequences import without_keys
 
 _PROPERTY = {
     "anyOf": [{"type": kind} for kind in ("integer", "number", "string", "boolean", "null", "array", "object")]
@@ -117,7 +118,7 @@ def _list_completions(described: Schema) -> list[str]:
 
 def _widen_keywords(described: Schema, path: str) -> Schema:
     known = described["properties"]
-    widened = {key: each for key, each in described.items() if key not in ("required", "if", "else")}
+    widened = without_keys(described, ("required", "if", "else"))
     widened["properties"] = {key: _widen(each, f"{path}/properties/{key}", key) for key, each in known.items()}
     patterns = widened["patternProperties"] = {}
     for key in known:

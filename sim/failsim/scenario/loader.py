@@ -21,6 +21,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
 from failsim.files.scenario_files import find_golden
+from failsim.files.text import collapse_spaces
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY
 from failsim.scenario.loading.cases import check_case_names, with_stated_cases
@@ -57,6 +58,7 @@ from failsim.scenario.wrong_file_hints import is_misplaced, suggest_command
 from failsim.sql_server.example_values import without_stated_ports
 from failsim.sql_server.standard_registry import standard_registry
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import InputWarning, ScenarioError, YamlNode, compose, quoted, read_bytes, to_utf8
 from failsim.syntax.yaml_writer import write
 
@@ -352,8 +354,8 @@ def _load_sections(source: Source, document: YamlNode, digest: str, replaced: li
     is_procedure_text = not file and PROCEDURE_TITLE.search(title or "") is not None
     scenario = replace(
         base,
-        title=base.title if title is None else " ".join(title.split()),
-        about=" ".join(get_value(document, "about", "").split()),
+        title=base.title if title is None else collapse_spaces(title),
+        about=collapse_spaces(get_value(document, "about", "")),
         steps=add_default_labels(loaded_steps, expected),
         until=until,
         recorded=steps.recorded,
@@ -404,4 +406,4 @@ def with_profile(cluster: JsonObject, profile: Profile | None) -> JsonObject:
     """A `cluster:` section with a profile override applied. The override uses its profile's default release."""
     if profile is None:
         return cluster
-    return {key: each for key, each in cluster.items() if key != "release"} | {"profile": str(profile)}
+    return without_key(cluster, "release") | {"profile": str(profile)}

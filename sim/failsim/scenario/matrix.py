@@ -10,6 +10,7 @@ from typing import TypeVar
 
 from failsim.scenario.ambiguities import list_discarded_settings
 from failsim.scenario.loading.source import Source, get_mapping_items
+from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 T = TypeVar("T")
@@ -52,7 +53,7 @@ def expand_matrix(source: Source, document: YamlNode) -> dict[str, YamlNode]:
                 entry = cluster.value[key] = copy(cluster.value[key])
                 problem = f"the matrix replaces the cluster's whole '{key}', which discards {discarded}"
                 entry.warn(f"matrix.{key}", f"{problem}; move each setting to the entries of the matrix that need it")
-        variant.value = {key: item for key, item in document.items() if key != "matrix"} | {"cluster": cluster}
+        variant.value = without_key(document, "matrix") | {"cluster": cluster}
         variants["-".join(names)] = variant
     return variants
 

@@ -249,6 +249,11 @@ class Step(Frozen, kw_only=True):
             return not all(isinstance(command.request, controls | reads) for command in self.act.commands)
         return isinstance(self.act, Script)
 
+    @property
+    def span(self) -> Span:
+        """Its start time, or its delay after the step before it."""
+        return self.when.time if isinstance(self.when, At) else self.when.delay
+
 
 ANY_NODE = "any"
 

@@ -19,6 +19,7 @@ from failsim.declarations import assumptions
 from failsim.declarations.properties import Situation
 from failsim.declarations.service_values import SERVICE_VALUES, is_unsimulated_block
 from failsim.declarations.settings import SINCE, check_private_value, default_value, effective_value, has_setting
+from failsim.files.text import collapse_spaces
 from failsim.history.notes import (
     AMBIGUOUS_INPUT,
     ASSUMED_SETTING,
@@ -58,7 +59,7 @@ _DISK_ONLY = "while the quorum model is DiskOnly"
 
 
 def _is_disk_only(plan: ClusterPlan) -> bool:
-    return plan.quorum.model is Model.DISK_ONLY
+    return plan.quorum.is_disk_only
 
 
 def _lacks(name: str, plan: ClusterPlan) -> bool:
@@ -184,7 +185,7 @@ def read_cluster_origin(document: YamlNode, expanded: YamlNode, plan: ClusterPla
         settings=distinct(_cluster_settings(cluster, plan)),  # included roles all have one line
         release=release,
         is_default=plan.is_nt4 and not release and "profile" not in cluster.value,
-        assumed=tuple((" ".join(entry.value.split()), entry.line) for entry in entries(cluster.get("assumed"))),
+        assumed=tuple((collapse_spaces(entry.value), entry.line) for entry in entries(cluster.get("assumed"))),
         warnings=tuple(expanded.list_warnings()),
         cluster=expanded.data(),
     )

@@ -12,6 +12,7 @@ from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType
 from failsim.declarations.service_values import SERVICES
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.registry import KeyPath, upcase
+from failsim.registry.names import is_covered
 from failsim.syntax import lazy_re as re
 
 NFS_KEYS = (KeyPath.parse(r"SOFTWARE\Microsoft\Server for NFS"), KeyPath.parse(r"SOFTWARE\Microsoft\ServerForNFS"))
@@ -28,7 +29,7 @@ _COMMON_WORDS = frozenset(
 
 def explain_nfs_setting(key: KeyPath, plan: ClusterPlan) -> tuple[str, str] | None:
     """Return a reason and a remedy if a clustered NFS server may overwrite this key."""
-    if not any(each.covers(key) for each in NFS_KEYS):
+    if not is_covered(key, NFS_KEYS):
         return None
     for name, resource in plan.resources.items():
         if resource.type in _NFS_TYPES:
@@ -44,7 +45,7 @@ def explain_unknown_product(key: KeyPath, plan: ClusterPlan) -> tuple[str, str] 
     """Return a reason and a remedy if the key has no checkpoint, and seems to configure a type that is not modeled."""
     for name, resource in plan.resources.items():
         if _is_settings_key(key, resource):
-            if any(root.covers(key) for root in plan.list_checkpointed_keys()):
+            if is_covered(key, plan.list_checkpointed_keys()):
                 return None
             return (
                 f"this key may configure '{name}', and failsim does not know whether its type "

@@ -25,6 +25,7 @@ from failsim.scenario.script_protocol import SHELL_NAMES
 from failsim.scenario.synonyms import fold
 from failsim.scenario.times import TIME_PATTERN
 from failsim.sql_server.template import FIRST_BUILDS, Holder
+from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import join_with_or
 
 Schema = JsonObject
@@ -596,7 +597,7 @@ SCENARIO = _object(
         "failure_rates": _list(
             _object(
                 {
-                    **{key: each for key, each in FAULT_KEYS.items() if key != "for"},
+                    **without_key(FAULT_KEYS, "for"),
                     "mtbf": _describe(SPAN, "the mean time from a repair to the next failure, or a range"),
                     "repair": _describe(SPAN, "the mean time that the fault lasts, or a range"),
                 },

@@ -49,18 +49,16 @@ _NO_CODE = {
 }
 """The parts of a script that may show an example: comments, strings, and the lines that a batch file jumps over."""
 
-_REDIRECTED = re.compile(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b)", re.IGNORECASE)
+_REDIRECTED = re.compile_nocase(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b)")
 """A program that is called by its path, with its output sent to a file. It looks like a prompt."""
 
-_POWERSHELL = re.compile(
-    r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)", re.IGNORECASE
+_POWERSHELL = re.compile_nocase(
+    r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)"
 )
 """The start of a PowerShell statement: `$x`, `if (`, `Get-Item`."""
-_IN_POWERSHELL = re.compile(
-    r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""", re.IGNORECASE
-)
+_IN_POWERSHELL = re.compile_nocase(r"""(?:"[^"]*"|'[^']*'|[^"'])*?(?:;|\s\#|\|\s*(?:[a-z]+-[a-z]|%|\?|ft\b|fl\b))""")
 """Outside quotes, something that only PowerShell has: `;`, a `#` comment, or a pipe into a cmdlet."""
-_PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
+_PRINTS = re.compile_nocase(r"(?:echo|rem|title|set)(?![\w-])")
 # `reg add ^"KEY^"`: only cmd.exe escapes a quote with a caret.
 _CARET_QUOTE = re.compile(r"\w+ [^\"';]*\s\^\"")
 
@@ -127,7 +125,7 @@ def is_script(file: str) -> bool:
 
 def is_tsql_text(text: str) -> bool:
     """Return whether the whole text is T-SQL that calls a system procedure."""
-    if not re.search(r"\b[sx]p_\w", text, re.IGNORECASE):
+    if not re.search_nocase(r"\b[sx]p_\w", text):
         return False
     from failsim.syntax.tsql.compiler import is_tsql
 

@@ -48,6 +48,7 @@ from failsim.scripts.launch import start_script
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.sequences import has_instance, select_instances
 from failsim.windows.filesystem import SavedKeyFile
 
 
@@ -87,7 +88,7 @@ def lower_line(line: str, shell: str, names: ClusterNames, node: str) -> list[Lo
     """Lower a line run on `node`; return None if it needs an interpreter. Raises CommandError for an unknown node."""
     if ">" not in line and _parse_request(line, names) is not None:
         return [LoweredCommand(line, 0)]
-    if any(re.search(rf"(?<!\w){re.escape(name)}(?!\w)", line, re.IGNORECASE) for name in names.networks):
+    if any(re.search_nocase(rf"(?<!\w){re.escape(name)}(?!\w)", line) for name in names.networks):
         return None  # resolving a network name needs the running cluster
     if shell == "powershell":
         statements = _parse_statements(line, names)
@@ -104,9 +105,7 @@ def lower_line(line: str, shell: str, names: ClusterNames, node: str) -> list[Lo
 def predict_requests(shell: str, text: str, around: ScriptEnvironment) -> tuple[ShellRequest, ...] | None:
     """Return the requests that a text makes whether its commands succeed or fail; None if they depend on results."""
     on_success, on_failure = _dry_run_both_ways(shell, text, around)
-    depends_on_results = on_success != on_failure or any(
-        isinstance(request, Query | Note) for request in on_success or ()
-    )
+    depends_on_results = on_success != on_failure or has_instance(Query | Note, on_success or ())
     return None if depends_on_results else on_success
 
 
@@ -248,7 +247,7 @@ def _split_statements(line: str, script: ast.Script, names: ClusterNames) -> lis
     for statement in script.body:
         if not isinstance(statement, ast.Pipeline) or script.parameters or script.blocks:
             return None
-        commands = [element for element in statement.elements if isinstance(element, ast.Command)]
+        commands = select_instances(ast.Command, statement.elements)
         if len(commands) < len(statement.elements):
             return None
         while len(commands) > 1 and ast.written_name(commands[-1].name) in OUTPUT_CMDLETS:
@@ -276,7 +275,7 @@ def _invoke_command_target(command: ast.Command, names: ClusterNames) -> tuple[l
     for argument in command.arguments:
         match argument:
             # -ComputerName, -Cn, -ScriptBlock and the like: the next argument is recognized by its form.
-            case ast.NamedArgument(name=name, value=None) if re.match(r"(?:cn|com\w*|s\w*)\Z", name, re.IGNORECASE):
+            case ast.NamedArgument(name=name, value=None) if re.match_nocase(r"(?:cn|com\w*|s\w*)\Z", name):
                 pass
             case ast.ValueArgument(value=ast.ScriptBlock(script=script)) if block is None:
                 block = script

@@ -199,7 +199,7 @@ def parse_declared_key(text: str) -> Target:
     r"""Parse a key that is written as `HKLM\SOFTWARE\X`, `HKLM:\SOFTWARE\X` or `SOFTWARE\X`. Raises CommandError."""
     # Bring all three spellings to the first.
     key = re.sub(r"(?i)\A(?:HKLM:\\?|(?=(?:SOFTWARE|SYSTEM)\\))", r"HKLM\\", text.strip().strip("'\""))
-    if not re.fullmatch(r"\w+:?\\(?:SOFTWARE|SYSTEM)\\[^*?%]+", key, re.IGNORECASE):
+    if not re.fullmatch_nocase(r"\w+:?\\(?:SOFTWARE|SYSTEM)\\[^*?%]+", key):
         raise CommandError(r"expected one key below HKLM\SOFTWARE or HKLM\SYSTEM, such as HKLM\SOFTWARE\Contoso")
     # `KEY (the new port)` or `KEY # why`, but not `KEY (x86)`
     if re.search(r"\s(?:\([^\\]*\s[^\\]*\)|(?:#|--|//)\s[^\\]*)\Z", key):

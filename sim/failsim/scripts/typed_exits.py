@@ -16,6 +16,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import TOKENS, blank_prose
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.sequences import has_instance
 
 _MENTIONS_EXIT = re.compile_nocase(r"exit|:eof|return")
 
@@ -57,7 +58,7 @@ def closes_shell(text: str, *, powershell: bool) -> bool:
     if not _MENTIONS_EXIT.search(text):
         return False
     if powershell:
-        return any(isinstance(statement, ast.Exit) for statement in _parse_statements(text) or ())
+        return has_instance(ast.Exit, _parse_statements(text) or ())
     found = _find_batch_exit(_to_batch_code(text).rstrip().rpartition("\n")[2])
     return bool(found and found["closes"])
 

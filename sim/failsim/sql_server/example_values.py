@@ -15,10 +15,10 @@ from failsim.sql_server.standard_registry import DATA_DRIVES
 from failsim.sql_server.template import Installation
 from failsim.syntax import lazy_re as re
 
-_SETTLED = re.compile(r"|DisplayName|InstalledInstances|ClusterName|SqlCluster|SQL_Engine_Core_Inst", re.IGNORECASE)
+_SETTLED = re.compile_nocase(r"|DisplayName|InstalledInstances|ClusterName|SqlCluster|SQL_Engine_Core_Inst")
 """The names of the values that every such instance has. The default value is the instance's name."""
 
-_VERSION = re.compile(r"(?:Current)?Version", re.IGNORECASE)
+_VERSION = re.compile_nocase(r"(?:Current)?Version")
 _LAST_WITH_SERVICE_PACKS = 13
 _PORTS = ("tcpport", "tcpdynamicports")
 _IN_DATA_ROOT = ("sqldataroot", "sqlarg0", "sqlarg1", "sqlarg2")

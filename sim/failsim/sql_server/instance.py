@@ -24,7 +24,7 @@ SERVICES_KEY = KeyPath.parse(r"SYSTEM\ControlSet001\Services")
 MAJOR_VERSIONS = {2012: 11, 2014: 12, 2016: 13, 2017: 14, 2019: 15, 2022: 16, 2025: 17}
 """The major version of each release that supports availability groups. The last two are assumed."""
 
-INSTANCE_ID = re.compile(r"MSSQL(\d*)(?:_\d+)?\.(.+)", re.IGNORECASE)
+INSTANCE_ID = re.compile_nocase(r"MSSQL(\d*)(?:_\d+)?\.(.+)")
 """The id that setup proposes: the major version and the instance name."""
 
 # `tcp:HOST\INSTANCE,1433`; each part is optional
@@ -144,7 +144,7 @@ def _find_network_name(plan: ClusterPlan, engine: ResourcePlan) -> str:
 def _find_instance_name(plan: ClusterPlan, engine: ResourcePlan) -> str:
     """Take the name from the private property, the service's name, or the resource's name as setup writes it."""
     # `MSSQL$PROD` or `SQL Server (PROD)`
-    named = re.fullmatch(r"MSSQL\$(.+)|.*\((.+)\)", plan.service_name(engine.name), re.IGNORECASE)
+    named = re.fullmatch_nocase(r"MSSQL\$(.+)|.*\((.+)\)", plan.service_name(engine.name))
     return str(engine.read_property("InstanceName") or (named[1] or named[2] if named else DEFAULT_INSTANCE))
 
 

@@ -24,25 +24,24 @@ LOOKUPS = re.compile(
 
 STOPS = re.compile(r"(?:stop|get)-dbaservice")
 
-PRODUCT = re.compile(r"sqlserver|dbatools|sqlps|-dba", re.IGNORECASE)
+PRODUCT = re.compile_nocase(r"sqlserver|dbatools|sqlps|-dba")
 """Text that shows that a lookup concerns SQL Server."""
 
-LOADS = re.compile(rf"\A\s*[^\n]*(?:Add-Type|Import-Module|::Load)[^\n]*(?:{PRODUCT.pattern})[^\n]*\Z", re.IGNORECASE)
+LOADS = re.compile_nocase(rf"\A\s*[^\n]*(?:Add-Type|Import-Module|::Load)[^\n]*(?:{PRODUCT.pattern})[^\n]*\Z")
 """A statement that loads a tool."""
 
-COMMITS = re.compile(r"\.(?:Alter|Put)\s*\(", re.IGNORECASE)
+COMMITS = re.compile_nocase(r"\.(?:Alter|Put)\s*\(")
 """A call that writes the properties that were assigned before it."""
 
 _LOCAL = r"""(?:\$env:COMPUTERNAME|localhost|\(local\)|\.)"""
 # The end of `New-Object ...Wmi.ManagedComputer` or of `[...Wmi.ManagedComputer]::new`.
 _CONSTRUCTOR = r"""Wmi\.ManagedComputer(?:['"]?\)?|\]::new)"""
 # `ManagedComputer]::new('.')`, `-SqlInstance localhost\CRM`. The groups are the text before the name, and its quote.
-_LOCAL_TARGET = re.compile(
-    rf"""({_CONSTRUCTOR}\s*(?:-ArgumentList\s+|\(\s*)?|-(?:SqlInstance|ComputerName)\s+)(['"]?){_LOCAL}(?=[\\'"\s)]|$)""",
-    re.IGNORECASE,
+_LOCAL_TARGET = re.compile_nocase(
+    rf"""({_CONSTRUCTOR}\s*(?:-ArgumentList\s+|\(\s*)?|-(?:SqlInstance|ComputerName)\s+)(['"]?){_LOCAL}(?=[\\'"\s)]|$)"""
 )
 # A constructor without an argument, which also means the local computer.
-_NO_TARGET = re.compile(rf"({_CONSTRUCTOR})(?:\(\s*\)|(?=\s*(?:[;#]|$)))", re.IGNORECASE)
+_NO_TARGET = re.compile_nocase(rf"({_CONSTRUCTOR})(?:\(\s*\)|(?=\s*(?:[;#]|$)))")
 
 
 def redirect_local(line: str, name: str) -> str | None:

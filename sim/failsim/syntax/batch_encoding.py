@@ -18,9 +18,9 @@ _OEM = {1250: 852, 1251: 866, 1252: 850, 1253: 737, 1254: 857, 1255: 862, 1256: 
 """Other code pages serve as both ANSI and OEM."""
 
 _CR_IN_A_LINE = re.compile(r"\r[^\r\n]")
-_COMMENT = re.compile(r"[\s@]*(?:rem\b|::)", re.IGNORECASE)
+_COMMENT = re.compile_nocase(r"[\s@]*(?:rem\b|::)")
 # Text that is only displayed, so that a wrong code page does no harm: `echo` without a pipe or a redirection.
-_SHOWN = re.compile(r"[\s@]*(?:echo|title)\b[^&|>]*\Z", re.IGNORECASE)
+_SHOWN = re.compile_nocase(r"[\s@]*(?:echo|title)\b[^&|>]*\Z")
 # `chcp 65001`, `>nul chcp %saved%` or `mode con cp select=437`. The group is the number, if it is literal.
 _CHCP = re.compile(
     r"""(?:^|[&(])[\s@]*+(?:\d?>\S++\s++)*+(?:call\s++)?"?(?:[^\s"&(]*\\)?

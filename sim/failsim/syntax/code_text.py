@@ -68,6 +68,11 @@ def blank_strings(command: str) -> str:
     return re.sub(f"(?m){string}", lambda token: _blank(token[0], _EXPANSIONS["powershell"]), code)
 
 
+def normalize_type_name(name: str) -> str:
+    """Return the name of a .NET type in lowercase, without the optional namespace `System`."""
+    return name.lower().removeprefix("system.")
+
+
 def join_batch_code(lines: tuple[str, ...]) -> str:
     """Return the lines of a batch file as one text, without its prose."""
     return blank_prose("\n".join(lines), "cmd")

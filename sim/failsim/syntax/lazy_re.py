@@ -1,7 +1,7 @@
 """The module `re`, except that a pattern defined at module level is compiled on first use.
 
 A command needs few of our hundreds of patterns. Use it as `from failsim.syntax import lazy_re as re`.
-It also adds `compile_nocase`.
+It also adds `compile_nocase` and the like, which ignore case.
 """
 
 import re
@@ -34,6 +34,18 @@ def _compile(pattern: str | bytes, flags: int) -> re.Pattern[str]:
 def compile_nocase(pattern: str, flags: int = 0) -> re.Pattern[str]:
     """Compile a pattern that ignores case, as Windows does in commands, names and paths."""
     return _compile(pattern, flags | re.IGNORECASE)
+
+
+def search_nocase(pattern: str, text: str) -> re.Match[str] | None:
+    return re.search(pattern, text, re.IGNORECASE)
+
+
+def match_nocase(pattern: str, text: str) -> re.Match[str] | None:
+    return re.match(pattern, text, re.IGNORECASE)
+
+
+def fullmatch_nocase(pattern: str, text: str) -> re.Match[str] | None:
+    return re.fullmatch(pattern, text, re.IGNORECASE)
 
 
 if not TYPE_CHECKING:  # the types are those of `re.compile`

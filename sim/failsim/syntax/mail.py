@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from failsim.files.text import TextError, read_text
+from failsim.files.text import TextError, collapse_spaces, read_text
 from failsim.syntax import lazy_re as re
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ def extract_mail_text(data: bytes, code_page: int) -> str:
 
     try:
         mail = message_from_bytes(data.lstrip(), policy=policy.default)
-        subject = " ".join(str(mail["Subject"] or "").split())
+        subject = collapse_spaces(str(mail["Subject"] or ""))
         body = "\n\n".join(_texts(mail, code_page))
     except RecursionError:
         raise MailError(f"the email's parts are nested too deeply; {_SAVE}") from None

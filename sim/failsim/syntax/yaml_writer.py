@@ -7,6 +7,7 @@ import json
 import textwrap
 from collections.abc import Iterator
 
+from failsim.files.text import collapse_spaces
 from failsim.json_types import JsonObject
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_pasted import CURLY_QUOTES
@@ -139,5 +140,5 @@ def _quote(value: object) -> str:
 
 
 def _fold(text: str) -> list[str]:
-    lines = textwrap.wrap(" ".join(text.split()), WIDTH - 2, break_long_words=False, break_on_hyphens=False)
+    lines = textwrap.wrap(collapse_spaces(text), WIDTH - 2, break_long_words=False, break_on_hyphens=False)
     return [f"  {line}" for line in lines or [""]]

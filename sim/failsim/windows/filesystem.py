@@ -69,7 +69,7 @@ FileLocation = tuple[str, str]
 """The node (empty for shared storage) and the uppercase path."""
 
 
-_VARIABLE = re.compile(r"%(\w+)%|\$env:(\w+)", re.IGNORECASE)
+_VARIABLE = re.compile_nocase(r"%(\w+)%|\$env:(\w+)")
 
 
 def _expand_variable(variable: re.Match[str]) -> str:
@@ -244,7 +244,7 @@ def decode_unicode(data: bytes) -> str:
     return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
 
 
-PROVIDER = re.compile(r"\A(?:Microsoft\.PowerShell\.Core\\)?FileSystem::", re.IGNORECASE)
+PROVIDER = re.compile_nocase(r"\A(?:Microsoft\.PowerShell\.Core\\)?FileSystem::")
 _SHARE = re.compile(r"\\\\(?P<machine>[^\\]+)\\(?P<name>[^\\]+)(?P<rest>.*)\Z", re.DOTALL)
 
 

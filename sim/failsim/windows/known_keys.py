@@ -38,6 +38,7 @@ from typing import Protocol
 
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, as_typed
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import UNKNOWN_TEXT, find_known_prefix
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import CONTENTS, VALUES, is_stand_in
@@ -192,7 +193,7 @@ class KnownRegistry(Frozen):
         return f"collect the cluster again with -Keys '{as_typed(key)}'"
 
     def _is_collected(self, key: KeyPath) -> bool:
-        return any(top.covers(key) for top in self.collected or ())
+        return is_covered(key, self.collected or ())
 
 
 class RunningCase(Protocol):

@@ -98,7 +98,7 @@ def not_listed_reason(key: KeyPath, name: str = "") -> str:
 
 SCRIPT_FOLDER = "C:\\Change"
 """The assumed value of `$PSScriptRoot` and `%~dp0`."""
-STAND_IN_FOLDER = re.compile(r"C:\\Change\b|(?:C:)?\\Users\\Administrator\b[\w\\]*", re.IGNORECASE)
+STAND_IN_FOLDER = re.compile_nocase(r"C:\\Change\b|(?:C:)?\\Users\\Administrator\b[\w\\]*")
 """Matches a text with the assumed folder of the script or its user. Comparing it proves nothing."""
 UNKNOWN_FOLDER = "depends on the path or properties of a file or folder on the server, which are unknown"
 TEMP = "C:\\Users\\Administrator\\AppData\\Local\\Temp"

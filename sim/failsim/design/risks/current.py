@@ -7,7 +7,6 @@ from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.votes import Model
 from failsim.declarations.risks import Evidence, Risk, Urgency
 from failsim.design.candidates import is_for_recovery
 from failsim.design.failures import Combination, Failure, Kind, expect_recovery, settle_time
@@ -24,7 +23,7 @@ from failsim.history.expect import Expect, ExpectedRole
 from failsim.history.notes import RISKY_SETTING, select_warnings, summarize_names
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.json_types import JsonObject
-from failsim.judge.wording import inflect
+from failsim.judge.wording import capitalize, inflect
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
@@ -62,7 +61,7 @@ def find_current_risks(scenario: Scenario) -> Iterator[Risk]:
 
     # Microsoft advises against votes for disaster recovery nodes, so that is not a fault.
     nodes = tuple(node for node in plan.quorum.without_vote if not is_for_recovery(plan, node))
-    if nodes and plan.quorum.model is not Model.DISK_ONLY:
+    if nodes and not plan.quorum.is_disk_only:
         text = f"{_state(nodes, 'has', 'have')} no vote (NodeWeight 0)."
         yield _lose_quorum(scenario).to_risk("node-without-vote", nodes, text)
 
@@ -86,7 +85,7 @@ def find_risky_settings(scenario: Scenario) -> Iterator[Risk]:
     for note in select_warnings(*scenario.notes):
         if note.code == RISKY_SETTING:
             problem, roles = note.parts.statement, note.parts.roles  # without the fix, which no rerun has tested
-            text = problem if problem.startswith(names) else problem[0].upper() + problem[1:]
+            text = problem if problem.startswith(names) else capitalize(problem)
             if note.key in _ABOUT_ADDRESSES:
                 text = f"In {summarize_names(roles)}: {text}"
             yield Risk(RISKY_SETTING, Urgency.ONE_FAULT, roles, (note.key,), text)

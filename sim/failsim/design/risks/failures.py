@@ -13,7 +13,6 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.votes import Model
 from failsim.declarations.risks import Evidence, Risk, Urgency
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.design.candidates import add_network, list_witness_changes, set_voteless, start_witness
@@ -220,7 +219,7 @@ def _list_suspects(plan: ClusterPlan, failure: Failure) -> Iterator[tuple[str, _
     if plan.stopped_witness:
         yield f"the witness {plan.stopped_witness} is not online", start_witness
     places = {
-        "only the quorum disk has a vote": plan.quorum.model is Model.DISK_ONLY,
+        "only the quorum disk has a vote": plan.quorum.is_disk_only,
         "the cluster has no witness": not plan.quorum.has_witness,
         "the witness is in the same site": failure.kind is Kind.SITE and plan.witness_site in failure.names,
         f"the witness is on {plan.witness_host}": plan.witness_host in failure.stops,

@@ -21,7 +21,7 @@ PowerShell also accepts an en dash before a parameter. `cluster node /forcequoru
 """
 _FORMAT_OPERATOR = re.compile(r"""(\(\s*('[^']*'|"[^"]*"))\s+-[fF]\b""")
 """The `-f` in `('SQL{0}' -f $number)`, which is not a switch."""
-VARIABLE_SWITCH = re.compile(rf"""start-clusternode\b[^|;]*\s@\w|start{_SERVICE}["']?\s+"?[$@%!]""", re.IGNORECASE)
+VARIABLE_SWITCH = re.compile_nocase(rf"""start-clusternode\b[^|;]*\s@\w|start{_SERVICE}["']?\s+"?[$@%!]""")
 """A start whose switches are in a variable: `Start-ClusterNode @options`, `net start clussvc %OPTIONS%`."""
 FORCED_QUORUM = (
     "forcing quorum discards the changes that this node has missed, and those are unknown",

@@ -15,9 +15,9 @@ from failsim.syntax.reason import HarmlessOffer, Reason
 
 _CONFIGURES = re.compile(r"setup|install|upgrade|patch|\bmsi|\.ms[ip]\b|\breg|HKLM|config|setting|\bset\b", re.I)
 """Words that suggest a change of settings, as in `setup.exe /quiet` or `appcmd set config`."""
-_SQL_PATCH = re.compile(r"""\s/Action=["']?(?:Remove)?Patch\b""", re.IGNORECASE)
+_SQL_PATCH = re.compile_nocase(r"""\s/Action=["']?(?:Remove)?Patch\b""")
 """A SQL Server update, which belongs on a passive node first (KB 958734)."""
-_WRAPPED = re.compile(r"REG_(?:\w*SZ|[DQ]WORD|BINARY|NONE)\b|/\w+(?=[\s:=]|$)", re.IGNORECASE)
+_WRAPPED = re.compile_nocase(r"REG_(?:\w*SZ|[DQ]WORD|BINARY|NONE)\b|/\w+(?=[\s:=]|$)")
 """A registry type or a switch, as in `REG_DWORD /d 1` or `/f`, but not `/bin/sh`. No command starts with one."""
 _CONTROLS = {
     sign + verb for verb in ("stop", "restart", "remove", "uninstall", "offline") for sign in ("", "-", "--", "/")
@@ -38,7 +38,7 @@ def advise_on_program(world: World, asked: Skipped, script: str) -> Skipped:
     if start := _WRAPPED.match(asked.text):
         why = f"{start[0]} is not a command, so this line seems to be the end of a wrapped line"
         return replace(asked, why=why, remedy="join this line to the command above it")
-    if asked.text.isidentifier() and re.search(rf"\${asked.text}\s*=", script, re.IGNORECASE):
+    if asked.text.isidentifier() and re.search_nocase(rf"\${asked.text}\s*=", script):
         why = f"{asked.text} has no $ sign, so PowerShell runs it as a command"
         return replace(asked, why=why, remedy=f"did you mean the variable ${asked.text}?")
 

@@ -23,6 +23,7 @@ from failsim.driver.handlers.membership import voting_nodes
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
+from failsim.registry.names import is_covered
 
 
 def intended_edits(world: World, change: ConfigChange, here: str) -> tuple[Edit, ...]:
@@ -37,7 +38,7 @@ def intended_edits(world: World, change: ConfigChange, here: str) -> tuple[Edit,
     deleted_keys: list[KeyPath] = []
     for each in diff(old, new):
         key = database.ROOT.descend(each.path)
-        if any(root.covers(key) for root in deleted_keys):
+        if is_covered(key, deleted_keys):
             continue
         if each.kind is not ChangeKind.DELETED:
             assert each.name is None or each.after is not None

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 
 from failsim.cluster.components import health
-from failsim.cluster.votes import Model
 from failsim.driver.core.witness_holder import SPLITTING
 from failsim.explore.causes.problem import RESTART, TIMEOUTS, Cause, Claim, Problem, select_heartbeats
 from failsim.history.events import (
@@ -19,7 +18,7 @@ from failsim.judge.outages.parts import Part, Phrase, describe_parts, walk_parts
 from failsim.judge.outages.stops import Stops, explain_faults
 from failsim.judge.wording import summarize_names
 from failsim.scenario.model import FaultKind
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance, select_instances
 
 NEW_WITNESS = Change("witness")
 
@@ -83,7 +82,7 @@ def _explain_membership(problem: Problem) -> Iterator[Cause]:
     """Name the cut link or the stall that removed a node which was still running."""
     stops = Stops(problem.past)
     kinds = FaultKind.FREEZE, *SPLITTING
-    regroups = (event for event in problem.past if isinstance(event, Regroup))
+    regroups = select_instances(Regroup, problem.past)
     cuts = [fault for event in regroups for fault in stops.faults_at(event) if fault.fault in kinds]
     if cuts:
         fact = f"a node missed too many heartbeats after {explain_faults(cuts).describe(with_times=False)}"
@@ -106,7 +105,7 @@ def _explain_owner(problem: Problem) -> Iterator[Cause]:
     if move:
         is_chosen = move in (Phrase.FAILED_OVER, Phrase.DRAINED)
     else:
-        is_chosen = not any(isinstance(event, Fault | Command) for event in problem.past)
+        is_chosen = not has_instance(Fault | Command, problem.past)
     if problem.outages:
         return
     if move is Phrase.MOVED and wanted:
@@ -152,7 +151,7 @@ def _explain_votes(problem: Problem, *loss: Part) -> Cause:
     voters = {node for node in plan.nodes if node not in plan.quorum.without_vote}
     witness = (NEW_WITNESS,)
     claims = []
-    if plan.quorum.model is Model.DISK_ONLY:
+    if plan.quorum.is_disk_only:
         text = "the quorum model is DiskOnly, so the cluster cannot run without its quorum disk"
         claims.append(Claim([text], witness))
     for site in distinct(site for part in parts for site in part.sites):

@@ -25,7 +25,7 @@ from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
 from failsim.judge.outages.phases import is_isolated, list_phases, round_phases, select_events
 from failsim.judge.wording import format_duration, summarize_names
 from failsim.scenario.model import FaultKind
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance
 
 MIN_SHARE = 0.1
 """A phase that takes less of the downtime is listed without reasons."""
@@ -110,7 +110,7 @@ def _explain_phases(problem: Problem, during: Sequence[AnyEvent], lengths: Count
     faults = {event.fault for event in during if isinstance(event, Fault)}
     what = "crash" if faults - {FaultKind.BOOT} == {FaultKind.CRASH} else "failure"
     detection = _explain_timers(problem, f"Detecting the {what}", _select_detection(problem, during, failed))
-    if lengths["detection"] == lengths.total() and not any(isinstance(each, Regroup) for each in during):
+    if lengths["detection"] == lengths.total() and not has_instance(Regroup, during):
         detection = Cause("An interruption that ends before the cluster reacts", problem.parts[:1])
 
     own_period = [each for each in problem.select(("ResiliencyPeriod",)) if each.value != each.default]

@@ -25,7 +25,7 @@ from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase, list_kinds
 from failsim.judge.outages.phases import select_events
 from failsim.judge.verdict import Verdict
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 RESTART = ("RestartAction", "RestartThreshold", "RestartPeriod", "FailoverThreshold", "FailoverPeriod")
 TIMEOUTS = (Phrase.START_TIMED_OUT, Phrase.START_HUNG)
@@ -120,7 +120,7 @@ class Problem:
         """Whether a command stopped the role, or the expected resource with it, and no failure kept it down."""
         if not self.outages or self.outages[0].end or self.parts[0].kind is not Phrase.TAKEN_OFFLINE:
             return False
-        during = [event for event in select_events(self.past, self.outages[0]) if isinstance(event, ResourceState)]
+        during = select_instances(ResourceState, select_events(self.past, self.outages[0]))
         states = {event.resource: event.state for event in during}
         has_failed = any(event.state == "Failed" and event.resource in self.members for event in during)
         return not has_failed and (not self.resource or states.get(self.resource.name) == "Offline")

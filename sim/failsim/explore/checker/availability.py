@@ -52,6 +52,7 @@ from failsim.judge.failures.expectations import availability_failures
 from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.outages.availability import Availability
+from failsim.syntax.sequences import without_keys
 
 
 class Guarantee(Frozen):
@@ -390,7 +391,7 @@ class AvailabilitySearch:
 
     def _disproof(self, result: RunResult, reason: str) -> Guarantee:
         work = self.work
-        varied = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
+        varied = without_keys(result.taken, work.scenario.choices)
         return Guarantee(False, reason, work.make_token(result), describe_deviations(work.scenario, varied))
 
 

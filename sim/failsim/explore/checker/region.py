@@ -11,6 +11,7 @@ from math import gcd
 
 from failsim.explore.checker.zone import FINITE_LIMIT, Zone
 from failsim.json_types import Frozen
+from failsim.syntax.sequences import without_keys
 
 
 class SymbolicDuration(Frozen):
@@ -144,7 +145,7 @@ class PathRegion:
     def times(self, choices: Mapping[str, int]) -> list[int] | None:
         """The times of the run that these choices give; None where that run is not one of the region's."""
         names = {duration.name for duration in self.drawn.values()}
-        if {name: option for name, option in choices.items() if name not in names} != self.picks:
+        if without_keys(choices, names) != self.picks:
             return None
 
         times = {0: 0}

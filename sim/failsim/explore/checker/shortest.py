@@ -10,6 +10,7 @@ from failsim.explore.checker.strategy import FAILURES, FEW, CheckJob, RunCache
 from failsim.explore.checker.tally import MANY_DEVIATIONS, ExampleSchedule, OutcomeCount, Tally, rank_outcomes
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
+from failsim.syntax.sequences import without_keys
 
 
 def shorten_witnesses(
@@ -50,7 +51,7 @@ def _drop_needless(runs: RunCache, outcome: Outcome, witness: ExampleSchedule) -
     groups = [names] if len(names) > MANY_DEVIATIONS else [[name] for name in names]
     while groups and not is_out_of_time():
         group = groups.pop()
-        fewer = {name: option for name, option in witness.choices.items() if name not in group}
+        fewer = without_keys(witness.choices, group)
         result = runs.made(fewer)
         if summarize_outcome(result.verdict()) == outcome:
             witness = ExampleSchedule.of(fewer, result.history)

@@ -17,6 +17,7 @@ from failsim.explore.parts.own import list_named_groups
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, overlap, physical
 from failsim.scenario.model import Fault, FaultKind, Scenario
+from failsim.syntax.sequences import select_instances
 
 FEWEST = 2
 """Removing fewer groups saves less than the replays on the full cluster cost."""
@@ -90,7 +91,7 @@ def plan_slice(
     fixed |= {
         name for name in removed if group_property(plan, name, "AutoFailbackType") == 1 or priority(plan, name) == 0
     }
-    faults = (act for act in scenario.acts if isinstance(act, Fault))
+    faults = select_instances(Fault, scenario.acts)
     if any(act.kind not in PLAIN_FAULTS or act.affects_witness for act in faults) or scenario.expect.events is not None:
         fixed |= removed
 
@@ -111,7 +112,7 @@ def plan_unknown_groups(scenario: Scenario, groups: frozenset[str]) -> Slice:
 
 def _exposed_groups(scenario: Scenario) -> set[str]:
     """Return the groups with an expected resource, and those that can fail although their own node does not."""
-    plan, faults = scenario.cluster, [act for act in scenario.acts if isinstance(act, Fault)]
+    plan, faults = scenario.cluster, select_instances(Fault, scenario.acts)
     if any(fault.kind in BLOCKING and not fault.resource for fault in faults):
         return set(plan.groups)  # any group may need that storage or network
     exposed = set(plan.storage_of) if plan.has_local_storage else set()

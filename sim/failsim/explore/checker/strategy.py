@@ -46,6 +46,7 @@ from failsim.judge.tracking.monitor import Monitor
 from failsim.scenario.cases import get_failing_node
 from failsim.scenario.model import After, Do, Fault, May
 from failsim.simulated.backend import SimulatedBackend
+from failsim.syntax.sequences import without_key
 
 MANY = 80
 """State merging starts once this many branches are explored or open."""
@@ -439,4 +440,4 @@ def describe_may(may: May) -> JsonObject:
         named = {} if act.owner_of is None else {"owner_of": act.owner_of}
         return {"fault": None, "node": act.node, "resource": None, "at_most": may.at_most, "parameters": named, **typed}
     fault = {"fault": str(act.kind), "node": act.node, "resource": act.resource, "at_most": may.at_most}
-    return {**fault, "parameters": {name: value for name, value in parameters(act).items() if name != "resource"}}
+    return {**fault, "parameters": without_key(parameters(act), "resource")}

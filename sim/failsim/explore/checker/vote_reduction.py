@@ -8,7 +8,6 @@ Checked:  `tests/explore/test_vote_reduction.py` compares with a search that tri
 """
 
 from failsim.cluster.state import ClusterState, Mode
-from failsim.cluster.votes import Model
 from failsim.commands.requests import OnGroup, OnNode, OnResource, Reconfigure, RegistryRequest
 from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.witness_holder import HARMLESS, list_acts
@@ -39,7 +38,7 @@ def may_votes_matter(world: World, cluster: ClusterState) -> bool:
 def may_be_drawn(scenario: Scenario) -> bool:
     """Return whether a run may choose at random which node has no vote: the witness is absent or may be lost."""
     plan = scenario.cluster
-    if plan.is_nt4 or not plan.quorum.dynamic or plan.quorum.model is Model.DISK_ONLY:
+    if plan.is_nt4 or not plan.quorum.dynamic or plan.quorum.is_disk_only:
         return False
     return not plan.quorum.has_witness or plan.has_local_storage or any(map(_may_take_witness, list_acts(scenario)))
 

@@ -36,6 +36,7 @@ from failsim.explore.maps.drawing import OFF_MAP, Drawing, Ending, MapError, Sum
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure
+from failsim.syntax.sequences import without_keys
 
 REDUCTIONS = frozenset({Reduction.STATES, Reduction.TIES, Reduction.WRITES})
 """Those that lose no time of a window. `symmetry` would drop the late times of an optional fault."""
@@ -232,7 +233,7 @@ class _MapSearch(PathSearch):
         scenario, names = self.scenario, self._drawing.names
         sites = frozenset(name.partition("/")[0] for name in names)
         for source in (default_choice, make_choice_source(replace(scenario, has_longest_times=True), None)):
-            pinned = {name: value for name, value in self._work.run({}, source).taken.items() if name not in names}
+            pinned = without_keys(self._work.run({}, source).taken, names)
             extreme = _MapSearch(replace(self._work, scenario=replace(scenario, choices=pinned)), self._drawing, sites)
             extreme._missing = self._missing
             with suppress(RunError):  # at another time of a window, a timer may have another range

@@ -47,7 +47,7 @@ from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_duration
 from failsim.scenario.model import At, Scenario
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 SEEDS = 6
 """The number of random reference runs, with the usual and with random durations each."""
@@ -149,7 +149,7 @@ def list_axes(scenario: Scenario) -> list[Axis]:
         return []
     ranged, edits = [], []
     for number, step in enumerate(scenario.steps, 1):
-        span = step.when.time if isinstance(step.when, At) else step.when.delay
+        span = step.span
         if isinstance(span, Window) and span.low < span.high and f"step/{number}/1" not in scenario.choices:
             ranged.append(Axis(number, span.low, span.high, isinstance(step.when, At)))
             if step.may_write:
@@ -247,7 +247,7 @@ class PhaseSearch:
         # A delay begins when the previous step has finished. Its fault or command is the latest one of its kind.
         step = self.job.scenario.steps[axis.step - 1]
         own = (each for each in verdict.history if isinstance(each, events.Command) and each.step == axis.step)
-        faults = [each for each in verdict.history if isinstance(each, events.Fault)]
+        faults = select_instances(events.Fault, verdict.history)
         faults = [each for each in faults if each.fault == getattr(step.act, "kind", None) and each.at >= value]
         return next((each.at - value for each in (*own, *faults)), 0), 0
 

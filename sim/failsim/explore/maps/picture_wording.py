@@ -8,7 +8,7 @@ from failsim.explore.maps.timeline import STOPPED, shorten_command
 from failsim.explore.runs.deviations import describe_axis
 from failsim.history.fates import Cause, Fate
 from failsim.judge.loss_picture import DOWN, PASSIVE, PictureRow
-from failsim.judge.wording import format_elapsed, join_with_and
+from failsim.judge.wording import capitalize, format_elapsed, join_with_and
 from failsim.scenario.model import Script
 from failsim.syntax.sequences import distinct
 
@@ -46,7 +46,7 @@ def describe_loss(columns: Columns, worst: Period, periods: Sequence[Period], ro
 
 def _begin_sentence(change: str) -> str:
     """A value's name keeps its spelling."""
-    return change[0].upper() + change[1:] if change.startswith(("the deletion of ", "the change ")) else change
+    return capitalize(change) if change.startswith(("the deletion of ", "the change ")) else change
 
 
 def _join_fates(period: Period) -> str:

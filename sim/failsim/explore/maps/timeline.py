@@ -14,6 +14,7 @@ from failsim.history import events
 from failsim.judge.loss_picture import DOWN, PASSIVE
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import name_change
+from failsim.syntax.sequences import has_instance, select_instances
 
 STOPPED = "not running"
 """The resource's process has ended, but the cluster has not noticed."""
@@ -95,7 +96,7 @@ def list_phases(run: HistoryIndex, view: View) -> Iterator[Phase]:
         own_first = sorted(happened, key=lambda event: getattr(event, "node", None) not in view.nodes)
         marker = next(filter(None, (_name_marker(run, view, event) for event in own_first)), "")
         move = _find_move(run, view, happened)
-        is_forced = marker and any(isinstance(event, events.Fault | events.Power) for event in happened)
+        is_forced = marker and has_instance(events.Fault | events.Power, happened)
         if states != before and move and not is_forced:
             yield Phase(
                 at, f"{move.group} moves to {move.owner}", states, states, f"{move.group} moves to another node"
@@ -150,7 +151,7 @@ def _name_checkpoint(view: View, resource: str) -> str:
 
 def _find_move(run: HistoryIndex, view: View, happened: Sequence[events.AnyEvent]) -> events.GroupOwner | None:
     roles = {run.resources[name].group for name in view.resources if name in run.resources}
-    moves = (event for event in happened if isinstance(event, events.GroupOwner))
+    moves = select_instances(events.GroupOwner, happened)
     return next((move for move in moves if move.group in roles and move.owner), None)
 
 

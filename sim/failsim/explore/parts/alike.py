@@ -21,7 +21,7 @@ from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.parts.influence import affects_all, depends_on_registry, list_read_keys
 from failsim.registry import Value, physical
 from failsim.scenario.model import Act, Do, Fault, Scenario, Script, Step
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 LABELS = frozenset(
     {
@@ -130,7 +130,7 @@ def can_be_replaced(plan: ClusterPlan, role: str) -> bool:
 def without_placement(plan: ClusterPlan, role: str) -> ClusterPlan:
     """Return the plan in which the role has no preferred owners, rivals or priority, unless that is No Auto Start."""
     group = plan.groups[role]
-    properties = {name: value for name, value in group.properties.items() if name not in PLACEMENT}
+    properties = without_keys(group.properties, PLACEMENT)
     if priority(plan, role) == 0:
         properties["Priority"] = group.properties["Priority"]
     group = replace(group, owner=plan.first_owner(role), preferred_owners=(), properties=properties)
@@ -138,7 +138,7 @@ def without_placement(plan: ClusterPlan, role: str) -> ClusterPlan:
 
 
 def _drop_labels(properties: dict[str, Value]) -> dict[str, Value]:
-    return {name: value for name, value in properties.items() if name not in LABELS}
+    return without_keys(properties, LABELS)
 
 
 def _anonymize_group(group: GroupPlan) -> GroupPlan:

@@ -23,6 +23,7 @@ from failsim.history.expect import Expect, ExpectedRole
 from failsim.judge.verdict import Verdict
 from failsim.registry import physical
 from failsim.scenario.model import Act, After, Do, Fault, FaultKind, Scenario
+from failsim.syntax.sequences import select_keys
 
 RESTORE = "checkpoint_restore"
 
@@ -229,6 +230,6 @@ def project(scenario: Scenario, groups: frozenset[str]) -> Scenario:
     expect = replace(
         expect,
         roles={name: expect.roles.get(name, ExpectedRole()) for name in plan.groups if expect.roles},
-        resources={name: resource for name, resource in expect.resources.items() if name in plan.resources},
+        resources=select_keys(expect.resources, plan.resources),
     )
     return replace(scenario, cluster=plan, expect=expect)

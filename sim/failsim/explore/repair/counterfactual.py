@@ -386,6 +386,6 @@ def _fix_windows(scenario: Scenario, taken: dict[str, int], otherwise: Callable[
     """Return the scenario with these choices, and their times in its steps. `otherwise` gives the other times."""
     steps, choices = [], dict(taken)
     for number, step in enumerate(scenario.steps, 1):
-        span = step.when.time if isinstance(step.when, At) else step.when.delay
+        span = step.span
         steps.append(replace(step, when=type(step.when)(choices.pop(f"step/{number}/1", otherwise(span)))))
     return replace(scenario, steps=tuple(steps), choices=choices)

@@ -33,6 +33,7 @@ from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.wording import format_clock
 from failsim.scenario.model import After, At, Do, Fault, Script, Step
+from failsim.syntax.sequences import has_instance, select_instances
 
 AT_MOST = 5
 """An edit is tried ahead of this many steps."""
@@ -156,7 +157,7 @@ def _is_running(reading: HistoryIndex, resource: str, command: events.Command) -
     earlier = (each for each in reading.history if each.at < command.at or each.id < previous)
     own = (each for each in earlier if isinstance(each, events.ProcessEnded | events.ResourceState))
     last = [each for each in own if each.resource == resource][-1:]
-    is_stopped = any(isinstance(each, events.ProcessEnded) for each in last)
+    is_stopped = has_instance(events.ProcessEnded, last)
     return reading.state_at(resource, command.id - 1) == ONLINE and not is_stopped
 
 
@@ -171,7 +172,7 @@ def _suggest_awaiting_save(case: LossCase) -> str:
     """Say how long the save takes, as measured by a run in which nothing follows the edit."""
     scenario, history = case.run.scenario, case.verdict.history
     own_id = case.command(case.lost[0]).id
-    faults = [event for event in history if isinstance(event, events.Fault)]
+    faults = select_instances(events.Fault, history)
     later_steps = {each.step - 1 for each in case.verdict.reading.commands.values() if each.id > own_id} - {case.index}
     is_tied = any(event.at == case.when and event.id < own_id for event in faults)  # so one at that time must stay
 

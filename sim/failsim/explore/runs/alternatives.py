@@ -26,7 +26,7 @@ from failsim.scenario.model import AssumedCheckpoint, Do, Fault, Scenario, Scrip
 from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import distinct, group_by
 
-_CHECKPOINT_COMMAND = re.compile(r"-ClusterCheckpoint|/(?:add|remove)?check|RegSync", re.IGNORECASE)
+_CHECKPOINT_COMMAND = re.compile_nocase(r"-ClusterCheckpoint|/(?:add|remove)?check|RegSync")
 
 
 class Variant(NamedTuple):

@@ -7,13 +7,13 @@ Invariant: no schedule draws a name that is not listed here. Timers are listed b
 from collections.abc import Iterator
 
 from failsim.cluster.profile import Window
-from failsim.scenario.model import Act, At, Fault, Scenario
+from failsim.scenario.model import Act, Fault, Scenario
 
 
 def windows(scenario: Scenario) -> Iterator[tuple[str, Window]]:
     """Yield the scenario's time windows, by choice name without the occurrence number."""
     for number, step in enumerate(scenario.steps, 1):
-        when = step.when.time if isinstance(step.when, At) else step.when.delay
+        when = step.span
         if isinstance(when, Window):
             yield f"step/{number}", when
         yield from _list_fault_windows(step.act, number)

@@ -19,6 +19,7 @@ from failsim.driver.execution.failure_rates import time_at_quantile
 from failsim.json_types import JsonObject
 from failsim.scenario.model import means_any_node
 from failsim.scenario.times import MAX_MTBF, format_time, parse_time
+from failsim.syntax.sequences import without_keys
 
 Document = JsonObject
 
@@ -28,7 +29,7 @@ ALTERNATIVES = ("order/", "may/", "heartbeat-", "mtbf/", "repair/", *NUMBERED_SU
 
 def omit_keys(document: Document, *keys: str) -> Document:
     """Return a shallow copy without these keys."""
-    return {key: value for key, value in document.items() if key not in keys}
+    return without_keys(document, keys)
 
 
 def inline_choices(document: Document, choices: Mapping[str, int], until: int, nodes: Sequence[str] = ()) -> Document:

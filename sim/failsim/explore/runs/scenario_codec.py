@@ -22,6 +22,7 @@ from failsim.registry import KeyPath, KeyTree
 from failsim.scenario.loader import loads
 from failsim.scenario.model import LimitKinds, Scenario
 from failsim.scenario.notes import Origin
+from failsim.syntax.sequences import without_keys
 from failsim.syntax.yaml_document import ScenarioError
 
 RELEASED = {"ClusterPlan": 13, "Command": 3, "Expect": 5, "ResourcePlan": 10, "Scenario": 13, "Script": 7}
@@ -92,7 +93,7 @@ def _pack(value: object) -> Any:
         case frozenset():
             return ["set", *sorted(map(_pack, value))]
         case Timing(spans=spans) if not ADDED_TIMERS.isdisjoint(spans):
-            released = {name: span for name, span in spans.items() if name not in ADDED_TIMERS}
+            released = without_keys(spans, ADDED_TIMERS)
             return _pack(replace(value, spans=released))
         case msgspec.Struct():
             name = type(value).__name__

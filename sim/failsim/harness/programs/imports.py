@@ -35,6 +35,7 @@ from failsim.harness.programs.state import Globals
 from failsim.harness.programs.termination import Killed
 from failsim.harness.programs.windows import is_programs
 from failsim.harness.pywin32.modules import find_module, has_module
+from failsim.syntax.sequences import select_keys, without_keys
 
 _IMPORT_SYSTEM = ("importlib", "_frozen_importlib", "failsim.")
 
@@ -99,7 +100,7 @@ class _StandInLoader(SourceFileLoader):
         names = Names()
         names.data = vars(module)
         exec(self.get_code(module.__name__) or "", names.data, names)
-        names.data.update({name: value for name, value in stand_ins.items() if name in names})
+        names.data.update(select_keys(stand_ins, names))
 
 
 class Imports(Loader):
@@ -138,9 +139,7 @@ class Imports(Loader):
         version = (is_entering, len(modules), next(reversed(modules)))
         if version not in self._names:
             if self._stand_ins and not is_entering:
-                self._confine_stand_ins(
-                    {name: each for name, each in modules.copy().items() if name not in self._known}
-                )
+                self._confine_stand_ins(without_keys(modules.copy(), self._known))
             self._known.update(modules)
             self._names[version] = [name for name, each in modules.copy().items() if self._is_private(name, each)]
         removed = {name: modules.pop(name) for name in (*self._names[version], *self._paused) if name in modules}

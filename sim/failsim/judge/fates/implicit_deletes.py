@@ -17,6 +17,7 @@ from failsim.history.fates import Fate
 from failsim.judge.fates.fate import judge
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.registry import KeyPath, as_typed
+from failsim.registry.names import is_covered
 
 _REGISTRY_PROGRAM = re.compile(r'"?(?:\S*\\)?reg(?:edit|edt32)?(?:\.exe)?"?\s', re.IGNORECASE)
 """The start of `reg restore KEY FILE` or `regedit /s FILE`, also with a full path. Their deletes are intended."""
@@ -72,7 +73,7 @@ class ImplicitDeletes:
         # A save takes a whole tree. So the two are saved together if the write is inside the wiped key, or if the
         # wiped key is inside the write's key or inside a checkpoint that covers the write.
         roots = (event.key, *(span.physical for span in self._reading.covering(event.key)))
-        if not (creation.key.covers(event.key) or any(root.covers(creation.key) for root in roots)):
+        if not (creation.key.covers(event.key) or is_covered(creation.key, roots)):
             return False
 
         # A fix cannot make a delete worse if it survives anyway, or if it was reverted before this write.

@@ -14,7 +14,7 @@ from failsim.registry.unknown_text import show_unknown
 from failsim.syntax import lazy_re as re
 
 _UNKNOWN_NUMBER = "<SQLArgN>"
-_OPTIONAL_PARAMETER = re.compile(rf"SQLArg(?:[3-9]|[1-9][0-9]+)|{_UNKNOWN_NUMBER}", re.IGNORECASE)
+_OPTIONAL_PARAMETER = re.compile_nocase(rf"SQLArg(?:[3-9]|[1-9][0-9]+)|{_UNKNOWN_NUMBER}")
 
 
 def is_startup_parameter(event: Write) -> bool:

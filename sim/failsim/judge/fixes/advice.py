@@ -56,7 +56,7 @@ from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key
 from failsim.syntax.code_text import has_verb
 from failsim.syntax.quoting import TargetShell
-from failsim.syntax.sequences import distinct, group_pairs
+from failsim.syntax.sequences import distinct, group_pairs, without_keys
 
 NO_COMMAND = "No command was found that would keep this change."
 NO_COMMAND_KNOWN = "No known fix applies to this change; no alternatives were tested."
@@ -708,7 +708,7 @@ def _nearest(reading: HistoryIndex, key: KeyPath) -> str | None:
     service = find_service_resource(reading.ledger, key)
     if service is not None:
         return service
-    there = {name: each for name, each in reading.resources.items() if name not in reading.deleted}
+    there = without_keys(reading.resources, reading.deleted)
     owners = dict.fromkeys(span.resource for span in reading.spans if span.resource in there)
     found = list(owners or (name for name, each in there.items() if each.type not in WITHOUT_SETTINGS))
     return found[0] if len(found) == 1 else None

@@ -10,8 +10,8 @@ from failsim.syntax.quoting import CMD_LINE_LIMIT, TargetShell, is_safe_native_a
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 """Names that need no quotes."""
 
-_NUMBER = re.compile(
-    r"(?!(?:0|[1-9]\d{0,19})\Z)(?:0x[\da-f]+|0b[01]+|\d+\.?\d*(?:e-?\d+)?)u?[dlnsy]?(?:[kmgtp]b)?", re.IGNORECASE
+_NUMBER = re.compile_nocase(
+    r"(?!(?:0|[1-9]\d{0,19})\Z)(?:0x[\da-f]+|0b[01]+|\d+\.?\d*(?:e-?\d+)?)u?[dlnsy]?(?:[kmgtp]b)?"
 )
 """Text that PowerShell parses as a number and prints differently, such as `7d` or `010` (about_Numeric_Literals).
 
@@ -73,7 +73,7 @@ def find_batch_expansions(batch_file: str) -> tuple[str, ...]:
     batch_file = blank_prose(batch_file, "cmd")
     # Find `%i` in `for %%i in (...)`.
     letters = re.findall(r"%(%\S)\s+in\s*\(", batch_file, re.IGNORECASE)
-    if letters and re.search(r"tokens=", batch_file, re.IGNORECASE):
+    if letters and re.search_nocase(r"tokens=", batch_file):
         letters = ["%"]  # each token takes a further letter
-    delayed = re.search(r"enabledelayedexpansion|/v:on", batch_file, re.IGNORECASE)
+    delayed = re.search_nocase(r"enabledelayedexpansion|/v:on", batch_file)
     return (*(["!"] if delayed else []), *sorted(set(letters)), *(["%~"] if letters else []))

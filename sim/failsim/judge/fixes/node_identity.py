@@ -127,7 +127,7 @@ def is_expected_to_differ(key: KeyPath, name: str | None, registries: Collection
 
 def contains_node_name(text: str, node: str) -> bool:
     """Whether the text has the node's name as a whole word, so `SQL10` does not name SQL1."""
-    return bool(re.search(rf"(?<![a-z0-9]){re.escape(node)}(?![a-z0-9])", text, re.IGNORECASE))
+    return bool(re.search_nocase(rf"(?<![a-z0-9]){re.escape(node)}(?![a-z0-9])", text))
 
 
 def _get_text(value: Value) -> str:

@@ -13,17 +13,17 @@ from failsim.judge.fixes.suggested_writes import render_write_command
 from failsim.registry import KeyPath, as_typed
 from failsim.syntax import lazy_re as re
 from failsim.syntax.quoting import TargetShell
+from failsim.syntax.sequences import has_instance
 
 # `cluster res` or `cluster.exe group`. This excludes `Get-Cluster node`, and the name "Cluster Group".
-_CLUSTER_EXE = re.compile(r"(?<![\w-])cluster(?:\.exe)?\s+(?:res|group(?![\"'])|node)", re.IGNORECASE)
+_CLUSTER_EXE = re.compile_nocase(r"(?<![\w-])cluster(?:\.exe)?\s+(?:res|group(?![\"'])|node)")
 _CMDLETS = re.compile(r"\b[A-Z][a-z]+-Cluster[A-Z]\w+")
 # A comment, or a message up to the next command
-_REMARK = re.compile(
-    r"""<#(?s:.*?)#>|(?<![^\s@;&({])(?:(?:#|::|rem\b).*|(?:echo|throw|Write-\w+)\b(?:".*?"|'.*?'|[^;&|}\n])*)""",
-    re.IGNORECASE,
+_REMARK = re.compile_nocase(
+    r"""<#(?s:.*?)#>|(?<![^\s@;&({])(?:(?:#|::|rem\b).*|(?:echo|throw|Write-\w+)\b(?:".*?"|'.*?'|[^;&|}\n])*)"""
 )
 # The start of PowerShell code: `& reg add`, `(Get-Item x)` or `Set-ItemProperty x`.
-_POWERSHELL = re.compile(r"\s*(?:[&(]|[a-z]+-[a-z]+\s)", re.IGNORECASE)
+_POWERSHELL = re.compile_nocase(r"\s*(?:[&(]|[a-z]+-[a-z]+\s)")
 # One argument, with any spaces in its quotes: `/moveto:"N 1"`.
 _WORD = re.compile(r'(?:"[^"]*"|\S)+')
 _SPECIAL = {
@@ -83,7 +83,7 @@ class CommandWriter(Frozen):
             QuotedArgument(word.replace('"', "")) if _SPECIAL[self.shell].search(word) else word
             for word in _WORD.findall(command)
         ]
-        if not any(isinstance(word, QuotedArgument) for word in words):
+        if not has_instance(QuotedArgument, words):
             return command
         return self.writer.program(*words) or command
 

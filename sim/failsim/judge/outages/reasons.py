@@ -5,10 +5,9 @@ An event's index in the history is its ID minus 1.
 """
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from itertools import takewhile
 from operator import attrgetter
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -42,7 +41,7 @@ from failsim.judge.outages.parts import Part, Phrase, describe_parts, list_kinds
 from failsim.judge.outages.stops import Stops, explain_faults, find_settled_end
 from failsim.judge.wording import describe_bad_value
 from failsim.syntax.code_text import has_verb
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 FAILOVER_LIMIT = 1254
 RESTART_TIME = 10_000_000
@@ -63,8 +62,6 @@ _FAILURES = (Phrase.BAD_VALUE, Phrase.FAILED_PENDING, Phrase.NOT_RESTARTED, Phra
 
 Finding = tuple[OutageCause | None, Part]
 """One part of a reason, and the cause that it stands for, if any."""
-
-_Event = TypeVar("_Event")
 
 
 class OutageExplainer:
@@ -102,7 +99,7 @@ class OutageExplainer:
         """Record a loss of quorum. Call this before `outage`, whose reasons refer to the losses."""
         event = self.history[first]
         states, unread = self._node_states, self.history[self._states_read : event.id]
-        states |= {change.node: change for change in _select(NodeState, unread)}
+        states |= {change.node: change for change in select_instances(NodeState, unread)}
         self._states_read = event.id
 
         commands = {node: self._name_command(change) for node, change in states.items() if change.state == "Down"}
@@ -151,11 +148,11 @@ class OutageExplainer:
         # `recovery` has the events after the last loss of quorum, and none if that loss never ends.
         recovery = [event for event in during if not losses or event.at >= (losses[-1].end or stop + 1)]
         obstacles = self._find_takeover_obstacles(role, before.owners[role], recovery)
-        decisive = next(iter(_select(QuorumForced, during)), self.history[first])
+        decisive = next(iter(select_instances(QuorumForced, during)), self.history[first])
         held_back = self.snapshot(decisive).find_held_back(role)
         first_cause, _ = parts[0]
         origin = self._origin(self.history[first])
-        stops_node = any(self._origin(event) is origin for event in _select(NodeState, during))
+        stops_node = any(self._origin(event) is origin for event in select_instances(NodeState, during))
         # A role that a command has stopped waits for another command, even after a loss of quorum.
         needs_owner = stops_node or (
             bool(losses) if first_cause is OutageCause.RESOURCE_FAILED else first_cause is not OutageCause.TAKEN_OFFLINE
@@ -166,7 +163,7 @@ class OutageExplainer:
             parts.append((OutageCause.NO_OWNER, wait))
         if parts[-1][0] is OutageCause.NO_OWNER:
             parts += ((None, part) for part in self._explain_wait(role, recovery, parts[-1][1]))
-        periods = (event.seconds for event in _select(GroupIsolated, during) if event.group == role)
+        periods = (event.seconds for event in select_instances(GroupIsolated, during) if event.group == role)
         parts += ((None, Part(Phrase.ISOLATED, number=seconds)) for seconds in periods)
 
         self._add_resource_failures(role, during, parts, never_ends=last is None)
@@ -191,7 +188,9 @@ class OutageExplainer:
         owner = self._at_start.owners[role]
         if last is None or (instance := self._at_start.find_replica(role, owner)) == owner:
             return None
-        states = [each for each in _select(ResourceState, self.history[first:last]) if each.resource == instance]
+        states = [
+            each for each in select_instances(ResourceState, self.history[first:last]) if each.resource == instance
+        ]
         is_back = states and (states[-1].state, states[-1].node) == ("Online", self.history[last].node)
         return Part(Phrase.FOLLOWED, (str(states[-1].node),), resource=instance) if is_back else None
 
@@ -209,11 +208,11 @@ class OutageExplainer:
         if start.kind in (Phrase.HUNG, Phrase.PROCESS_STOPPED, *_ENDS):
             _, _, kind = self._at_start.resources[start.resource]
             level = effective_value(self._at_start, "FailureConditionLevel", start.resource)
-            failed = (event.resource for event in _select(ResourceState, during) if event.state == "Failed")
+            failed = (event.resource for event in select_instances(ResourceState, during) if event.state == "Failed")
             is_ignored = level < (2 if start.kind is Phrase.HUNG else 1)
             if is_ignored and kind == ResourceType.SQL_SERVER and start.resource not in failed:
                 yield Part(Phrase.NOT_NOTICED, number=level)
-        for event in _select(TimeoutExpired, during):
+        for event in select_instances(TimeoutExpired, during):
             phrase = Phrase.LEASE_EXPIRED if event.setting == "LeaseTimeout" else Phrase.HEALTH_CHECK_EXPIRED
             yield Part(phrase, resource=event.resource, at=event.at, number=event.value)
 
@@ -235,7 +234,7 @@ class OutageExplainer:
         """The rules that kept a role without an owner down for longer, apart from what is already `stated`."""
         named = {node for detail in stated.details for node in detail.nodes}
         snapshot = self._at_start
-        for event in _select(NodeState, recovery):
+        for event in select_instances(NodeState, recovery):
             node = str(event.node)
             snapshot = self.snapshot(self.history[event.id - 2])
             was_joining = snapshot.states[node] == "Joining"
@@ -280,7 +279,7 @@ class OutageExplainer:
             return []
         role = self.role_of[failed.resource]
         following = [event for event in during if event.id > failed.id]
-        has_failed_over = not all(map(self._is_requested, _select(GroupOwner, following)))
+        has_failed_over = not all(map(self._is_requested, select_instances(GroupOwner, following)))
         if has_failed_over or self._may_restart(failed):
             return []
 
@@ -313,19 +312,19 @@ class OutageExplainer:
 
     def _explain_recovery(self, during: Sequence[AnyEvent], reason: Sequence[Part]) -> Iterator[Part]:
         """How the role came back, unless the `reason` so far already tells."""
-        for forced in _select(QuorumForced, during):
+        for forced in select_instances(QuorumForced, during):
             if forced.by_command:
                 yield Part(Phrase.FORCED, (str(forced.node),), at=forced.at)
 
         # A role that stayed failed comes back by a retry or a command, whatever moves came before.
-        moves = _select(GroupOwner, during)
+        moves = select_instances(GroupOwner, during)
         kinds = set(list_kinds(reason))
         is_explained = len(moves) == 1 and reason[0].kind in _MOVES and reason[0].nodes
         if not moves or kinds & {Phrase.FAILOVER_LIMIT, Phrase.OBSTACLE_FAILOVER_LIMIT} or is_explained:
             return
         move = moves[-1]
         if Phrase.RETRY in kinds and any(
-            each.state == "Failed" and each.id > move.id for each in _select(ResourceState, during)
+            each.state == "Failed" and each.id > move.id for each in select_instances(ResourceState, during)
         ):
             return
         if self._is_requested(move) and (command := self._name_command(move)):
@@ -334,7 +333,7 @@ class OutageExplainer:
 
         if Phrase.LOST_QUORUM not in kinds:
             yield explain_faults([fault for fault in self.stops.faults_at(move) if fault.at > during[0].at])
-            yield from filter(None, map(self.stops.explain_majority, _select(View, during)[:1]))
+            yield from filter(None, map(self.stops.explain_majority, select_instances(View, during)[:1]))
         phrase = Phrase.FAILED_OVER_MANUALLY if Phrase.OBSTACLE_MANUAL_FAILOVER in kinds else Phrase.FAILED_OVER
         yield Part(Phrase.CAME_BACK if move.owner == self._at_start.owners[move.group] else phrase, (move.owner,))
 
@@ -385,7 +384,7 @@ class OutageExplainer:
         """The meaning of the event that began the outage."""
         command = self._name_command(event)
         origin = self._origin(event)
-        moves = [move for move in _select(GroupOwner, during) if move.because and self._origin(move) is origin]
+        moves = [move for move in select_instances(GroupOwner, during) if move.because and self._origin(move) is origin]
 
         match event:
             case Begin():
@@ -437,7 +436,9 @@ class OutageExplainer:
         _, _, kind = self._at_start.resources[ended.resource]
         phrase = Phrase.PROCESS_ENDED if kind in _PROGRAMS else Phrase.FAILED
         part = Part(phrase, resource=ended.resource, at=ended.at)
-        change = next((each for each in _select(ResourceState, during) if each.resource == ended.resource), None)
+        change = next(
+            (each for each in select_instances(ResourceState, during) if each.resource == ended.resource), None
+        )
         if change and change.state == "Failed" and change.at > ended.at:
             return replace(part, details=(Part(Phrase.NOTICED, at=change.at),))
         return part
@@ -458,14 +459,14 @@ class OutageExplainer:
 
     def _explain_failures(self, during: Sequence[AnyEvent], *, never_ends: bool) -> Iterator[Finding]:
         """Why the resource with the decisive failure was not simply restarted."""
-        misfits = [(ended.resource, ended.misfit) for ended in _select(ProcessEnded, during) if ended.misfit]
+        misfits = [(ended.resource, ended.misfit) for ended in select_instances(ProcessEnded, during) if ended.misfit]
         if misfits:
             name, misfit = misfits[-1]
             yield OutageCause.RESOURCE_FAILED, Part(Phrase.BAD_VALUE, resource=name, text=describe_bad_value(misfit))
 
         # After that failure, the resource either stayed Failed for too long (stuck), went Offline because of
         # the failure so that its role could move, or was restarted.
-        states = _select(ResourceState, during)
+        states = select_instances(ResourceState, during)
         failed = _find_decisive_failure(during)
         if not failed:
             return
@@ -492,7 +493,7 @@ class OutageExplainer:
 
     def _is_hung(self, failed: ResourceState) -> bool:
         """Whether a hang of the resource on that node had begun, and had not ended, when it failed."""
-        for fault in _select(Fault, self._back_from(failed)):
+        for fault in select_instances(Fault, self._back_from(failed)):
             is_there = fault.node in (None, failed.node) and fault.parameters.get("resource") == failed.resource
             if fault.fault == "hang" and is_there:
                 return "ended" not in fault.parameters
@@ -502,11 +503,11 @@ class OutageExplainer:
         """Whether the role failed over late, to a node that was a member and could have taken it all along."""
         role, snapshot = self.role_of[failed.resource], self.snapshot(failed)
         later = [event for event in during if event.id > failed.id]
-        move = next(iter(_select(GroupOwner, later)), None)
+        move = next(iter(select_instances(GroupOwner, later)), None)
         may_fail_over = effective_value(snapshot, "RestartAction", failed.resource) == RESTART_OR_FAIL_OVER
         if not (move and may_fail_over) or self._is_requested(move) or _has_failover_limit(role, later):
             return False
-        has_stayed = all(move.owner in view.members for view in _select(View, later))
+        has_stayed = all(move.owner in view.members for view in select_instances(View, later))
         return has_stayed and snapshot.states[move.owner] == "Up" and not any(snapshot.find_obstacles(role, move.owner))
 
     def _is_stuck(self, failed: ResourceState, states: Sequence[ResourceState]) -> bool:
@@ -583,10 +584,6 @@ class OutageExplainer:
         return Part(kind, resource=name, number=snapshot.failures[name], details=tuple(details))
 
 
-def _select(kind: type[_Event], events: Iterable[AnyEvent]) -> list[_Event]:
-    return [event for event in events if isinstance(event, kind)]
-
-
 def _find_next_state(after: ResourceState, states: Sequence[ResourceState]) -> ResourceState | None:
     later = range(bisect_right(states, after.id, key=attrgetter("id")), len(states))
     return next((states[index] for index in later if states[index].resource == after.resource), None)
@@ -596,7 +593,7 @@ def _find_decisive_failure(during: Sequence[AnyEvent]) -> ResourceState | None:
     """The last failure, apart from those that a restart repaired while another resource stayed Failed."""
     failures = []
     states = {}
-    for change in _select(ResourceState, during):
+    for change in select_instances(ResourceState, during):
         states[change.resource] = change.state
         if change.state == "Failed":
             failures.append(change)
@@ -608,7 +605,9 @@ def _find_decisive_failure(during: Sequence[AnyEvent]) -> ResourceState | None:
 def _explain_later_failure(failed: ResourceState, during: Sequence[AnyEvent]) -> Iterator[Finding]:
     """A failure after some resource of the role has begun to start or stop, unless it began the outage."""
     name = failed.resource
-    before = [each.state for each in _select(ResourceState, during) if each.resource == name and each.id < failed.id]
+    before = [
+        each.state for each in select_instances(ResourceState, during) if each.resource == name and each.id < failed.id
+    ]
     if before and before[-1].endswith("Pending"):
         yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED_PENDING, resource=name)
     elif before or getattr(during[0], "resource", None) != name:
@@ -662,13 +661,15 @@ def _explain_blockers(during: Sequence[AnyEvent]) -> Iterator[Finding]:
 
 
 def _has_failover_limit(role: str, during: Sequence[AnyEvent]) -> bool:
-    return any(entry.event_id == FAILOVER_LIMIT and f"'{role}'" in entry.text for entry in _select(EventLog, during))
+    return any(
+        entry.event_id == FAILOVER_LIMIT and f"'{role}'" in entry.text for entry in select_instances(EventLog, during)
+    )
 
 
 def _explain_reverted_repair(during: Sequence[AnyEvent]) -> Iterator[Finding]:
     """The last start that failed on a bad value after the checkpoint had reverted a change, if it was not the first."""
-    crashes = [ended for ended in _select(ProcessEnded, during) if ended.misfit]
-    for restore in reversed(_select(Restored, during)):
+    crashes = [ended for ended in select_instances(ProcessEnded, during) if ended.misfit]
+    for restore in reversed(select_instances(Restored, during)):
         own = [crash for crash in crashes if crash.resource == restore.resource]
         if restore.undone and own and own[0].id < restore.id < own[-1].id:
             yield None, Part(Phrase.REVERTED, at=restore.at)
@@ -687,7 +688,7 @@ def _classify_move(origin: AnyEvent) -> Phrase:
 
 
 def _is_paused_after(failed: ResourceState, during: Sequence[AnyEvent]) -> bool:
-    later = (event for event in _select(NodeState, during) if event.id > failed.id)
+    later = (event for event in select_instances(NodeState, during) if event.id > failed.id)
     return any(event.state == "Paused" and event.node == failed.node for event in later)
 
 
@@ -697,7 +698,7 @@ def _explain_missing_owner(recovery: Sequence[AnyEvent], held_back: Part | None,
     placements = [index for index, event in enumerate(recovery) if held_back and isinstance(event, GroupOwner)]
     if not any(_waits_for_owner(recovery[index:], is_held_back=bool(held_back)) for index in (0, *placements)):
         return None
-    is_left = never_ends and any(event.state == "Up" for event in _select(NodeState, recovery[1:]))
+    is_left = never_ends and any(event.state == "Up" for event in select_instances(NodeState, recovery[1:]))
     return held_back or Part(Phrase.NEVER_STARTED if is_left else Phrase.NO_OWNER)
 
 

@@ -10,7 +10,7 @@ from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLo
 from failsim.history.run_facts import InitialVotes
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
-from failsim.syntax.sequences import distinct, group_by
+from failsim.syntax.sequences import distinct, group_by, select_instances
 
 QUORUM_LOST = 1177
 WITNESS = "the witness"
@@ -99,7 +99,7 @@ class Stops:
             for event in history
             if isinstance(event, NodeState) or (isinstance(event, Fault) and not event.misses_adapter(begin))
         ]
-        self._votes = [event for event in history if isinstance(event, Votes)]
+        self._votes = select_instances(Votes, history)
         self._active: list[list[Fault]] = [[]]  # after each number of changes, as far as needed so far
 
     def faults_at(self, event: Event) -> list[Fault]:

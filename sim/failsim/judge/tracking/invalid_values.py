@@ -13,7 +13,7 @@ _MAX_PORT = 65535
 _PORT_NAME = re.compile(r"(?i:(?:tcp|udp|.*[ _.-])?port)|.*[a-z]Port")
 """`Port`, `TcpPort`, `http_port` or `ListenPort`, but not `Support` or `Transport`."""
 
-_PARAMETER_NAME = re.compile(r"SQLArg\d+|<SQLArgN>", re.IGNORECASE)
+_PARAMETER_NAME = re.compile_nocase(r"SQLArg\d+|<SQLArgN>")
 _PARAMETER = re.compile(
     r"[-/](?:[Tt] ?[0-9]+|[dle](?!.*(?:;\s*-|\s-[Tt][0-9])).+|(?![Tt])[A-Za-z](?!.*(?:;|\s[-/][A-Za-z])).*)\s*"
 )

@@ -21,6 +21,7 @@ from failsim.judge.tracking.anomaly_state import list_holders
 from failsim.judge.tracking.monitor_state import MonitorState
 from failsim.judge.tracking.write_record import ONLINE, PENDING, get_written_data
 from failsim.registry import overlap, physical
+from failsim.syntax.sequences import without_key
 
 OUTDATED_BACKUP = "outdated-backup"
 MANUAL_START = "manual-start"
@@ -74,7 +75,7 @@ class OutdatedCopies(Frozen):
             if _is_same_role(monitor, setting.resource, event.resource) or _is_new(monitor, event.resource)
         )
         if not is_outdated:
-            return replace(self, origins={each: how for each, how in self.origins.items() if each != checkpoint})
+            return replace(self, origins=without_key(self.origins, checkpoint))
         if checkpoint in self.origins:  # later saves only repeat the loss
             return self
 

@@ -2,6 +2,7 @@
 
 from failsim.json_types import Document
 from failsim.judge.outages.estimate import DowntimeRange
+from failsim.syntax.sequences import without_keys
 
 
 def get_availability(document: Document) -> Document:
@@ -13,7 +14,7 @@ def without_placeholders(availability: Document) -> Document:
     """Leave out a core group without resources, which would always look down."""
     if not (hidden := availability.get("placeholders")):
         return availability
-    return {**availability, "roles": {name: role for name, role in availability["roles"].items() if name not in hidden}}
+    return {**availability, "roles": without_keys(availability["roles"], hidden)}
 
 
 def get_roles(document: Document) -> Document:

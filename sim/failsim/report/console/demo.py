@@ -14,6 +14,7 @@ from failsim.report.console.scenario_result import show_outcome
 from failsim.report.console.terminal import STYLES, print_item, print_paragraph
 from failsim.report.moment import Moment
 from failsim.syntax.quoting import quote_path
+from failsim.syntax.sequences import select_instances
 
 RunFunction = Callable[[str], Verdict]
 
@@ -65,7 +66,7 @@ def run_demo(
 
 def _show(verdict: Verdict, write: WriteVerdict, out: Console) -> None:
     """Each command with the value that it leaves behind, then the write's fate and the reasons."""
-    commands = [event for event in verdict.history if isinstance(event, events.Command)]
+    commands = select_instances(events.Command, verdict.history)
     ends = [*(command.at - 1 for command in commands[1:]), verdict.ended_at]
     out.print()
     for command, end in zip(commands, ends, strict=True):

@@ -16,6 +16,7 @@ from failsim.report.console import exploration_summary
 from failsim.report.console.summary import ReplayPrinter, show_problems, show_summary
 from failsim.report.console.terminal import make_printable, print_item, print_paragraph, show_title
 from failsim.report.result_summary import get_summary
+from failsim.syntax.sequences import without_key
 
 Document = JsonObject
 
@@ -51,7 +52,7 @@ def show_sweep(
     has_loss = "unlabeled" in document or any(each["causes"] for each in document["writes"].values())
     repeated = AnomalyKind.STALE_READ if has_loss and not verbose else None
     for section in ("unlabeled", "anomalies"):
-        if shares := {kind: share for kind, share in document.get(section, {}).items() if kind != repeated}:
+        if shares := without_key(document.get(section, {}), repeated):
             print_paragraph(out, section, style="bold")
             for kind, share in shares.items():
                 _share(kind, share, out, style="yellow")

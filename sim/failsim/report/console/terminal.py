@@ -17,6 +17,7 @@ from rich.console import Console, RenderableType
 from rich.text import Text
 
 from failsim.declarations.faults import describe_fault
+from failsim.files.text import collapse_spaces
 from failsim.history import events
 from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.fates import Fate
@@ -40,7 +41,7 @@ from failsim.report.availability.run import describe_availability
 from failsim.report.console.story import Row, condense, find_missed_writes, reword_events
 from failsim.scenario.model import DEFAULT_TITLE
 from failsim.syntax import lazy_re as re
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 STYLES = {
     Fate.KEPT: "green",
@@ -388,7 +389,7 @@ def print_grid(out: Console, table: RenderableType) -> None:
 def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
     """Yield a row for each displayed event, and for each line of a query's output. The shared lane is `NO_NODE`."""
     history = verdict.history
-    writes = [event for event in history if isinstance(event, events.Write)]
+    writes = select_instances(events.Write, history)
     fates = {write.id: write.fate for write in verdict.writes}
     by_id = {write.write: write for write in writes}
     suffixes = _key_suffixes(verdict.reading.checkpoints)
@@ -435,7 +436,7 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
 
 def _shorten_output(output: str) -> list[str]:
     """Return the first lines of a query's output, without padding and table rules."""
-    lines = [" ".join(line.split()) for line in output.splitlines() if line.strip(" -")]
+    lines = [collapse_spaces(line) for line in output.splitlines() if line.strip(" -")]
     if len(lines) > MAX_LISTED:
         lines[MAX_LISTED:] = [f"and {len(lines) - MAX_LISTED:,} more lines"]
     return lines

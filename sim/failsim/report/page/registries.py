@@ -18,6 +18,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import format_clock
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff, overlap, physical, type_name, upcase
+from failsim.registry.names import is_covered
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.page.interned import InternTable
 
@@ -160,7 +161,7 @@ class _Recorder:
             self._record_delta(index, self.nodes.index(node), event.key, event.value, value)
 
     def _record_delta(self, index: int, place: int, path: KeyPath, name: str | None, value: Value | int) -> None:
-        if not any(root.covers(path) for root in self.roots):
+        if not is_covered(path, self.roots):
             return
         standing = self._place(place, path).standing.get(cell(path, name), ())
         row = self._row(path, name)
@@ -203,7 +204,7 @@ def relevant_roots(reading: HistoryIndex) -> list[KeyPath]:
     wanted |= {event.key for _, event in reading.writes.values() if not event.rejected}
     roots: list[KeyPath] = []
     for key in sorted(wanted, key=lambda key: (len(key), key)):  # parents first
-        if not any(root.covers(key) for root in roots):
+        if not is_covered(key, roots):
             roots.append(key)
     return sorted(roots)
 

@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 from failsim.declarations.risks import Risk
+from failsim.judge.wording import capitalize
 from failsim.report.result_summary import Summary
 from failsim.syntax.sequences import distinct
 
@@ -11,11 +12,6 @@ WEAK_POINTS = "Single points of failure"
 LOCAL_POINTS, RECOVERY = "Local failures that can keep a role down", "Longest recovery"
 
 LEFT_OUT = "Left out"
-
-
-def capitalize(text: str) -> str:
-    """Unlike `str.capitalize`, this keeps the capitals of names."""
-    return text[0].upper() + text[1:]
 
 
 class Entry(NamedTuple):

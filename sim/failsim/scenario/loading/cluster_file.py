@@ -27,7 +27,7 @@ from failsim.scenario.matrix import expand_matrix
 from failsim.scenario.model import Scenario
 from failsim.scenario.spelling import read_document
 from failsim.scenario.validation import list_errors, validate_document
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_keys
 from failsim.syntax.yaml_document import (
     ScenarioError,
     YamlNode,
@@ -130,7 +130,7 @@ def _load_alone(source: Source, load: Load, parents: tuple[str, ...], document: 
     included = copy(include_cluster(source, document, load, parents))
     if unused := [key for key in included.value if key not in (*INCLUDED_KEYS, "scenario", "about")]:
         source.remark([f"{source.file}: not included: {', '.join(unused)}; copy what the scenario needs into it"])
-    included.value = {key: item for key, item in included.items() if key in INCLUDED_KEYS}
+    included.value = select_keys(included, INCLUDED_KEYS)
     first, *_ = (load(source, variant) for variant in expand_matrix(source, included).values())
     return included, first
 

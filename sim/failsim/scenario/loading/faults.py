@@ -18,7 +18,7 @@ from failsim.scenario.loading.source import Source, as_item_list, get_value
 from failsim.scenario.loading.storage import find_by_path
 from failsim.scenario.model import Fault, FaultKind, means_any_node
 from failsim.scenario.schema import STEP
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_key
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
@@ -111,7 +111,7 @@ def _with_volume_as_resource(plan: ClusterPlan, item: YamlNode) -> YamlNode:
     name = find_by_path(stated.value, (*plan.all_storage, *volumes)) or stated.value
     key = "resource" if find_name(name, volumes) and not find_name(name, plan.all_storage) else "storage"
     item = copy(item)
-    item.value = {each: child for each, child in item.items() if each != "storage"}
+    item.value = without_key(item, "storage")
     item.value[key] = stated.stand_in(name)
     return item
 

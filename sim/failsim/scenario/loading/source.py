@@ -28,7 +28,7 @@ from failsim.syntax.reason import Reason
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, quoted
 
 # dword:00001f90, hex:01,02 or hex(7):61,00
-_REG_FILE_DATA = re.compile(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*", re.IGNORECASE)
+_REG_FILE_DATA = re.compile_nocase(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*")
 _SCRIPT_SUFFIXES = (*SHELL_BY_SUFFIX, ".psm1", ".psd1")
 
 NO_SETTINGS = YamlNode({}, 1, 1)
@@ -38,7 +38,7 @@ FILE_LIMIT = 256 << 20
 """The maximum size of a sibling file in bytes. An export or hive can contain all of a server's settings."""
 
 # REG_DWORD 8080 or REG_SZ: text
-_DATA_WITH_TYPE = re.compile(r"(REG_[A-Z_]+)[ :=]+(.*)", re.IGNORECASE)
+_DATA_WITH_TYPE = re.compile_nocase(r"(REG_[A-Z_]+)[ :=]+(.*)")
 
 
 class Source:

@@ -43,25 +43,25 @@ from failsim.syntax.errors import ParseError
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, quoted
 
 # `-Confirm` or `-Confirm:$false` as a whole word, but not `-Confirm:$true`.
-_CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)
+_CONFIRM = re.compile_nocase(r"-Confirm(?::\s*\$false)?(?!\S)")
 
 # `reg`, or a command for the Cluster service itself, which can be meant for a node that is not a member.
-_FOR_FIRST_NODE = re.compile(r"(?<![.\w])reg(edit|edt32)?(\.exe)?\s|clussvc|Start-ClusterNode", re.IGNORECASE)
+_FOR_FIRST_NODE = re.compile_nocase(r"(?<![.\w])reg(edit|edt32)?(\.exe)?\s|clussvc|Start-ClusterNode")
 
 # A command that can give a group a resource. cluster.exe accepts abbreviations.
-_ADDS_RESOURCE = re.compile(
-    r"(Add|Move)-ClusterResource\b|Add-Cluster\w+Role|\bres\w*\s[\s\S]{0,300}/(cre|move)", re.IGNORECASE
+_ADDS_RESOURCE = re.compile_nocase(
+    r"(Add|Move)-ClusterResource\b|Add-Cluster\w+Role|\bres\w*\s[\s\S]{0,300}/(cre|move)"
 )
 
 # `%NAME%`, but not in a URL (`%C3%A9`) or in data that is meant to contain it; `$name`, but not in `MSSQL$PROD`.
-_VARIABLE = re.compile(r"""\A(?!.*REG_EXPAND_SZ).*?(%(?![a-f]\w%)[a-z_]\w*%)|[\s"\\=](\$[a-z][\w:]*)""", re.IGNORECASE)
+_VARIABLE = re.compile_nocase(r"""\A(?!.*REG_EXPAND_SZ).*?(%(?![a-f]\w%)[a-z_]\w*%)|[\s"\\=](\$[a-z][\w:]*)""")
 
 # An error that would end a line before its next statement, or a script before its next line.
-_STOPS_AT_ERROR = re.compile(
-    r"""-(?:ErrorAction|EA)[\s:]+['"]?Stop\b.*;\s*[^\s}]|\$ErrorActionPreference\s*=\s*['"]Stop""", re.IGNORECASE
+_STOPS_AT_ERROR = re.compile_nocase(
+    r"""-(?:ErrorAction|EA)[\s:]+['"]?Stop\b.*;\s*[^\s}]|\$ErrorActionPreference\s*=\s*['"]Stop"""
 )
 
-_EMPTY_ARGUMENT = re.compile(r"""\s/[dv]\s+(?:""|'')(?![^\s;}])""", re.IGNORECASE)
+_EMPTY_ARGUMENT = re.compile_nocase(r"""\s/[dv]\s+(?:""|'')(?![^\s;}])""")
 
 _NOT_NODES = {
     r"all|both|each|every.*|\*": ONE_NODE,
@@ -163,7 +163,7 @@ class StepLoader:
                 every or repeat, "the fault would repeat before it ends; make 'every' longer than 'for'"
             )
 
-        first_time = longest(step.when.time if isinstance(step.when, At) else step.when.delay)
+        first_time = longest(step.span)
         if first_time + (repeat.value - 1) * interval > (MAX_TIME if until is None else until):
             raise self._source.fail(
                 repeat, "the last repetition is later than 'until'; lower 'repeat' or increase 'until'"

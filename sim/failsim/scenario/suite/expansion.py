@@ -25,7 +25,7 @@ from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, DEFAULT_LIMIT, LIMIT
 from failsim.scenario.suite.subjects import OF_CLUSTER, OF_ROLE, Names
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH, LISTS, Template, Unmet, read_word
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance, without_keys
 from failsim.syntax.yaml_document import YamlNode, quoted, to_yaml_node
 
 RECORD = "record"
@@ -144,7 +144,7 @@ class Expansion:
             return Unfit(role, name, unmet)
 
         own = copy(self._document)  # the cluster's sections are the same for every subject, and have no placeholders
-        own.value = {key: item for key, item in own.items() if key not in (*INCLUDED_KEYS, TABLE, FOR_EACH)}
+        own.value = without_keys(own, (*INCLUDED_KEYS, TABLE, FOR_EACH))
         added: JsonObject = {"role": names["role"]} if "role" in names else {}
         if self._warnings:
             added["accept_warnings"] = list(distinct(each.code for each in self._warnings))
@@ -198,7 +198,7 @@ class Expansion:
             return ""
         if self._subject == "service" and detail in self.plan.resources and not subjects.fails_over(self.plan, detail):
             return f"a RestartAction of 2 for {detail}"
-        return "" if any(isinstance(each, Test) for each in found) else self._describe_subject(detail)
+        return "" if has_instance(Test, found) else self._describe_subject(detail)
 
     def _describe_subject(self, detail: str) -> str:
         noun = _NOUNS.get(self._subject, f"the {self._subject}")

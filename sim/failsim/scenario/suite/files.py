@@ -15,6 +15,7 @@ from failsim.scenario.suite.limits import apply_bounds
 from failsim.scenario.suite.table import Table, read_table
 from failsim.scenario.validation import validate_document
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import YamlNode, to_yaml_node
 
 _WORD = re.compile(r"[^\W_]+")
@@ -28,8 +29,8 @@ def expand_file(
     `table` replaces the one that the file names. `load`: see `include_cluster`. `is_new`: see `Expansion`.
     """
     shared = copy(document)
-    shared.value = {key: item for key, item in document.items() if key in INCLUDED_KEYS}
-    shared.keys = {key: item for key, item in document.keys.items() if key in INCLUDED_KEYS}
+    shared.value = select_keys(document, INCLUDED_KEYS)
+    shared.keys = select_keys(document.keys, INCLUDED_KEYS)
     clusters = _share_clusters(source, shared, load)
     table = table or _load_table(source, document)
 

@@ -16,7 +16,6 @@ from failsim.cluster.generation import MINUTE, NEVER
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.profile import longest
 from failsim.cluster.properties import failover_threshold, group_property, priority, resource_property
-from failsim.cluster.votes import Model
 from failsim.declarations.replica_modes import Failover
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
@@ -236,7 +235,7 @@ def _restarts(plan: ClusterPlan, _: str, names: Names) -> bool:
 def quorum_needs_network(plan: ClusterPlan, *_: object) -> bool:
     """An unplugged node still reaches a witness disk, and can win it against the only other voter."""
     quorum = plan.quorum
-    if plan.is_nt4 or quorum.model is Model.DISK_ONLY:
+    if plan.is_nt4 or quorum.is_disk_only:
         return False
     return quorum.model.is_share or len(plan.nodes) - len(quorum.without_vote) > 2
 

@@ -157,7 +157,7 @@ def _list_line_rounds(shell: BatchState, loop: For, text: str) -> Iterator[Round
     options = loop.options.strip().strip('"')
 
     def option(pattern: str, default: str) -> str:
-        found = re.search(pattern, options, re.IGNORECASE)
+        found = re.search_nocase(pattern, options)
         return found[1] if found else default
 
     skipped_lines = int(option(r"skip=(\d+)", "0"))

@@ -32,6 +32,7 @@ from failsim.commands.side_effects import (
     is_read_only,
 )
 from failsim.commands.unsupported import explain_unsupported
+from failsim.files.text import collapse_spaces
 from failsim.history.account import DECLARED
 from failsim.scenario.script_protocol import Note, Pause, Query, ShellRequest
 from failsim.scripts.batch import rollbacks, skipped
@@ -618,7 +619,7 @@ def _powershell(shell: BatchState, text: str, words: list[Word], line: int) -> S
     try:
         machine = start_script("powershell", code or "", surroundings, collects=shell.out != CONSOLE)
     except ValueError as problem:
-        return shell.pass_over(line, text, " ".join(f"{problem}".split()), 1)
+        return shell.pass_over(line, text, collapse_spaces(f"{problem}"), 1)
     shell.wait_for(cast(NestedShell, machine), line, file)
     return None
 

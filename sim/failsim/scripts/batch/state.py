@@ -47,6 +47,7 @@ from failsim.scripts.repeats import Visits
 from failsim.syntax import lazy_re as re
 from failsim.syntax.batch_encoding import decode_console_text
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import select_instances
 from failsim.windows import filesystem
 from failsim.windows.windows_defaults import UNKNOWN_FOLDER
 
@@ -413,7 +414,7 @@ class BatchState:
     @property
     def frames(self) -> list[ScriptFrame]:
         """The running scripts and subroutines, outermost first."""
-        return [task for task in self.stack if isinstance(task, ScriptFrame)]
+        return select_instances(ScriptFrame, self.stack)
 
     @property
     def script(self) -> ScriptFrame | None:

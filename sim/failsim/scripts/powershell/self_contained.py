@@ -14,6 +14,7 @@ from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.parser import parse_script
+from failsim.syntax.sequences import has_instance
 
 
 def has_only_known_commands(text: str, *, harmless: bool = False) -> bool:
@@ -69,7 +70,7 @@ def _in_running_order(script: ast.Script) -> Iterator[tuple[Node, Iterable[Node]
     """Yield each part of a script, and the nodes that run with it. Stored code may run later, so it comes last."""
     for statement in (*script.parameters, *script.body):
         stored = ast.ScriptBlock if isinstance(statement, ast.Assignment) else ast.Function | ast.Trap
-        if not any(isinstance(node, stored) for node in statement.walk()):
+        if not has_instance(stored, statement.walk()):
             part = statement.value if isinstance(statement, ast.Assignment) else statement
             yield part, part.walk()
         yield statement, ()

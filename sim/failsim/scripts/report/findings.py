@@ -24,7 +24,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_bad_value, inflect, join_with_and, summarize_names
 from failsim.report import account
 from failsim.scripts.report.changes import describe_changes
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_keys
 
 WARNING, NOT_RUN, NOT_REACHED = "warning", "not run", "not reached"
 """The rules for a likely mistake, a command that was not analyzed, and one that was not reached."""
@@ -172,7 +172,7 @@ def _find_quorum_loss(verdict: Verdict) -> Iterator[_Mistake]:
 def _find_left_offline(verdict: Verdict) -> Iterator[_Mistake]:
     """The resources that were online at the start and are not at the end, grouped by the line that stopped them."""
     offline = warnings.find_offline_before_failover(verdict.history)
-    stopped_early = {name: command for name, command in offline.items() if name in verdict.resources}
+    stopped_early = select_keys(offline, verdict.resources)
     down = dict.fromkeys(stopped_early, "Offline")
     down |= {name: resource["state"] for name, resource in verdict.resources.items() if resource["state"] != ONLINE}
     if not down:

@@ -8,6 +8,7 @@ from rich.console import Console
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
 from failsim.report.console.terminal import print_item, print_paragraph
+from failsim.syntax.sequences import without_keys
 
 IgnoredText = Mapping[int, str]
 """The ignored text, by the first line of its paragraph."""
@@ -19,7 +20,7 @@ IGNORED_LABEL = "ignored as commentary"
 def drop_unresolved(talk: IgnoredText, unresolved: Iterable[Entry]) -> dict[int, str]:
     """Drop the sentences that became unresolved because an edit at their point in the run would be lost."""
     lines = {each.location.main_line for each in unresolved}
-    return {line: text for line, text in talk.items() if line not in lines}
+    return without_keys(talk, lines)
 
 
 def show_ignored(talk: IgnoredText, out: Console) -> None:

@@ -13,6 +13,7 @@ from difflib import SequenceMatcher
 from itertools import product
 from typing import NamedTuple
 
+from failsim.files.text import collapse_spaces
 from failsim.history.account import MAYBE_REJECTED, NOTHING_CHECKED, TOO_MANY_CASES, Entry, Location
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
@@ -299,7 +300,7 @@ def _render_lines(lines: Sequence[str], marks: dict[int, _Mark], talk: IgnoredTe
         if len(notes) > MAX_LISTED:
             notes = (*notes[:MAX_LISTED], f"and {len(notes) - MAX_LISTED:,} more")
         note = "".join(f'<span class="note">{_text(text)}</span>' for text in notes)
-        if number in talk and (fate or talk[number] != " ".join(line.split())):
+        if number in talk and (fate or talk[number] != collapse_spaces(line)):
             note += f'<span class="note">Ignored as commentary: {_text(talk[number])}</span>'
         elif number in talk:
             fate = "commentary"

@@ -71,7 +71,7 @@ from failsim.scripts.report.uncertainty import (
 )
 from failsim.syntax.note_wording import Label
 from failsim.syntax.reason import get_argument
-from failsim.syntax.sequences import distinct, group_by
+from failsim.syntax.sequences import distinct, group_by, select_instances
 
 MAX_ADVISED = 3
 """Without one fix for the whole procedure, commands are suggested for at most this many changes."""
@@ -515,7 +515,7 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
     else:
         nodes, where = list(distinct(write.node for write in verdict.writes)), "the changes are made on"
 
-    written = (event for event in verdict.history if isinstance(event, events.Write))
+    written = select_instances(events.Write, verdict.history)
     resources = (name for event in written for name, _ in verdict.monitor.covering(event) if name in begin.resources)
     roles = distinct(begin.resources[name].group for name in resources)
     roles_by_owner = group_by(roles, lambda role: begin.groups[role].owner)

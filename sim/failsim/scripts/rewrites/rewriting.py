@@ -14,6 +14,7 @@ from failsim.scenario.script_protocol import Answer, Execute, Pause, ScriptMachi
 from failsim.scripts.rewrites.other_clusters import Addressing
 from failsim.scripts.rewrites.outside import Outside
 from failsim.scripts.rewrites.restarts import Offered, Restarts
+from failsim.syntax.sequences import has_instance
 
 
 class RewritingMachine:
@@ -87,7 +88,7 @@ class RewritingMachine:
         left = [each for each in (*self.pending, *self.restarts.list_departures()) if isinstance(each, Pause | Execute)]
         left = [each for each in left if isinstance(each, Pause) or each.command.shutdown]
         self.restarts, self.pending = replace(self.restarts, due=()), tuple(left[1:])
-        return left[0] if any(isinstance(each, Execute) for each in left) else None
+        return left[0] if has_instance(Execute, left) else None
 
     def follow(self, before: ScriptMachine) -> None:
         self.machine.follow(before.machine if isinstance(before, RewritingMachine) else before)

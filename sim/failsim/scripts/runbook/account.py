@@ -284,7 +284,7 @@ def _too_many_cases(searched: Searched) -> Entry:
     return Entry(Status.UNRESOLVED, Location(0), "the script", why, remedy, code=account.TOO_MANY_CASES)
 
 
-_CONDITION = re.compile(r"\b(?:if|elseif|switch|while)\b", re.IGNORECASE)
+_CONDITION = re.compile_nocase(r"\b(?:if|elseif|switch|while)\b")
 _PARAMETERS = re.compile(r"^\s*param\s*\((.*?)\)\s*(?:$|;)(?!\s*[\[$,)\]])", re.IGNORECASE | re.MULTILINE | re.DOTALL)
 """A script's `param(...)` block. The group is the text between the parentheses.
 

@@ -43,7 +43,7 @@ from failsim.scripts.runbook.owners import list_other_owners
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, Measured
 from failsim.scripts.runbook.workers import Expect
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 Loss = tuple[Location | str, str]
 """A line, on whichever node it runs, and the rule of its loss."""
@@ -249,7 +249,7 @@ def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
         verdict = replay_recipe(decode_token(token, checked.scenario), checked.scenario).verdict()
         for key, failure in _list_failures(verdict, shown):
             failures.setdefault(key, failure)
-    return {key: failure for key, failure in failures.items() if key not in known}
+    return without_keys(failures, known)
 
 
 def _list_failures(verdict: Verdict, shown: Shown) -> Iterator[tuple[Loss | str, _Failure]]:

@@ -52,7 +52,7 @@ from failsim.scripts.runbook.account import list_unknown
 from failsim.scripts.runbook.case import Action, CheckedCase, to_action
 from failsim.scripts.runbook.conditions import describe_when
 from failsim.scripts.runbook.search import Searched
-from failsim.syntax.sequences import distinct, group_pairs
+from failsim.syntax.sequences import distinct, group_pairs, select_keys, without_key, without_keys
 
 _REVERTED = (Fate.LOST, Fate.STRANDED)
 
@@ -122,7 +122,7 @@ def is_only_rolled_back(action: Action, sites: Collection[Statement], cases: Seq
 def _list_cases_with_one_error_less(case: CheckedCase, cases: Sequence[CheckedCase]) -> list[CheckedCase]:
     """The other cases that differ only in that a failed command works, such as the rollback's write or connection."""
     failed = case.forced_errors
-    controls = [{name: answer for name, answer in case.answers.items() if name != left_out} for left_out in failed]
+    controls = [without_key(case.answers, left_out) for left_out in failed]
     return [other for other in cases if other.answers in controls]
 
 
@@ -172,7 +172,7 @@ def judge_rollback(
         return None
 
     of_rollback = {action: always for action, always in failing.items() if action.statement in sites}
-    others = {action: always for action, always in failing.items() if action not in of_rollback}
+    others = without_keys(failing, of_rollback)
     change = _decide({action: always for action, always in others.items() if action.change is not None})
     is_suppressed = any(write.suppressed for case in cases for run in case.verdicts for write in run.writes)
     if change and (is_suppressed or not is_complete):
@@ -225,7 +225,7 @@ def separate_backouts(searched: Searched) -> Searched:
                 proven &= {subject for verdict in case.verdicts for subject in _list_reverted(verdict)}
                 if not proven:
                     continue
-            case.failure_by_subject = {subject: line for subject, line in failures.items() if subject in proven}
+            case.failure_by_subject = select_keys(failures, proven)
             vars(case).pop("actions", None)  # it is cached, and depends on the failures
         cases.append(case)
     return searched._replace(cases=cases)

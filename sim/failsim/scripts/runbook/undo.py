@@ -42,7 +42,7 @@ from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.undo_modes import UndoMode, find_undo_modes, has_undo_argument
 from failsim.simulated.run import start_run
 from failsim.syntax.note_wording import Label
-from failsim.syntax.sequences import distinct, group_pairs
+from failsim.syntax.sequences import distinct, group_pairs, without_keys
 from failsim.syntax.yaml_document import ScenarioError
 
 MAX_TRIES = 6
@@ -127,7 +127,7 @@ def _check_idle_writes(
     if not own.finds_no_problem:
         return
     changed = _find_writes([own], original=False)
-    idle = {cell: write for cell, write in _find_writes([own], original=True).items() if cell not in changed}
+    idle = without_keys(_find_writes([own], original=True), changed)
     if not idle or idle.keys() & _find_writes(result.decisions, original=False).keys():
         return  # nothing is hidden, or the undo has run after its real change
 

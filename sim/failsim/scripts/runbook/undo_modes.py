@@ -31,7 +31,7 @@ from failsim.scripts.runbook.input_tests import (
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell import nodes as ast
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 if TYPE_CHECKING:
     from failsim.scripts.powershell.runtime.compiler import Parameter
@@ -249,7 +249,7 @@ def _find_powershell_modes(tree: ast.Script, tests: InputTests, inputs: Inputs) 
     words = list(inputs.arguments)
     with_words: _WithWords = lambda words: replace(inputs, arguments=tuple(words))  # noqa: E731
     if inputs.call:  # then the function's parameters select the mode
-        commands = (node for node in parse_script(inputs.call).walk() if isinstance(node, ast.Command))
+        commands = select_instances(ast.Command, parse_script(inputs.call).walk())
         functions = {node.name.lower(): node.script for node in tree.walk() if isinstance(node, ast.Function)}
         if (call := next((each for each in commands if get_constant_name(each) in functions), None)) is None:
             return

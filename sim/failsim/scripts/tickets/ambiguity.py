@@ -298,4 +298,4 @@ def _find_earlier_time(text: str, than: str) -> str | None:
 
 def _names_node(node: str, text: str) -> bool:
     """Return whether the text contains a node's name, even inside a longer one such as `db2-ilo`."""
-    return re.search(rf"(?<![a-z0-9]){re.escape(node)}(?![a-z0-9])", text, re.IGNORECASE) is not None
+    return re.search_nocase(rf"(?<![a-z0-9]){re.escape(node)}(?![a-z0-9])", text) is not None

@@ -39,6 +39,7 @@ from failsim.scripts.tickets.sql.sql_tools import SqlToolHandler
 from failsim.scripts.tickets.state_claims import parse_node_role
 from failsim.scripts.tickets.verbs import to_imperative
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import select_instances
 
 # A key without its root, such as `SOFTWARE\Contoso`, as checkpoints are written.
 _BELOW = re.compile_nocase(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)")
@@ -108,7 +109,7 @@ class ClauseHandler(LineHandler):
                 self.clause(at, part)
 
         recorded = self.context.out[before:]
-        clauses = [item for item in recorded if isinstance(item, UnclassifiedClause)]
+        clauses = select_instances(UnclassifiedClause, recorded)
         is_unmatched = len(clauses) == len(recorded) == len(parts) > 1
         if is_unmatched and not any(map(self.context.is_routine, clauses)):  # classify the whole sentence
             self.context.out[before:] = [replace(clauses[0], clause=text)]
@@ -248,11 +249,11 @@ class ClauseHandler(LineHandler):
         nodes = select_nodes(tokenize(action, self.names))
         if nodes and about[0].kind != "Node":  # it implies where the role is
             destination = nodes[-1].name
-            if len(about) != 1 or not re.search(rf"to\s+(?:node\s+)?{re.escape(destination)}$", action, re.IGNORECASE):
+            if len(about) != 1 or not re.search_nocase(rf"to\s+(?:node\s+)?{re.escape(destination)}$", action):
                 return False
             self._expect(at, about[0], node=destination, denied=True)
         elif _STARTS.search(action):
-            if len(about) != 1 or about[0].kind == "Node" or re.search(r"\b(?:move|fail)", action, re.IGNORECASE):
+            if len(about) != 1 or about[0].kind == "Node" or re.search_nocase(r"\b(?:move|fail)", action):
                 return False
             self._expect(at, about[0], state="Online", denied=True)
 

@@ -56,7 +56,7 @@ def _is_topic(before: str, behind: str) -> bool:
 def _starts_instruction(text: str, *, after_comma: bool) -> bool:
     """Return whether an instruction starts here. `and set it to 8080` continues the previous clause."""
     word = re.match(r"[\w-]+", text)
-    if word is None or re.match(r"(?:set|change)\s+it\s+to\b|drain\s+(?:\w+\s+)?roles\b", text, re.IGNORECASE):
+    if word is None or re.match_nocase(r"(?:set|change)\s+it\s+to\b|drain\s+(?:\w+\s+)?roles\b", text):
         return False
     if ROUTINE_STEP.match(text) and (text[0].islower() or text.startswith(("I'", "I\u2019"))):
         return True

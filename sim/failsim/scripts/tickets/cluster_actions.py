@@ -21,6 +21,7 @@ from collections.abc import Iterable, Sequence
 from msgspec.structs import replace
 
 from failsim.commands.arguments import ClusterNames, find_name
+from failsim.files.text import collapse_spaces
 from failsim.json_types import Frozen
 from failsim.scripts.tickets.entities import (
     Entity,
@@ -307,7 +308,7 @@ def _rewrite_menu_path(text: str, names: ClusterNames) -> str:
 
 def _parse_menu_item(rest: str, targets: list[Entity], nodes: list[Entity], names: ClusterNames) -> ParsedActions:
     """Return the commands for a context menu item of a role, a resource or a node."""
-    item = " ".join(_CLICK_WORDS.sub(" ", rest).split())
+    item = collapse_spaces(_CLICK_WORDS.sub(" ", rest))
     if not targets:  # `right-click DB1, Pause, Drain Roles` has the item `pause drain`
         verb, _, submenu = item.partition(" ")
         return _parse_node_action(verb, submenu, nodes, names)
@@ -438,7 +439,7 @@ def is_repeated_below(acts: Sequence[ClusterAction], below: str) -> bool:
         verb = re.split("[- ]", act.text)[0]  # `Stop` in `Stop-ClusterGroup`, or `shutdown`
         node = "".join(re.findall(r"(?:-Name |\\\\)(\S+)", act.text))  # `-Name DB1` or `\\DB1`
         pattern = _ACTION_PATTERNS.get(verb, verb).replace("NODE", rf" (?:{re.escape(node)}|it|the node|the server)\b")
-        if not re.search(pattern, below, re.IGNORECASE):
+        if not re.search_nocase(pattern, below):
             return False
     return True
 

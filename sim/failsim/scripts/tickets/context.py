@@ -474,7 +474,7 @@ def _may_be_hexadecimal(number: str, page: TicketLayout, at: int) -> bool:
     marked_decimal = re.search(
         rf"\b{number}\W+(?:in\s+)?dec(?:imal)?\b(?!\W*\d)|(?<!\d\s)\bdecimal:?\s+{number}\b", line, re.I
     )
-    says_only_decimal = re.search(r"(?<!not )\bdecimal\b", line, re.IGNORECASE) and not _HEXADECIMAL.search(line)
+    says_only_decimal = re.search_nocase(r"(?<!not )\bdecimal\b", line) and not _HEXADECIMAL.search(line)
     return _HEXADECIMAL.search(page.text) is not None and not (
         marked_decimal or says_only_decimal or f"({number})" in line
     )

@@ -81,9 +81,9 @@ def is_failed_start(text: str, names: ClusterNames, *, follows_start: bool) -> b
         if select_hosted(subject) or not _SUBJECTS.union(name_fragments(names)).isdisjoint(subject):
             return True
         # `If it fails` can be about any step, whereas `if it does not start` cannot.
-        if re.match(r"\W*it\b", alternative, re.IGNORECASE) and not failure[0].lower().startswith("fails"):
+        if re.match_nocase(r"\W*it\b", alternative) and not failure[0].lower().startswith("fails"):
             return True
-        if re.match(r"\W*it\s+fails\s+to\b", alternative, re.IGNORECASE):
+        if re.match_nocase(r"\W*it\s+fails\s+to\b", alternative):
             return True
     return False
 

@@ -99,11 +99,11 @@ class NodeTracker(LineHandler):
         if len(nodes) != 1 or self.context.where in ((), nodes) or ends_with_colon(sentence):
             return False
         beside = rf"\b(?:for|about|of|regarding|against|that)\s+{re.escape(nodes[0])}\b"
-        return re.search(beside, sentence, re.IGNORECASE) is not None and not is_location_only(sentence, self.names)
+        return re.search_nocase(beside, sentence) is not None and not is_location_only(sentence, self.names)
 
     def again(self, sentence: str, nodes: NodeNames) -> None:
         """Repeat the last commands, or the named steps, on other nodes."""
-        steps = re.search(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence, re.IGNORECASE)
+        steps = re.search_nocase(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence)
         repeated = [command for command in self.context.commands if not _ROLE_MOVE.match(command.text)]
         if steps:
             first, last = int(steps[1]), int(steps[2] or steps[1])

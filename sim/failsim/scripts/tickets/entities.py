@@ -8,7 +8,7 @@ from failsim.json_types import Frozen
 from failsim.scripts.tickets.lexicon import make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
-from failsim.syntax.sequences import group_by
+from failsim.syntax.sequences import group_by, select_instances
 
 
 class Entity(Frozen):
@@ -62,7 +62,7 @@ def drop_punctuation(tokens: Iterable[Token]) -> list[Token]:
 
 
 def select_entities(tokens: Iterable[Token]) -> list[Entity]:
-    return [token for token in tokens if isinstance(token, Entity)]
+    return select_instances(Entity, tokens)
 
 
 def select_nodes(tokens: Iterable[Token]) -> list[Entity]:

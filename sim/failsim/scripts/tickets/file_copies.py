@@ -27,7 +27,7 @@ def parse_file_copies(text: str, nodes: NodeNames) -> list[str]:
     if found is None or (_FILE.search(found["what"]) is None and not _IT.match(f"{found['verb']} {found['what']}")):
         return []
     where = found["where"]
-    there = [node for node in nodes if re.search(rf"(?<!\w){re.escape(node)}(?!\w)", where, re.IGNORECASE)]
+    there = [node for node in nodes if re.search_nocase(rf"(?<!\w){re.escape(node)}(?!\w)", where)]
     if not there and _OTHERS.search(where):
         there = list(nodes)
     if not there and (share := _PATH.search(where)):

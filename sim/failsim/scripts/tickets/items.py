@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from failsim.commands import certutil_exe
+from failsim.files.text import collapse_spaces
 from failsim.json_types import Frozen
 from failsim.scripts.tickets.commentary_classifier import CommandContext
 from failsim.scripts.tickets.entities import Entity, NodeNames
 from failsim.sql_server.display_names import SqlTool
 from failsim.sql_server.settings import SettingEdit
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import select_instances
 
 
 class UnparsedInstruction(Frozen):
@@ -129,7 +131,7 @@ ParsedStep = Instruction | UnparsedInstruction
 
 
 def select_commands(steps: Iterable[ParsedStep]) -> list[Instruction]:
-    return [step for step in steps if isinstance(step, Instruction)]
+    return select_instances(Instruction, steps)
 
 
 def format_commands(steps: Iterable[ParsedStep]) -> str:
@@ -249,7 +251,7 @@ def starts_with_command(text: str) -> bool:
 
 def find_changes(text: str) -> list[str]:
     """Return the names of the state-changing commands anywhere in a text."""
-    return [" ".join(name.lower().split()) for name in _CHANGING.findall(text)]
+    return [collapse_spaces(name.lower()) for name in _CHANGING.findall(text)]
 
 
 def is_shell_line(line: str) -> bool:
@@ -263,7 +265,7 @@ def has_literal_dollar(command: str, lines: Sequence[str]) -> bool:
         return False
     # Only the text since the last mention of a command prompt can show that PowerShell is open.
     since = _COMMAND_PROMPT.split(_DOLLAR_IN_NAME.sub("", "\n".join(lines)))[-1]
-    return not (_POWERSHELL.search(since) or re.search(r"powershell|pwsh|\b(?:PS|ISE)\b", since, re.IGNORECASE))
+    return not (_POWERSHELL.search(since) or re.search_nocase(r"powershell|pwsh|\b(?:PS|ISE)\b", since))
 
 
 def is_powershell(instruction: Instruction, *, variables: bool) -> bool:

@@ -21,6 +21,7 @@ from failsim.scripts.tickets.entities import (
 from failsim.scripts.tickets.lexicon import ends_with_colon, make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import select_instances
 
 # `DB2: run ...` or `[DB2] run ...`
 _LABEL = re.compile(r"(?:\[(?=[^\]]+\]\s)|)(?P<label>[^:>|\\\]]{2,40})(?:\]|:)\s+(?P<rest>\S.*)", re.DOTALL)
@@ -176,10 +177,10 @@ def _find_described_targets(sentence: str, names: ClusterNames, excluded: NodeNa
     if _OWNER.search(sentence):
         return (f"{OWNER}{_role_suffix(sentence, names)}",)
     if _OTHER.search(sentence):
-        is_plural = re.search(r"\b(?:nodes|servers|machines|hosts|members|ones)\b", sentence, re.IGNORECASE)
+        is_plural = re.search_nocase(r"\b(?:nodes|servers|machines|hosts|members|ones)\b", sentence)
         return _passive_nodes(sentence, names, len(names.list_hosts(sentence)) - 1 if is_plural else 1)
 
-    if ordinal := re.search(rf"\b({'|'.join(_ORDINALS)})\s+{_MACHINE}\b", sentence, re.IGNORECASE):
+    if ordinal := re.search_nocase(rf"\b({'|'.join(_ORDINALS)})\s+{_MACHINE}\b", sentence):
         index = _ORDINALS.index(ordinal[1].lower())
         if index < len(names.nodes):
             return (names.nodes[index],)
@@ -231,9 +232,7 @@ def _is_node_list(brackets: str, names: ClusterNames) -> bool:
 
 
 def _find_node_names(text: str, names: ClusterNames) -> NodeNames:
-    return tuple(
-        node for node in names.nodes if re.search(rf"(?<![\w\\-]){re.escape(node)}(?![\w-])", text, re.IGNORECASE)
-    )
+    return tuple(node for node in names.nodes if re.search_nocase(rf"(?<![\w\\-]){re.escape(node)}(?![\w-])", text))
 
 
 def _role_suffix(sentence: str, names: ClusterNames) -> str:
@@ -250,7 +249,7 @@ def split_node_label(text: str, names: ClusterNames) -> tuple[NodeNames, str] | 
 
     tokens = tokenize(match["label"], names)
     nodes = tuple(node.name for node in select_nodes(tokens))
-    words = [token for token in tokens if isinstance(token, str)]
+    words = select_instances(str, tokens)
     if not nodes or select_hosted(tokens) or any(word in VERBS for word in words):
         return None
     if any(is_label(word) and word not in _LOCATION_WORDS for word in words):

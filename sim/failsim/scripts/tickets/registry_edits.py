@@ -162,8 +162,8 @@ class KeyMention(Frozen):
 
 def _join_click_path(text: str, tree: KeyTree) -> str:
     """Convert a click path such as `HKEY_LOCAL_MACHINE > SOFTWARE > Contoso` to a key path."""
-    root = re.search(
-        r"\b(?:HKEY_LOCAL_MACHINE|HKLM)(?=\s*(?:>|,|/|->|\u2192|\u00bb)\s*(?:SOFTWARE|SYSTEM)\b)", text, re.IGNORECASE
+    root = re.search_nocase(
+        r"\b(?:HKEY_LOCAL_MACHINE|HKLM)(?=\s*(?:>|,|/|->|\u2192|\u00bb)\s*(?:SOFTWARE|SYSTEM)\b)", text
     )
     if root is None:
         return text
@@ -171,7 +171,7 @@ def _join_click_path(text: str, tree: KeyTree) -> str:
     path, rest = root[0], text[root.end() :]
     while step := re.match(r"\s*(?:>|,|/|->|\u2192|\u00bb|and)\s*(?P<name>[\w-]+(?:[ .][\w-]+)*)", rest):
         # Take the longest known subkey. Below a key without known subkeys, take all the words of this step.
-        names = [name for name, _ in tree.keys if re.match(rf"{re.escape(name)}(?![\w-])", step["name"], re.IGNORECASE)]
+        names = [name for name, _ in tree.keys if re.match_nocase(rf"{re.escape(name)}(?![\w-])", step["name"])]
         name = max(names, key=len, default=None if tree.keys else step["name"])
         if name is None:
             break

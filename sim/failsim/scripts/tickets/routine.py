@@ -85,7 +85,7 @@ def is_routine(clause: str, value_names: Collection[str], nodes: Collection[str]
         return False
     # A node's name may imply a move: `confirm that DB2 is the owner`. A field may just list the nodes.
     before = r"\b(?:on|to|from|owner:)\s+" if field else r"\b"
-    names_node = any(re.search(rf"{before}{re.escape(node)}\b", clause, re.IGNORECASE) for node in nodes)
+    names_node = any(re.search_nocase(rf"{before}{re.escape(node)}\b", clause) for node in nodes)
     return not (names_node or may_act(clause[opening.end() :], value_names))
 
 

@@ -351,7 +351,7 @@ class SentenceHandler(LineHandler):
             return ""
         if NOT_ONLINE.search(condition):  # `If it is not online, start it` is an ordinary condition
             has_started = self.context.follows_start or (self.is_backout and not self.context.every)
-            if not has_started or re.match(r"(?:bring|start|wait)\b", rest, re.IGNORECASE):
+            if not has_started or re.match_nocase(r"(?:bring|start|wait)\b", rest):
                 return ""
         is_other_failure = last and _IN_CASE.match(condition) and _FAILURE.match(condition)
         return text if is_other_failure or is_failed_start(condition, self.names, follows_start=False) else ""
@@ -575,7 +575,7 @@ class SentenceHandler(LineHandler):
 
         rest = conditional["rest"] or ""
         owners = tuple(claim.node for claim in claims if claim.node and not claim.denied)
-        if owners and re.search(r"\b(?:there|here|on it|that node)\b", rest, re.IGNORECASE):
+        if owners and re.search_nocase(r"\b(?:there|here|on it|that node)\b", rest):
             self.context.where = owners[:1]
         return rest
 

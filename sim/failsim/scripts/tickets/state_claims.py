@@ -122,7 +122,7 @@ def parse_preconditions(
 
     owner, words = _split_owner(words)
     subjects = select_entities(words)
-    if not subjects and re.search(r"\b(?:wait|until)\b", text, re.IGNORECASE):  # `wait until online`
+    if not subjects and re.search_nocase(r"\b(?:wait|until)\b", text):  # `wait until online`
         subjects = list(about)
         if not subjects and len(names.groups) == 1:
             subjects = select_first_role(names)
@@ -171,7 +171,7 @@ def stays_offline(thing: Entity, commands: Sequence[str]) -> bool:
     """Whether the first command stops it and only the last starts anything, so that its first state is irrelevant."""
     if not (commands and _STOP.search(commands[0])):
         return False
-    is_named = re.search(rf"(?<![\w-]){re.escape(thing.name)}(?:[\"']|\s+[/-]|\s*$)", commands[0], re.IGNORECASE)
+    is_named = re.search_nocase(rf"(?<![\w-]){re.escape(thing.name)}(?:[\"']|\s+[/-]|\s*$)", commands[0])
     return bool(is_named) and not any(map(_START.search, commands[1:-1]))
 
 

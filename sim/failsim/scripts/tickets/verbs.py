@@ -137,7 +137,7 @@ def to_imperative(text: str, things: Iterable[str] = ()) -> str:
     text = _rewrite_passive(text)
 
     # The verb must come before the first cluster object or punctuation mark.
-    boundary = re.search("|".join([r"[\\>:,;|\u2192.]", *map(re.escape, things)]), text, re.IGNORECASE)
+    boundary = re.search_nocase("|".join([r"[\\>:,;|\u2192.]", *map(re.escape, things)]), text)
     words = list(_WORD.finditer(text, 0, boundary.start() if boundary else len(text)))
 
     subject: list[str] = []

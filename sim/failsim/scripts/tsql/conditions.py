@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from msgspec.structs import replace
 
 from failsim.scripts.tsql.evaluate import evaluate, is_deterministic
+from failsim.syntax.sequences import select_instances
 from failsim.syntax.tsql.nodes import Apply, Cast, Constant, Expression, SqlValue, Unknown, Variable
 
 Facts = tuple[tuple[Expression, bool], ...]
@@ -72,7 +73,7 @@ def _list_constants(expression: Expression) -> list[SqlValue]:
 
 
 def _list_unknowns(simplified: Expression) -> list[Unknown]:
-    return [value for value in _list_constants(simplified) if isinstance(value, Unknown)]
+    return select_instances(Unknown, _list_constants(simplified))
 
 
 def _list_identities(simplified: Expression) -> set[str]:

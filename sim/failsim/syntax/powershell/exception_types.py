@@ -5,6 +5,8 @@ PowerShell checks only types that are loaded when it parses the script, so the t
 Sources:  the reference page of each type; `BaseType` as recorded in PowerShell 7.
 """
 
+from failsim.syntax.code_text import normalize_type_name
+
 _DERIVED = {
     "": "System Application Aggregate Microsoft.Management.Infrastructure.Cim",
     "System": (
@@ -50,4 +52,4 @@ def derives_from(name: str, base: str) -> bool:
 
 
 def _shorten(name: str) -> str:
-    return name.lower().removeprefix("system.").removeprefix("management.automation.").removesuffix("exception")
+    return normalize_type_name(name).removeprefix("management.automation.").removesuffix("exception")

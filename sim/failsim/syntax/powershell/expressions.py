@@ -13,6 +13,7 @@ from failsim.syntax.powershell import lexer
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.lexer import DASH, DOUBLE, OPERATOR, SINGLE, UNARY
 from failsim.syntax.powershell.nodes import Node, Nodes
+from failsim.syntax.sequences import has_instance
 
 INCREMENTABLE = (ast.Variable, ast.Member, ast.Index, ast.MethodCall)
 INCREMENT = re.compile(r"[ \t]*(\+\+|--)")
@@ -350,7 +351,7 @@ def make_operator_chain(kind: type[ast.Operation], begin: int, first: Node, rest
 
 def has_calls(node: Node) -> bool:
     """Whether a part of the tree contains a command or a method call."""
-    return any(isinstance(part, ast.Command | ast.MethodCall) for part in node.walk())
+    return has_instance(ast.Command | ast.MethodCall, node.walk())
 
 
 def to_assignment_target(value: Node) -> Node:

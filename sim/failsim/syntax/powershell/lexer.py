@@ -12,6 +12,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
+from failsim.syntax.sequences import has_instance
 
 SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
 # White space within a line, a backtick that continues the line, or `<# a block comment #>`
@@ -21,9 +22,8 @@ BREAKS = re.compile(rf"(?:{_BLANKS}|[\r\n]|#[^\r\n]*)+", re.DOTALL)
 SEPARATORS = re.compile(rf"(?:{_BLANKS}|[\r\n;]|#[^\r\n]*)+", re.DOTALL)
 WORD = re.compile(r"[A-Za-z_][\w]*")
 # `0xFF`, `12`, `1.5e3`, with an optional type suffix and unit: `10L`, `2GB`. In `1..3`, the number is `1`.
-NUMBER = re.compile(
-    r"(?:0x(?P<hex>[0-9a-f]+)|(?P<real>(?:\d+\.(?!\.)\d*|\.\d+|\d+)(?:e[+-]?\d+)?))(?P<type>ul|us|uy|[lduysn])?(?P<unit>[kmgtp]b)?",
-    re.IGNORECASE,
+NUMBER = re.compile_nocase(
+    r"(?:0x(?P<hex>[0-9a-f]+)|(?P<real>(?:\d+\.(?!\.)\d*|\.\d+|\d+)(?:e[+-]?\d+)?))(?P<type>ul|us|uy|[lduysn])?(?P<unit>[kmgtp]b)?"
 )
 VARIABLE = re.compile(r"\$(?:\{(?P<braced>(?:`.|[^}`])+)\}|(?P<plain>\w[\w?]*(?::[\w?](?:[\w?]|:(?!:))*)?|[?$^]))")
 """`$name`, `$scope:name` or `${name}`. `?` can be part of a name: `"$port?"` uses the variable `port?`."""
@@ -301,6 +301,6 @@ def make_string_node(begin: int, parts: Sequence[str | Node]) -> Node:
         else:
             pieces += group
 
-    if any(isinstance(piece, Node) for piece in pieces):
+    if has_instance(Node, pieces):
         return ast.ExpandableString(begin, tuple(pieces))
     return ast.Constant(begin, "".join(map(str, pieces)))

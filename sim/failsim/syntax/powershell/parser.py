@@ -19,6 +19,7 @@ from functools import lru_cache
 from msgspec.structs import replace
 
 from failsim.syntax import lazy_re as re
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import lexer
 from failsim.syntax.powershell import nodes as ast
@@ -605,7 +606,7 @@ def _hides_catch(earlier: tuple[str, ...], later: list[str]) -> bool:
     """Whether PowerShell rejects `catch` blocks in this order. It checks only types that are already loaded."""
     if any(derives_from(name, base) for name in later for base in earlier):
         return True
-    catches_all = any(name.lower().removeprefix("system.") == "exception" for name in earlier)
+    catches_all = any(normalize_type_name(name) == "exception" for name in earlier)
     return not earlier or (catches_all and any(map(_LOADED_EXCEPTION.fullmatch, later)))
 
 
@@ -624,7 +625,7 @@ def _is_assignable(value: Node) -> bool:
 
 SPLAT = re.compile(r"@(\w+(?::\w+)*)")
 """A splatted variable can have a scope: `@using:name`, `@script:name`."""
-USING = re.compile(r"using\s+(?:namespace|module|assembly)\s", re.IGNORECASE)
+USING = re.compile_nocase(r"using\s+(?:namespace|module|assembly)\s")
 _WORD_TEXT = re.compile(r"[\w\\:./-]+")
 """Common characters without a special meaning in a word, which are consumed together for speed."""
 _LOADED_EXCEPTION = re.compile_nocase(r"(?:System|(?:System\.)?(?:IO|Net|Management\.Automation))\.\w*Exception")

@@ -23,7 +23,7 @@ _COMMAND = re.compile(r"\s*:?(!!|[a-z]+)\s*(.*?)\s*\Z", re.IGNORECASE | re.DOTAL
 # A line that ends with a `--` comment outside double quotes. The group is the text before it.
 _COMMENT = re.compile(r"""\A((?:"[^"]*"|[^"])*?)\s+--.*""", re.DOTALL)
 # `SET NOCOUNT ON`, `RECONFIGURE`, `SHUTDOWN`, or a statement other than SET with a sign of code: `SELECT * FROM t`.
-_NOT_PROSE = re.compile(r"set \w+ o(?:n|ff)|reconfigure.*|shutdown|(?!set ).*(?:[@*=[]|\w\(|\(select).*", re.IGNORECASE)
+_NOT_PROSE = re.compile_nocase(r"set \w+ o(?:n|ff)|reconfigure.*|shutdown|(?!set ).*(?:[@*=[]|\w\(|\(select).*")
 """A statement that is not interpreted and is no English sentence, such as "Select the Security page"."""
 _OUTPUT_COMMANDS = ("out", "error", "perftrace", "list", "listvar", "xml", "help")
 _MAX_INCLUDES = 100

@@ -12,6 +12,7 @@ Sources:  the Transact-SQL reference (Control-of-flow, EXECUTE, RAISERROR, THROW
 
 from collections.abc import Sequence
 
+from failsim.files.text import collapse_spaces
 from failsim.syntax.errors import ParseError
 from failsim.syntax.reason import Reason
 from failsim.syntax.tsql import nodes
@@ -97,7 +98,7 @@ class ProgramBuilder:
     def add(self, action: nodes.Action, tokens: Sequence[Token], catch: int | None = None) -> None:
         text = "".join(f" {token.text}" if token.spaced else token.text for token in tokens[:200])
         first = tokens[0]
-        self.steps.append(nodes.Step(action, " ".join(text.split()), first.line, first.file, catch, first.called_at))
+        self.steps.append(nodes.Step(action, collapse_spaces(text), first.line, first.file, catch, first.called_at))
 
     def build(self) -> nodes.Program:
         """Return the program. Labels that were not placed are at its end."""

@@ -23,6 +23,7 @@ from failsim.cluster.properties import enforces_anti_affinity
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.json_types import Frozen
 from failsim.scenario.model import Act, Fault, FaultKind, Scenario
+from failsim.syntax.sequences import select_instances
 
 PLAIN = (FaultKind.CRASH, FaultKind.SHARE_OFFLINE, FaultKind.QUORUM_OFFLINE, FaultKind.UNAVAILABLE)
 
@@ -47,7 +48,7 @@ def may_have_peers(scenario: Scenario) -> bool:
     plan = scenario.cluster
     if scenario.applications or plan.clocks or plan.is_nt4:
         return False
-    faults = [act for act in scenario.acts if isinstance(act, Fault)]
+    faults = select_instances(Fault, scenario.acts)
     lost = {fault.network for fault in faults if not (fault.node or fault.between)}
     if any(lost.issuperset(plan.topology.select(node, plan.internal_networks)) for node in plan.nodes):
         return False  # every node of a subnet may be alone
@@ -64,7 +65,7 @@ def _is_plain(act: Act) -> bool:
 def find_peers(scenario: Scenario, *, as_owners: bool) -> Peers:
     """Return the peers of a scenario that `may_have_peers`."""
     plan = scenario.cluster
-    faults = [act for act in scenario.acts if isinstance(act, Fault)]
+    faults = select_instances(Fault, scenario.acts)
     named = [(plan.witness_host,), *(nodes for each in faults for nodes in ((each.node,), each.nodes, *each.between))]
     named += plan.network_nodes.values()
     by_faults: Labels = {node: [node in nodes for nodes in named] for node in plan.nodes}

@@ -22,7 +22,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.scenario.model import Period
 from failsim.simulated.backend import SimulatedBackend
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 SEEDS = 6
 """How many placements of the other roles are tried to confirm a problem."""
@@ -139,7 +139,7 @@ def repeat_example(
     faults = {choice: value for choice, value in choices.items() if choice.startswith("may/")}
     entries = [choice.rpartition("/") for choice in faults if choice.count("/") == 2]  # as in may/1/1
     starts = {at: faults.get(at, 0) for at in (f"{entry}/at/{number}" for entry, _, number in entries)}
-    rest = {choice: value for choice, value in choices.items() if choice not in faults}
+    rest = without_keys(choices, faults)
     in_part = _list_times(part.run(rest))
     rest = {choice.replace(f"/{role}/", f"/{name}/"): value for choice, value in rest.items()}
 

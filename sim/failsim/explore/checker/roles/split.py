@@ -20,7 +20,7 @@ from failsim.explore.parts.influence import count_checkpoints, find_parts
 from failsim.explore.parts.own import RESTORE, list_named_groups, list_requests, project, restores_read_key
 from failsim.json_types import Frozen
 from failsim.scenario.model import Do, Fault, FaultKind, Scenario, Script
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 FAULTS = PLAIN_FAULTS | SEPARATIONS | {FaultKind.HEAL, FaultKind.SHARE_OFFLINE, FaultKind.SHARE_ONLINE}
 
@@ -86,7 +86,7 @@ def split_job(work: CheckJob) -> list[RolePart]:
 
 
 def _always_drains(scenario: Scenario) -> bool:
-    requests = (each for each in list_requests(scenario) if isinstance(each, OnNode))
+    requests = select_instances(OnNode, list_requests(scenario))
     may_stay = (
         each.verb is NodeVerb.PAUSE or (each.verb is NodeVerb.DRAIN and each.wait != FOREVER) for each in requests
     )

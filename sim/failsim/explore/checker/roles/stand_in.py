@@ -44,7 +44,7 @@ from failsim.history.events import Begin
 from failsim.history.expect import ExpectedRole
 from failsim.registry import physical
 from failsim.scenario.model import Fault, Scenario
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance
 
 _COVERED_SETTINGS = (
     *PLACEMENT,
@@ -134,7 +134,7 @@ def find_free_machines(scenario: Scenario, parts: list[RolePart]) -> list[RolePa
     It keeps its resources, so only point 2 is needed. That holds if the part passes, since none of them has failed.
     """
     plan = scenario.cluster
-    if plan.sites or plan.network_nodes or any(isinstance(act, Fault) for act in scenario.acts):
+    if plan.sites or plan.network_nodes or has_instance(Fault, scenario.acts):
         return []
     machines = {
         role: part

@@ -71,6 +71,7 @@ from failsim.scripts.rewrites.other_clusters import OTHER_CLUSTER
 from failsim.scripts.rewrites.outside import NAME_CLUSTER
 from failsim.syntax.powershell import enumerations
 from failsim.syntax.reason import Reason, with_arguments
+from failsim.syntax.sequences import has_instance, without_key
 
 NAMESPACE = "Microsoft.FailoverClusters.PowerShell"
 
@@ -380,7 +381,7 @@ def _change_each(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]
     """Make one change per name in a list, or per entry of `Set-ClusterParameter -Multiple`."""
     table = given.get("Multiple", given.get("Name"))
     if stage.command_name == "Set-ClusterParameter" and isinstance(table, values.Hashtable):
-        others = {name: value for name, value in given.items() if name != "Multiple"}
+        others = without_key(given, "Multiple")
         changes = [{**others, "Name": to_ps_string(key), "Value": value} for key, value in table.pairs()]
     else:
         changes = [{**given, "Name": name} for name in unroll(given["Name"])] if "Name" in given else [given]
@@ -574,7 +575,7 @@ def set_property(shell: PSState, of: PSObject, name: str, value: PSValue, text: 
     known = find_name(name, cmdlets.SETTABLE.get(kind, ()))
     items = [None] if value is None else unroll(value)
     unknown = first_unknown(items)
-    if known is None or unknown is not None or any(isinstance(item, PSObject) for item in items):
+    if known is None or unknown is not None or has_instance(PSObject, items):
         what = "which is not simulated" if known is None else "whose new value is an object"
         why = f"depends on the {name} property of a {kind}, {what}"
         shell.pass_over_line(text, effect_reason(why if unknown is None else unknown.why))

@@ -58,6 +58,7 @@ from failsim.scripts.powershell.runtime.values import (
     unroll,
     unsupported_error,
 )
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.reason import depends_on_unsupported, unsupported
 
 _PURE_TYPES = ("string", "math", "convert", "int32", "version", "io.path", "regex")
@@ -344,7 +345,7 @@ def _invoke_block(shell: PSState, frame: CallFrame, method: str, block: ScriptBl
     """Run `$block.Invoke(1)`, which always returns a collection, or `InvokeReturnAsIs`, which unwraps one result."""
     # Both take `params object[]`, so `Invoke(@(1, 2))` passes two arguments. An `[int[]]` or a list is one argument.
     only = given[0] if len(given) == 1 else None
-    if isinstance(only, Array) and only.of.lower().removeprefix("system.") in ("object", "string"):
+    if isinstance(only, Array) and normalize_type_name(only.of) in ("object", "string"):
         given = list(only)
 
     results: list[PSValue] = []

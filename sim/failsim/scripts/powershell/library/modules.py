@@ -29,6 +29,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
+from failsim.syntax.sequences import has_instance, select_instances
 
 _RUN_ON_IMPORT = ("requiredmodules", "scriptstoprocess", "nestedmodules", "rootmodule", "moduletoprocess")
 _LISTING = {"Path", "LiteralPath", "Filter", "Include", "Recurse", "File", "Force", "ErrorAction"}
@@ -54,11 +55,11 @@ def list_files(shell: PSState, name: str, seen: tuple[str, ...] = ()) -> list[st
         raise unsupported from None
 
     # The manifest is the outermost hashtable. Its entries that name code must be constants.
-    tables = (node for node in manifest.walk() if isinstance(node, ast.Hashtable))
+    tables = select_instances(ast.Hashtable, manifest.walk())
     outermost = min(tables, key=lambda table: table.at, default=ast.Hashtable(0, ()))
     entries = {ast.constant_name(key): value for key, value in outermost.entries}
     parts = [node for key in _RUN_ON_IMPORT if key in entries for node in entries[key].walk()]
-    if len(seen) > 3 or any(isinstance(node, ast.Variable | ast.Command) for node in parts):
+    if len(seen) > 3 or has_instance(ast.Variable | ast.Command, parts):
         raise unsupported
 
     files: list[str] = []

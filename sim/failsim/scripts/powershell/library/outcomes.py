@@ -31,6 +31,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_strings
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import select_instances
 
 _INFALLIBLE = re.compile(
     r"function|(?:write|format|convertto)-\w+|out-(?!file|printer)\w+|(?!new|tee)\w+-object|select-string|add-member"
@@ -321,7 +322,7 @@ def _list_guard_nodes(frame: CallFrame, kind: str) -> list[ast.Node]:
 def _guards_only_reads(shell: PSState, frame: CallFrame) -> bool:
     """Whether an open `try` statement has changes in its handlers alone, so that only a failed read leads to them."""
     within, changes = frame.source.inventory.within, shell.evidence_of(frame.source).suspects
-    tries = (node for node in _list_guard_nodes(frame, "try") if isinstance(node, ast.Try))
+    tries = select_instances(ast.Try, _list_guard_nodes(frame, "try"))
     return any(
         within(handler) & changes and not within(node.body) & changes for node in tries for _, handler in node.catches
     )
@@ -394,7 +395,7 @@ def _list_handlers(frame: CallFrame) -> list[ast.Node]:
             continue
         for node in (block.source or frame.code.whole).nodes:
             if block.source is None:  # the block was opened for the frame's traps
-                handlers += [part for part in node.walk() if isinstance(part, ast.Trap)]
+                handlers += select_instances(ast.Trap, node.walk())
             elif isinstance(node, ast.Try):
                 handlers += [statement for _, handler in node.catches for statement in handler]
     return handlers

@@ -57,7 +57,7 @@ from failsim.scripts.questions import ask_access_failure, has_assumed_failure
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.reason import Reason, unsupported
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 from failsim.windows.windows_defaults import UNSUPPORTED_32_BIT
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
@@ -68,7 +68,7 @@ _PARALLEL_CALLS = "*parallel calls"
 
 def _list_machines(stage: PipelineStage) -> list[tuple[str, int | None]]:
     """Return the name and session id of each computer in `-ComputerName` and `-Session`."""
-    sessions = (value for value in stage.get_list("Session") if isinstance(value, PSObject))
+    sessions = select_instances(PSObject, stage.get_list("Session"))
     return [_to_machine(value) for value in (*stage.get_list("ComputerName"), *sessions)]
 
 

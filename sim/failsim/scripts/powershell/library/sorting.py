@@ -37,6 +37,7 @@ from failsim.scripts.powershell.runtime.values import (
     unroll,
 )
 from failsim.scripts.questions import ask_condition
+from failsim.syntax.sequences import has_instance
 
 
 class _Row(NamedTuple):
@@ -238,7 +239,7 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
 def _read_compared_names(stage: PipelineStage) -> list[str]:
     """Return the names in -Property. Raises ScriptError unless all are plain."""
     wanted = stage.get_list("Property")
-    if any(isinstance(name, ScriptBlock | Hashtable) for name in wanted):
+    if has_instance(ScriptBlock | Hashtable, wanted):
         raise ScriptError("NotFollowed", "calculated properties in Compare-Object are not supported")
     names = list(map(to_ps_string, wanted))
     if any("*" in name or "?" in name for name in names):

@@ -47,7 +47,7 @@ def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) ->
     # The other checks run as PowerShell code, once for each element.
     for attribute in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
         test = _CHECKS[attribute[1].lower()]
-        if re.search(r"IgnoreCase\s*=\s*\$false|Options\s*=\s*\W?None", attribute[0], re.IGNORECASE):
+        if re.search_nocase(r"IgnoreCase\s*=\s*\$false|Options\s*=\s*\W?None", attribute[0]):
             test = test.replace("-in", "-cin").replace("-match", "-cmatch")
         block = modules.compile_block(test.replace("GIVEN", attribute[2].strip()), line)
         for item in items:

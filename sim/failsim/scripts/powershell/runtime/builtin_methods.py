@@ -53,6 +53,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.enumerations import EnumMember
 from failsim.syntax.reason import depends_on_unsupported
+from failsim.syntax.sequences import has_instance
 
 _INVOCATION = "System.Management.Automation.MethodInvocationException"
 
@@ -125,7 +126,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
 def apply_method(method: PSMethod, name: str, given: list[PSValue], *of: PSValue) -> PSValue:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
     not_simulated = unsupported_error(f"method .{name}()", " with these arguments")
-    if any(isinstance(argument, ScriptBlock) for argument in given) and name.lower() not in MUTATING:
+    if has_instance(ScriptBlock, given) and name.lower() not in MUTATING:
         raise not_simulated
     try:
         return method(*of, *given)
@@ -446,7 +447,7 @@ def _get_subkey_names(key: PSObject) -> Array | Unknown:
 
 def _is_in_role(principal: PSObject, role: PSValue) -> bool | Unknown:
     """Implement `IsInRole`. The user is assumed to be an administrator."""
-    if re.search("admin|544", to_ps_string(role), re.IGNORECASE):
+    if re.search_nocase("admin|544", to_ps_string(role)):
         return True
     return Unknown(f"depends on whether the user is a member of {to_ps_string(role)}, which is unknown")
 

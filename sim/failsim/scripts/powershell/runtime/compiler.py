@@ -32,6 +32,7 @@ from failsim.syntax.powershell.exception_types import derives_from
 from failsim.syntax.powershell.nodes import Node, Nodes
 from failsim.syntax.powershell.source_text import quote_expression
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import has_instance, select_instances
 
 Instruction = ops.Op
 
@@ -76,12 +77,12 @@ _CMDLET_BINDING = re.compile_nocase(r"\[\s*(?:[\w.]+\.)?CmdletBinding")
 def _is_enabled(key: str, attribute: str) -> bool:
     """Whether an attribute has an argument such as `Mandatory` or `Mandatory = $true`, but not `Mandatory = $false`."""
     code = blank_strings(attribute)  # without help messages and comments
-    return bool(re.search(rf"[(,]\s*{key}\b(?!\s*=\s*(?:\$false|0)\b)", code, re.IGNORECASE))
+    return bool(re.search_nocase(rf"[(,]\s*{key}\b(?!\s*=\s*(?:\$false|0)\b)", code))
 
 
 def _find_set_name(key: str, attributes: str) -> str:
     """The value of an attribute's argument, such as `Apply` in `ParameterSetName = 'Apply'`; empty if it is missing."""
-    match = re.search(rf"""\b{key}\s*=\s*['"]([^'"]*)""", attributes, re.IGNORECASE)
+    match = re.search_nocase(rf"""\b{key}\s*=\s*['"]([^'"]*)""", attributes)
     return "" if match is None or match[1] == "__AllParameterSets" else match[1]
 
 
@@ -316,7 +317,7 @@ class Emitter:
     # --- statements
 
     def statements(self, nodes: Nodes) -> None:
-        traps = [node for node in nodes if isinstance(node, ast.Trap)]
+        traps = select_instances(ast.Trap, nodes)
         if traps:
             self._with_traps([node for node in nodes if not isinstance(node, ast.Trap)], traps)
             return
@@ -469,7 +470,7 @@ class Emitter:
         has_input = not isinstance(elements[0], ast.Command)
         if has_input:
             self.value(elements[0])
-        commands = [element for element in elements if isinstance(element, ast.Command)]
+        commands = select_instances(ast.Command, elements)
         # Only commands before the first one that buffers run while the input is still being enumerated.
         streaming = takewhile(lambda command: not _buffers(command), commands)
         self._check_enumeration(at, elements[0], list(streaming))
@@ -596,7 +597,7 @@ class Emitter:
     def _condition(self, node: Node) -> None:
         """Push the value of a condition. If it runs a command, `$?` is true afterward (as recorded in PowerShell 7)."""
         self._result(node)
-        if any(isinstance(part, ast.Command) for part in node.walk()):
+        if has_instance(ast.Command, node.walk()):
             self.emit(node.at, ops.SetSucceededOp())
 
     def _if(self, node: ast.If) -> None:
@@ -1014,4 +1015,4 @@ def _has_message(source: Compiler, handler: Nodes) -> bool:
             case ast.Command(name=ast.Constant(value=str(name))):
                 if name.lower().startswith(_PRINTS) or (node.arguments and name.lower() in source.functions):
                     return True
-    return any(isinstance(statement, ast.Constant | ast.ExpandableString) for statement in handler)
+    return has_instance(ast.Constant | ast.ExpandableString, handler)

@@ -28,6 +28,7 @@ from failsim.registry.placeholders import unknown_text
 from failsim.scripts import questions
 from failsim.scripts.powershell.runtime.values import Array, Assumed, PSValue, Unknown, has_member
 from failsim.syntax import lazy_re as re
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.sequences import distinct
 
 MAX_EXPRESSION = 80
@@ -116,7 +117,7 @@ def describe(value: PSValue) -> str:
 
 def cast(kind: str, value: Unknown) -> Unknown:
     """Return `[kind]value`. The value is assumed to fit the type."""
-    low = kind.lower().removeprefix("system.")
+    low = normalize_type_name(kind)
     prefix = _CASTS.get(low)
     if prefix is not None:
         identity = value.identity and prefix + value.identity.removeprefix(prefix)

@@ -10,6 +10,7 @@ from failsim.commands import harmless_methods
 from failsim.scripts.powershell.runtime.members import ELEMENT, QUERY
 from failsim.scripts.powershell.runtime.values import NOTHING, OPAQUE, PSObject, PSValue, Reference, Unknown, is_object
 from failsim.syntax import lazy_re as re
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.powershell import dotnet_types
 from failsim.syntax.reason import Reason, get_argument
 
@@ -50,7 +51,7 @@ def create(kind: str, given: list[PSValue]) -> PSObject | None:
 
 
 def _is_in_harmless_namespace(kind: str) -> bool:
-    return harmless_methods.NAMESPACES.fullmatch(kind.lower().removeprefix("system.")) is not None
+    return harmless_methods.NAMESPACES.fullmatch(normalize_type_name(kind)) is not None
 
 
 def is_harmless_static(kind: str, method: str) -> bool:
@@ -60,7 +61,7 @@ def is_harmless_static(kind: str, method: str) -> bool:
 
 def create_unknown(kind: str) -> Unknown:
     """Return an object of a type that comes with Windows and is not listed."""
-    if harmless_methods.COLLECTIONS.fullmatch(kind.lower().removeprefix("system.")):
+    if harmless_methods.COLLECTIONS.fullmatch(normalize_type_name(kind)):
         return Unknown(_IN_COLLECTION)
     return Unknown(Reason.of("unknown-value.object", what=kind), single=True)
 

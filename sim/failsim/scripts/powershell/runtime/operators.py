@@ -46,6 +46,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax import safe_patterns
 from failsim.syntax.powershell import enumerations
 from failsim.syntax.powershell.enumerations import EnumMember
+from failsim.syntax.sequences import has_instance
 
 MAX_LENGTH = 1_000_000
 """The maximum length of a string or an array. A script that exceeds it is stopped."""
@@ -546,7 +547,7 @@ def _replace(left: PSValue, right: PSValue, cased: bool) -> PSValue:
     if len(given) > 2:
         raise ScriptError("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
     pattern = compile_regex(to_ps_string(given[0]) if given else "", cased)
-    if any(isinstance(argument, values.ScriptBlock) for argument in given):
+    if has_instance(values.ScriptBlock, given):
         raise not_modelled_error("a script block after -replace")
 
     template = to_ps_string(given[1]) if len(given) > 1 else ""

@@ -24,6 +24,7 @@ from failsim.scripts.powershell.runtime.values import (
     nothing_to_null,
     to_ps_string,
 )
+from failsim.syntax.code_text import normalize_type_name
 
 
 class NumberArgument(NamedTuple):
@@ -116,7 +117,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Argument], named: dict
 
 def _accept_argument(code: Code, parameter: Parameter, argument: Argument) -> PSValue:
     """Return a parameter's value. Binding rejects some values that a cast accepts. Raises ScriptError."""
-    kind = parameter.kind.lower().removeprefix("system.")
+    kind = normalize_type_name(parameter.kind)
     value = argument.text if isinstance(argument, NumberArgument) and kind == "string" else unwrap(argument)
     is_refused_list = kind == "string" and code.bound and isinstance(value, list)
     if is_refused_list or (kind == "bool" and isinstance(value, str | None)):

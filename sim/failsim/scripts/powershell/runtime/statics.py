@@ -56,6 +56,7 @@ from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import enumerations
 from failsim.syntax.reason import Reason, unsupported
+from failsim.syntax.sequences import has_instance, select_instances
 from failsim.windows.windows_defaults import TEMP, TEMP_FILE, UNKNOWN_FOLDER
 
 
@@ -117,7 +118,7 @@ def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSVa
             return mark_like(find_assumed(given), result)
         except ScriptError as error:
             # An unsupported overload of a harmless method has an unknown result, unless it could run a script block.
-            has_block = any(isinstance(argument, ScriptBlock) for argument in given)
+            has_block = has_instance(ScriptBlock, given)
             if error.name != "NotFollowed" or not is_harmless or has_block:
                 raise
     elif low == "new":
@@ -208,7 +209,7 @@ def _new_simple_object(kind: str, given: list[PSValue]) -> PSValue:
     if low.endswith(("psobject", "pscustomobject")) or low == "system.object":
         return PSObject(CUSTOM)
 
-    numbers = [argument for argument in given if isinstance(argument, int)]
+    numbers = select_instances(int, given)
     if low.endswith("timespan") and len(given) in _TIMESPAN_UNITS and len(numbers) == len(given):
         return TimeSpan(int(sum(map(mul, numbers, _TIMESPAN_UNITS[len(given)]))))
 

@@ -748,7 +748,7 @@ def parse_number(text: str) -> int | float | None:
         return fit_integer(int(text))
     if _REAL.fullmatch(text):
         return float(text.replace(",", ""))
-    if re.fullmatch(r"\s*[-+]?[0-9.]+[kmgtp]b\s*", text, re.IGNORECASE):
+    if re.fullmatch_nocase(r"\s*[-+]?[0-9.]+[kmgtp]b\s*", text):
         raise not_modelled_error(f"the conversion of '{text}' to a number")
     return None
 

@@ -69,6 +69,7 @@ from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.questions import report_handled, report_handler, report_logged, report_result_check
 from failsim.syntax import lazy_re as re
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.reason import Reason, unsupported, with_arguments
 
 
@@ -478,7 +479,7 @@ def _reopen_traps(shell: PSState, _: CallFrame, op: ops.ReopenTrapsOp) -> None:
 
 def _rank_trap(handler: tuple[tuple[str, ...], object]) -> tuple[bool, bool]:
     type_names, _ = handler
-    return not type_names, any(name.lower().removeprefix("system.") == "exception" for name in type_names)
+    return not type_names, any(normalize_type_name(name) == "exception" for name in type_names)
 
 
 def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:

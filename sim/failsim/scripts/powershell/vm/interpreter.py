@@ -47,6 +47,7 @@ from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.source_text import cut_expression
 from failsim.syntax.reason import Reason, depends_on_unsupported, endless
+from failsim.syntax.sequences import select_instances
 
 MOST_STEPS = 400_000
 """The maximum number of instructions between two requests."""
@@ -301,7 +302,7 @@ class PowerShellVM(PSState):
         frame = self._top_frame
         if type(frame) is not CallFrame:
             return [self._current_text()]
-        guards = (block for block in reversed(frame.open) if isinstance(block, GuardBlock))
+        guards = select_instances(GuardBlock, reversed(frame.open))
         end = next((block.target for block in guards if block.kind == "statement"), frame.at)
         current = cut_expression(self._current_text())
         return [current, *(step.text for step in frame.code.steps[frame.at : end] if type(step) is CommandOp)]

@@ -62,6 +62,7 @@ from failsim.scripts.questions import (
     report_logged,
     report_result_check,
 )
+from failsim.syntax.code_text import normalize_type_name
 from failsim.syntax.powershell.enumerations import EnumMember
 from failsim.syntax.powershell.source_text import cut_expression, quote_expression
 from failsim.syntax.reason import Reason, unsupported
@@ -365,7 +366,7 @@ def _cast(shell: PSState, frame: CallFrame, op: ops.CastOp) -> None:
 
 def _decide_cast(shell: PSState, type_name: str) -> None:
     """Let the conversion of an unknown value fail, if a handler would catch that. Raises Unwind."""
-    if not type_name.lower().removeprefix("system.").startswith(_ACCEPTS_ANYTHING) and outcomes.has_handler(shell):
+    if not normalize_type_name(type_name).startswith(_ACCEPTS_ANYTHING) and outcomes.has_handler(shell):
         outcomes.decide_simulated_method(shell, f"[{type_name}]")
 
 

@@ -14,6 +14,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from failsim import __version__
+from failsim.files.text import collapse_spaces
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.log_text import escape_json_commands
@@ -97,7 +98,7 @@ def _list_results(report: FileReport) -> Iterator[JsonObject]:
     texts: Counter[str] = Counter()
     anchors = []
     for line in lines:
-        text = " ".join(line.split())
+        text = collapse_spaces(line)
         texts[text] += 1
         anchors.append((text, texts[text]))
 

@@ -19,6 +19,7 @@ from failsim.commands.services import LOCAL_SERVICES, normalize_service_name
 from failsim.declarations.resource_types import ResourceType
 from failsim.json_types import JsonObject, without_empty
 from failsim.registry import KeyPath, as_typed, overlap
+from failsim.registry.names import is_covered
 from failsim.scripts.runbook.loading.infer_clues import Clue, Kind
 from failsim.sql_server.instance import DEFAULT_INSTANCE, INSTANCE_ID, MAJOR_VERSIONS, PRODUCT_KEY, SERVICES_KEY
 from failsim.syntax import lazy_re as re
@@ -160,7 +161,7 @@ def guess_cluster(clues: Sequence[Clue]) -> Guess:
     saved = [database.ROOT, *checkpoints, *(instance.root for instance in guess.instances)]
 
     def is_saved(key: KeyPath) -> bool:
-        return any(top.covers(key) for top in saved)
+        return is_covered(key, saved)
 
     guess.unsaved = _outermost(key for key in _keys(clues, Kind.WRITTEN) if not is_saved(key))
 
@@ -170,7 +171,7 @@ def guess_cluster(clues: Sequence[Clue]) -> Guess:
     excluded = (database.ROOT, *_keys(clues, Kind.ABSENT))
     for clue in existing:
         is_stray = PRODUCT_KEY.covers(clue.key) and not is_saved(clue.key)
-        if not (is_stray or len(clue.key) < 2 or any(top.covers(clue.key) for top in excluded)):
+        if not (is_stray or len(clue.key) < 2 or is_covered(clue.key, excluded)):
             guess.entries.append(clue)
     return guess
 
@@ -295,7 +296,7 @@ def _checkpoints(clues: Sequence[Clue]) -> list[KeyPath]:
     guessed = []
     for key in _keys(clues, Kind.WRITTEN):
         top = _program_key(key, programs)
-        if top is None or any(missing.covers(top) for missing in absent):
+        if top is None or is_covered(top, absent):
             continue
         if not any(overlap(top, other) for other in excluded):
             guessed.append(top)
@@ -333,7 +334,7 @@ class _Resources:
     def __init__(self, names: Iterable[str]) -> None:
         self.by_name = {}
         for name in names:
-            kinds = (kind for pattern, kind in _TYPES.items() if re.search(pattern, name, re.IGNORECASE))
+            kinds = (kind for pattern, kind in _TYPES.items() if re.search_nocase(pattern, name))
             self.by_name[name] = GuessedResource(name, type=next(kinds, ResourceType.GENERIC_SERVICE))
         self.programs = {name: resource for name, resource in self.by_name.items() if resource.is_program}
 

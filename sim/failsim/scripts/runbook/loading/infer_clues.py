@@ -112,7 +112,7 @@ def host_clues(kind: Kind, name: str, detail: str | None = None) -> Iterator[Clu
 def server_clues(server: str) -> Iterator[Clue]:
     r"""Yield the clues in a name of the form `HOST\INSTANCE`."""
     host, instance = split_server_name(server)
-    if not _INCOMPLETE.fullmatch(server) and re.fullmatch(f"(?:{_INSTANCE})?", instance, re.IGNORECASE):
+    if not _INCOMPLETE.fullmatch(server) and re.fullmatch_nocase(f"(?:{_INSTANCE})?", instance):
         yield from host_clues(Kind.SQL_HOST, host, instance or None)
         yield from instance_clues(instance)
 
@@ -121,9 +121,9 @@ def instance_clues(name: str) -> Iterator[Clue]:
     """Yield the clues in an instance's name or id."""
     if instance_id := INSTANCE_ID.fullmatch(name):
         major_version, instance = instance_id.groups()
-        if major_version and re.fullmatch(_INSTANCE, instance, re.IGNORECASE):
+        if major_version and re.fullmatch_nocase(_INSTANCE, instance):
             yield Clue(Kind.INSTANCE_ID, name)
-    elif re.fullmatch(_INSTANCE, name, re.IGNORECASE):
+    elif re.fullmatch_nocase(_INSTANCE, name):
         yield Clue(Kind.INSTANCE, name)
 
 
@@ -173,7 +173,7 @@ def _argument_clues(argument: str) -> Iterator[Clue]:
         yield Clue(Kind.SQL_VERSION, major_version)
     for host in _URN.findall(argument):
         yield from host_clues(Kind.RUNS_ON, host)
-    if group := re.fullmatch(r"AvailabilityGroup=(\w[\w -]*)", argument, re.IGNORECASE):
+    if group := re.fullmatch_nocase(r"AvailabilityGroup=(\w[\w -]*)", argument):
         yield Clue(Kind.AVAILABILITY_GROUP, group[1])
     if servers := _SERVER_ARGUMENT.fullmatch(argument):
         yield Clue(Kind.SQL_USED)

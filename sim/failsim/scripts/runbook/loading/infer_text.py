@@ -168,7 +168,7 @@ def ticket_clues(text: str) -> Iterator[Clue]:
         yield from (clue for name in _INSTANCE_IN_SENTENCE.findall(text) for clue in instance_clues(name))
         for match in _SERVER_AND_INSTANCE.finditer(text):
             # Only the words before it tell a server's name from an account such as `CONTOSO\ANN`.
-            if re.search(r"(?:connect\w* to|instance:?|on)\s+\Z", text[: match.start()][-20:], re.IGNORECASE):
+            if re.search_nocase(r"(?:connect\w* to|instance:?|on)\s+\Z", text[: match.start()][-20:]):
                 yield from server_clues(match[0])
 
     # The names of SQL Server's own objects are dealt with above.
@@ -176,7 +176,7 @@ def ticket_clues(text: str) -> Iterator[Clue]:
     for pattern in _OBJECT_NAMES:
         for match in re.finditer(pattern, rest, re.IGNORECASE):
             name, noun = match["name"], match["noun"]
-            if re.match(r"SQL\b|Agent\Z", name, re.IGNORECASE):
+            if re.match_nocase(r"SQL\b|Agent\Z", name):
                 continue
             if noun.istitle() and match[0].endswith(noun):  # in "stop the Fax Service", the noun is part of the name
                 name += f" {noun}"

@@ -38,7 +38,7 @@ DEFAULT_DELAY = 30_000_000
 """The delay between typed lines, and before the owner node loses power, if no pace is given."""
 
 
-_HEAD = re.compile(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+", re.IGNORECASE)
+_HEAD = re.compile_nocase(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+")
 """The comments, blank lines and `@echo off` at the start of a script."""
 
 # "# Run this on DB2", "rem Must be run on: DB2 only"

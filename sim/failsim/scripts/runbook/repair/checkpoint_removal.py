@@ -49,7 +49,7 @@ from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.quoting import quote_powershell
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance, select_instances
 
 _OF_OWN_BLOCK = re.compile(r"return|trap|\$(?:args|input|psboundparameters|myinvocation)")
 """The names that have another meaning in a script block."""
@@ -274,7 +274,7 @@ def _may_be_abandoned(tree: ScriptTree, statements: Sequence[ast.Node], nodes: S
     if is_single or stops or _is_in_try(tree, statements[0]):
         return False
     called = (node for each in tree.nodes if tree.list_uses(each) for node in each.walk())  # in any function
-    methods = (node for node in (*nodes, *called) if isinstance(node, ast.MethodCall))
+    methods = select_instances(ast.MethodCall, (*nodes, *called))
     return not all(_is_in_try(tree, node) or any(map(is_remote_call, tree.climb(node))) for node in methods)
 
 
@@ -313,7 +313,7 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
     tree = barriers.tree
     calls = list(sites)
     lines = [tree.line_of(site) for site in sites if not is_remote_call(site)]
-    if any(isinstance(site, ast.MethodCall) for site in sites) or any(map(barriers.uses_tool, lines)):
+    if has_instance(ast.MethodCall, sites) or any(map(barriers.uses_tool, lines)):
         # An object edits the computer that it came from.
         lines += barriers.find_sources(barriers.list_used(lines))
         calls += [node for line in lines for node in tree.on_line(line)]
@@ -396,7 +396,7 @@ def _exit_if_failed(text: str) -> str:
         text = f"{text[:end]}\n{test}{text[end:]}"
     in_order = sorted(tree.nodes, key=lambda node: node.at)
     for node in reversed(in_order):
-        is_local = any(isinstance(outer, ast.Function | ast.ScriptBlock) for outer in tree.climb(node))
+        is_local = has_instance(ast.Function | ast.ScriptBlock, tree.climb(node))
         ends = isinstance(node, ast.Exit) or (isinstance(node, ast.Return) and not is_local)
         if ends and not tree.is_in_session(node) and _may_succeed(tree, node):
             head = text[: node.at].rpartition("\n")[2]

@@ -85,5 +85,5 @@ def _messages(run: TracedRun) -> set[str]:
 
 def _printed_source(lines: list[str]) -> str:
     """The part of a line from its first printing command on, which no fix rewrites."""
-    printing = re.search(r"\b(?:echo|write-\w+)\b.*", "".join(lines), re.IGNORECASE)
+    printing = re.search_nocase(r"\b(?:echo|write-\w+)\b.*", "".join(lines))
     return printing[0].strip() if printing else ""

@@ -44,7 +44,7 @@ from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.scripts.runbook.search import Searched
 from failsim.syntax.quoting import quote_powershell
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -118,7 +118,7 @@ def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
     optional: set[int] = set()
     for case in searched.tried:
         verdict = case.verdict
-        states = (event for event in verdict.history if isinstance(event, ResourceState))
+        states = select_instances(ResourceState, verdict.history)
         starts = (event.at for event in states if event.state in _RETRYING)
         start = next((at for at in starts if any(write.at <= at for write in verdict.writes)), None)
         if start is not None:

@@ -39,7 +39,7 @@ from failsim.sql_server.display_names import SqlTool
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose, has_verb
 from failsim.syntax.powershell import nodes as ast
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 _STOPS_OR_WAITS = re.compile(
     r"(?:stop|move|suspend|get)-cluster\w*|\w+-clustercheckpoint|(?:stop|get)-service|start-sleep|cluster|net|sc|timeout"
@@ -64,11 +64,11 @@ _LISTS = ("get-clusternode", "get-clustergroup")
 _ROLE_VERBS = "start-cluster", "stop-cluster", "move-cluster", "suspend-cluster", "restart-computer", "/on", "/move"
 
 _MOVE_VERBS = "move-cluster", "suspend-cluster", "stop-clusternode", "restart-computer", "stop-computer", "/move"
-_STOPS_NODE = re.compile(r"\b(?:stop|restart)\b.*\b(?:clussvc|cluster service)\b|\bshutdown\S*\s+[-/]", re.IGNORECASE)
-_SCRIPT_FILE = re.compile(r"\.(?:ps1|cmd|bat|vbs)\b", re.IGNORECASE)
+_STOPS_NODE = re.compile_nocase(r"\b(?:stop|restart)\b.*\b(?:clussvc|cluster service)\b|\bshutdown\S*\s+[-/]")
+_SCRIPT_FILE = re.compile_nocase(r"\.(?:ps1|cmd|bat|vbs)\b")
 
 _CHANGES_ITEM = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg|\.setvalue")
-_ERROR_EXIT = re.compile(r"\bexit\s+(?:/b\s+)?-?[1-9]|(?:\bif\s+errorlevel\s+1|\|\|)\s*exit\b", re.IGNORECASE)
+_ERROR_EXIT = re.compile_nocase(r"\bexit\s+(?:/b\s+)?-?[1-9]|(?:\bif\s+errorlevel\s+1|\|\|)\s*exit\b")
 
 _PRECAUTION = re.compile(
     r"\b(?:if|unless|only|confirm\w*|approv\w*|ask|check\w*(?<!checkpoint)|verif\w*|make\s+sure|ensure|go-ahead|abort"
@@ -94,12 +94,12 @@ _READS_STATE = re.compile(
 """A read of a file or a state that a stop may change, and that leaves no effect in a trace."""
 
 # A use of the last command's result, and a command that gives a new result
-_STATUS = re.compile(r"\berrorlevel\b|\$\?|\$(?:global:)?LASTEXITCODE\b", re.IGNORECASE)
+_STATUS = re.compile_nocase(r"\berrorlevel\b|\$\?|\$(?:global:)?LASTEXITCODE\b")
 _SETS_STATUS = re.compile(r"\b(?:reg|regedit|certutil|cluster|net|sc)(?:\.exe)?\s|\b\w+-(?:Item|Cluster|Service)", re.I)
-_COMMENT = re.compile(r"\s*(?:#|::|@?rem\b)", re.IGNORECASE)
+_COMMENT = re.compile_nocase(r"\s*(?:#|::|@?rem\b)")
 
 # A ticket's step that is expected to have no effect: "Wait a minute", "Nothing to do here"
-_WAITS = re.compile(r"\bwait\b|\bnothing\b", re.IGNORECASE)
+_WAITS = re.compile_nocase(r"\bwait\b|\bnothing\b")
 
 _ASSIGNS = re.compile(
     r"\$(?:\w+:)?(\w+)(?:[.\[][^\s=]*)?\s*(?:[-+*/]?=|\+\+|--)|\bset\s+(?:/a\s+)?\"?(\w+)[^\s=]*\s*[-+*/]?=", re.I
@@ -109,13 +109,13 @@ _ASSIGNS = re.compile(
 _ARITHMETIC = re.compile(r"\bset\s*/a(.*)")
 """The expression of `set /a`, which names variables without `%` and can set several."""
 
-_KEEPS_STATE = re.compile(rf"\$(?:script|global):|{_ARITHMETIC.pattern}", re.IGNORECASE)
+_KEEPS_STATE = re.compile_nocase(rf"\$(?:script|global):|{_ARITHMETIC.pattern}")
 """A line of a routine that may affect its next call, as a counter does."""
 
-_IMPORTS_FILE = re.compile(r"\b(?:import|restore|regedit)\b(?!-)", re.IGNORECASE)
-WRITES_FILE = re.compile(r">(?!>|&|\s*(?:nul|\$null)\b)", re.IGNORECASE)
+_IMPORTS_FILE = re.compile_nocase(r"\b(?:import|restore|regedit)\b(?!-)")
+WRITES_FILE = re.compile_nocase(r">(?!>|&|\s*(?:nul|\$null)\b)")
 
-_VARIABLES = re.compile(r"[$@%!]\{?~?(?:[a-z]+:(?=\w))?(\w+)", re.IGNORECASE)
+_VARIABLES = re.compile_nocase(r"[$@%!]\{?~?(?:[a-z]+:(?=\w))?(\w+)")
 """A variable in either shell, such as `$port`, `${env:PORT}`, `%PORT%` or `!PORT!`. The group is its name."""
 
 _SAME_ON_EACH_NODE = re.compile(
@@ -127,8 +127,8 @@ _SAME_ON_EACH_NODE = re.compile(
 The first alternative is any method. The lookbehinds leave out the two item cmdlets that read the node's own data.
 """
 
-_OPENS_OR_CLOSES = re.compile(r"\b(?:(?:New|Enter|Remove)-PSSession|etsn)\b|\.(?:Close|Dispose)\(", re.IGNORECASE)
-_LEADING_STEP = re.compile(r"(\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?)(\d+)", re.IGNORECASE)
+_OPENS_OR_CLOSES = re.compile_nocase(r"\b(?:(?:New|Enter|Remove)-PSSession|etsn)\b|\.(?:Close|Dispose)\(")
+_LEADING_STEP = re.compile_nocase(r"(\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?)(\d+)")
 """A step number at the start of a line, such as `rem Step 3` or `# Phase 2`. The groups are those of `NUMBER`."""
 # A row of a Markdown table
 _ROW = re.compile(r"\s*\|.*\|\s*\Z")
@@ -501,7 +501,7 @@ class FixBarriers:
     @cached_property
     def _routines(self) -> dict[str, set[int]]:
         """The lines of each function, named script block or batch routine, by the name that calls it."""
-        functions = (node for node in self.tree.nodes if isinstance(node, ast.Function))
+        functions = select_instances(ast.Function, self.tree.nodes)
         routines = {strip_scope_prefix(node.name): set(self.tree.lines_of(node)) for node in functions}
         for node in self.tree.nodes:
             for name in distinct(map(get_name, self.tree.list_uses(node))):

@@ -40,7 +40,7 @@ def _one_of(nodes: Sequence[str]) -> str:
 
 
 def find_first_named_node(line: str, nodes: Sequence[str]) -> str | None:
-    match = re.search(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])", line, re.IGNORECASE)
+    match = re.search_nocase(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])", line)
     return None if match is None else match[0]
 
 
@@ -61,7 +61,7 @@ def find_session_lines(lines: Sequence[str], number: int) -> list[int]:
 
 def find_instructed_node(line: str, nodes: Sequence[str]) -> str | None:
     """Return the node that a sentence selects for the following steps: `On NODE1:`, `Log on to NODE1`."""
-    match = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)
+    match = re.match_nocase(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line)
     return None if match is None else match[1]
 
 
@@ -100,7 +100,7 @@ ACTIVE_NODE = re.compile_nocase(r"\b(?:active|owner|owning)\s+(?:cluster\s+)?(?:
 def use_active_node(line: str) -> str | None:
     """Send a ticket's step from "the passive node" to the active one; None if it does not mention just that."""
     mentions = _PASSIVE.findall(line)
-    if len(mentions) != 1 or re.search(r"\b(?:active|owner)\b", _PASSIVE.sub("", line), re.IGNORECASE):
+    if len(mentions) != 1 or re.search_nocase(r"\b(?:active|owner)\b", _PASSIVE.sub("", line)):
         return None
     (mention,) = mentions
     return _PASSIVE.sub("The active " if mention[0].isupper() else "the active ", line)
@@ -131,7 +131,7 @@ def include_all_nodes(line: str, nodes: Sequence[str]) -> str | None:
             return pattern.sub("", line)
 
     # Two or more names, such as `'NODE1', 'NODE2'` or `NODE1 NODE2`.
-    node_list = re.search(rf"(?<![\w-])(['\"]?){name}\1(?:(\s*,\s*|\s+)\1{name}\1)+(?![\w-])", line, re.IGNORECASE)
+    node_list = re.search_nocase(rf"(?<![\w-])(['\"]?){name}\1(?:(\s*,\s*|\s+)\1{name}\1)+(?![\w-])", line)
     if node_list is None:
         return None
     quote, separator = node_list.groups()

@@ -177,7 +177,7 @@ def _wrap_in_invoke_command(text: str, line: int, nodes: Sequence[str], *, keep:
     opening = f"Invoke-Command -ComputerName {_format_nodes(nodes)}"
     head = text[:start].rpartition("\n")[2]
     call = _write_block(opening, edit, head, " -ErrorAction Stop") if script else f"{opening} {{ {edit} }}"
-    if re.search(r"-(?:ErrorAction|ea)[\s:]+['\"]?Stop\b", edit, re.IGNORECASE):  # inside, it only ends the block
+    if re.search_nocase(r"-(?:ErrorAction|ea)[\s:]+['\"]?Stop\b", edit):  # inside, it only ends the block
         call += " -ErrorAction Stop"
 
     if not get_name(command).endswith("property") and not _STATEMENT_START.search(text, 0, start):
@@ -228,7 +228,7 @@ def guard_new_item(procedure: ProcedureEditor, line: int) -> str | None:
 
     # In other texts, the command reaches to the end of its line or `code span`.
     text = procedure.lines[line]
-    command = re.search(r"(?<![\w-])(?:New-Item|ni)\s[^`]*", text, re.IGNORECASE)
+    command = re.search_nocase(r"(?<![\w-])(?:New-Item|ni)\s[^`]*", text)
     if command and (guarded := _guard_in_script(command[0], 0)):
         return procedure.replace_lines({line: text.replace(command[0], re.sub(r"\n *", " ", guarded))})
     return None

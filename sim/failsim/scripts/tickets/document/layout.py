@@ -12,6 +12,7 @@ from operator import xor
 
 from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import CONTINUATION_PROMPT
+from failsim.files.text import collapse_spaces
 from failsim.scripts.tickets.document import markup
 from failsim.scripts.tickets.document.outline import (
     FENCE,
@@ -132,13 +133,13 @@ class TicketLayout:
 
     def clock(self, at: int) -> int | None:
         """Return a step's time of day, in minutes."""
-        time = re.match(r"\W*(?:at\s+)?([01]?\d|2[0-3]):([0-5]\d)\b", self.lines[at], re.IGNORECASE)
+        time = re.match_nocase(r"\W*(?:at\s+)?([01]?\d|2[0-3]):([0-5]\d)\b", self.lines[at])
         return None if time is None else int(time[1]) * 60 + int(time[2])
 
     def number(self, line: int) -> int:
         """Return the number of the step that contains a line (1-based), or 0."""
         for text in reversed(self.lines[:line]):
-            numbered = re.match(r"\s*(?:step\s+)?(\d{1,3})[.):]\s", text, re.IGNORECASE)
+            numbered = re.match_nocase(r"\s*(?:step\s+)?(\d{1,3})[.):]\s", text)
             if numbered:
                 return int(numbered[1])
         return 0
@@ -192,8 +193,8 @@ class TicketLayout:
 
     def quote(self, at: int, text: str) -> str:
         """Return the passage from line `at` on as it was written, given the parser's rewording of it."""
-        text = " ".join(text.split())
-        if text in " ".join(" ".join(self.lines[at : at + len(text) + 1]).split()):
+        text = collapse_spaces(text)
+        if text in collapse_spaces(" ".join(self.lines[at : at + len(text) + 1])):
             return text
 
         # Quote from the first to the last word that the two versions share.

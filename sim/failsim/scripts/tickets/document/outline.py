@@ -262,7 +262,7 @@ def _continues_chain(first_line: str, last_line: str, following: str) -> bool:
     if keyword == "do" and _LOOP_CONDITION.search(last_line):
         return False  # another `while` starts a new loop
     # The lookahead rules out a sentence: `Finally, start the role`.
-    return re.match(rf"\s*(?:{_CHAIN_CONTINUES[keyword]})\b(?!,|\s+\w)", following, re.IGNORECASE) is not None
+    return re.match_nocase(rf"\s*(?:{_CHAIN_CONTINUES[keyword]})\b(?!,|\s+\w)", following) is not None
 
 
 def _skip_blank_lines(lines: Sequence[str], first: int, limit: int) -> int:

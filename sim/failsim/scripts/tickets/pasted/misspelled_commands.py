@@ -75,7 +75,7 @@ def find_lookalike(text: str) -> str:
 
 def _is_english(name: str) -> bool:
     """Return whether a hyphen only separates two phrases, as in `restart - service is down`."""
-    return " - " in name and not re.search(r"(?:item|cluster)\w", name, re.IGNORECASE)
+    return " - " in name and not re.search_nocase(r"(?:item|cluster)\w", name)
 
 
 @lru_cache(1024)

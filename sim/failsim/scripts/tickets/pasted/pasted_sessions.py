@@ -5,6 +5,7 @@ import re
 from failsim.commands.arguments import find_name
 from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import apply_prompt_location
+from failsim.files.text import collapse_spaces
 from failsim.history.events import NO_COMMAND
 from failsim.scripts.tickets.context import LineHandler, TicketContext, makes_change
 from failsim.scripts.tickets.items import Instruction, Precondition, UnparsedInstruction, starts_with_command
@@ -67,7 +68,7 @@ class SessionHandler(LineHandler):
                 self.context.out.append(UnparsedInstruction(last.line, last.text, why))
 
         for row, thing, state, owner in terminal_output.parse_status_table(self.page.lines, at, self.names):
-            text = " ".join(self.page.at(row).split())
+            text = collapse_spaces(self.page.at(row))
             self.context.out.append(Precondition(row + 1, text, NO_COMMAND, thing=thing, state=state, node=owner))
 
         after = terminal_output.find_output_end(self.page.lines, at)

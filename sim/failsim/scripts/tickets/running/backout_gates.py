@@ -22,6 +22,7 @@ from failsim.scripts.tickets.items import (
     SqlStep,
 )
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import has_instance
 
 _Step = ParsedStep | ClassifierGuess
 
@@ -59,7 +60,7 @@ def place_gates(
 def _find_place(steps: Sequence[_Step], backout: Backout) -> int:
     """Return the number of steps that run before a backout at the most."""
     place = next((at for at, step in enumerate(steps) if step.line > backout.line), len(steps))
-    if not (backout.is_step and any(isinstance(step, Instruction) for step in steps[:place])):
+    if not (backout.is_step and has_instance(Instruction, steps[:place])):
         return len(steps)
     last = steps[place - 1]
     has_stopped = isinstance(last, Instruction) and is_performed_by("stop", last.text) and not _may_start(last)

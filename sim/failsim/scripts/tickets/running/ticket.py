@@ -87,7 +87,7 @@ from failsim.scripts.typed_exits import closes_shell, split_at_exits, starts_ste
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.reason import Reason
-from failsim.syntax.sequences import group_pairs
+from failsim.syntax.sequences import group_pairs, has_instance, without_key
 from failsim.windows.filesystem import FileSystem
 
 
@@ -332,7 +332,7 @@ class TicketRunner:
         """Report the steps that are not understood, and the backouts that this run has not entered."""
         for number, backout in enumerate(self.ticket.backouts):
             yield from backout.unchecked
-            if number != self.backout and any(isinstance(part, ShellSegment) for part in backout.parts):
+            if number != self.backout and has_instance(ShellSegment, backout.parts):
                 why, remedy = (_NO_CASES, SEARCH_CASES) if self.is_undecided else (_NO_FAILED_START, "")
                 yield _unchecked(backout.line, backout.text, why, remedy, IDLE_BACKOUT)
 
@@ -373,7 +373,7 @@ class TicketRunner:
 
         # The segment has ended. Keep a shell that is still open, because a later segment may use its variables.
         if part.sql is None and closes_shell(part.text, powershell=part.powershell):
-            self.ended = {where: shell for where, shell in self.ended.items() if where != (self.node, part.powershell)}
+            self.ended = without_key(self.ended, (self.node, part.powershell))
             self.typed = tuple(each for each in self.typed if each[0] != self.node or not part.powershell)
         elif part.sql is None:
             self.ended = {**self.ended, (str(self.node), part.powershell): self.inner}

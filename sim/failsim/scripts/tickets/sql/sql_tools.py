@@ -88,7 +88,7 @@ _REPEATED = "line {} makes the same change, so this line may be a summary"
 
 def mask_settings(text: str) -> str:
     """Replace display names such as `Failed logins only`, whose words would suggest a failure."""
-    return _SETTING.sub("setting", text) if re.search(r"error log|logins", text, re.IGNORECASE) else text
+    return _SETTING.sub("setting", text) if re.search_nocase(r"error log|logins", text) else text
 
 
 def is_setting_name(word: str) -> bool:
@@ -269,7 +269,7 @@ class SqlToolHandler(LineHandler):
     def navigate(self, text: str) -> bool:
         """Follow the pages in a navigation step that has other words too. Return False if it may do more."""
         words = read_words(text, self.names, lenient=True) or ()
-        if re.search(rf"{UNSUPPORTED}|\b(?:each|every)\b", text, re.IGNORECASE):
+        if re.search_nocase(rf"{UNSUPPORTED}|\b(?:each|every)\b", text):
             return False
         if any(word.kind in (Kind.VALUE, Kind.SWITCH) or word.meaning in _CHANGING for word in words):
             return False
@@ -300,7 +300,7 @@ class SqlToolHandler(LineHandler):
         # The text may have selected something else, so later sentences must not rely on the selection.
         selection = self.selection
         selection.box = selection.switch = selection.verb = selection.service = selection.protocol = ""
-        selection.unsupported = selection.unsupported or re.search(UNSUPPORTED, text, re.IGNORECASE) is not None
+        selection.unsupported = selection.unsupported or re.search_nocase(UNSUPPORTED, text) is not None
         return True
 
 

@@ -9,6 +9,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from failsim.commands.arguments import ClusterNames
+from failsim.files.text import collapse_spaces
 from failsim.sql_server.display_names import BOXES, PAGES, SHARED_PAGES, STARTUP_PARAMETERS, TOOL_NAMES
 from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import distinct
@@ -103,7 +104,7 @@ def _join_alternatives(names: tuple[str, ...]) -> str:
 @lru_cache(16)
 def list_instance_names(names: ClusterNames) -> tuple[str, ...]:
     """Return the instances for which a role or resource is named: `CRM` for `SQL Server (CRM)`."""
-    matches = (re.fullmatch(r"SQL Server \((.+)\)", name, re.IGNORECASE) for name in (*names.groups, *names.resources))
+    matches = (re.fullmatch_nocase(r"SQL Server \((.+)\)", name) for name in (*names.groups, *names.resources))
     return distinct(match[1] for match in matches if match)
 
 
@@ -165,7 +166,7 @@ def normalize(text: str) -> str:
     text = text.replace(" ;-", " -")  # the separator of the Advanced tab
     # `trace flags 1204 and 1222` becomes `-T1204, -T1222`.
     text = _FLAG_LIST.sub(lambda match: ", ".join(f"-T{flag}" for flag in re.findall(r"\d+", match[2])), text)
-    return " ".join(text.split())
+    return collapse_spaces(text)
 
 
 def read_words(text: str, names: ClusterNames, *, lenient: bool = False) -> list[Word] | None:

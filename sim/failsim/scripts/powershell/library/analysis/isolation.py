@@ -19,6 +19,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import expect
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.sequences import has_instance
 
 _NOT_COUNTED = (
     *("surroundings", "asks", "idle_rounds", "answer", "wanted", "passed_over"),  # see `powershell.script`
@@ -155,7 +156,7 @@ def _find_unused_words(source: Compiler) -> tuple[list[int], list[frozenset[str]
     # A function, script block or trap may run at any time.
     used = {word for each in words for word in each if _IMPLICIT.fullmatch(word)}
     for statement, own in zip(statements, words, strict=True):
-        if any(isinstance(node, ast.Script | ast.Trap) for node in statement.walk()):
+        if has_instance(ast.Script | ast.Trap, statement.walk()):
             used |= own
 
     everything, unused = frozenset[str]().union(*words), []

@@ -21,6 +21,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
+from failsim.syntax.sequences import select_instances
 
 _PLACE = "*place"
 _ENDS_JOB = ("stop-job", "spjb", "remove-job", "rjb")
@@ -150,5 +151,5 @@ def _list_tests(node: Node, traits: ScriptTraits, changed: frozenset[str]) -> li
         case ast.Pipeline() if any(ast.written_name(part) in _ENDS_JOB for part in node.walk()):
             return [node]  # `$late | Stop-Job`
         case ast.Pipeline() if acts:  # `$jobs | Where-Object { ... } | ForEach-Object { throw }`
-            return [part for part in walk_all(node.elements[:-1]) if isinstance(part, ast.ScriptBlock)]
+            return select_instances(ast.ScriptBlock, walk_all(node.elements[:-1]))
     return []

@@ -35,6 +35,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
+from failsim.syntax.sequences import has_instance
 
 Lookup = Callable[[str], PSValue]
 """Returns the value of a variable, or Unknown."""
@@ -230,7 +231,7 @@ def can_ast_change_state(shell: PSState, node: ast.Command, lookup: Lookup, *, p
     cmdlet = cmdlet_name(called)
     parts = node.values
     if cmdlet in RUNS_BLOCKS:
-        return not any(isinstance(part, ast.ScriptBlock) for part in parts)
+        return not has_instance(ast.ScriptBlock, parts)
     if cmdlet == "ForEach-Object":  # its argument may be a script block in a variable, or the name of a method
         names = [evaluate_statically(part, lookup) for part in parts if not isinstance(part, ast.ScriptBlock)]
         method = names[0] if names and len(names) == len(parts) else None

@@ -45,6 +45,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import select_instances
 
 _COMMON = ("ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug")
 _IGNORED_PARAMETERS = frozenset((*_COMMON, "Credential", "SqlCredential", "Encoding", "Description"))
@@ -271,7 +272,7 @@ class EffectAnalysis:
 
     def _is_about(self, words: Sequence[PSValue]) -> bool:
         """Return whether a command only creates the key `self.about` or sets values in it."""
-        texts = [word for word in words if isinstance(word, str)]
+        texts = select_instances(str, words)
         joined = [f"{one}\\{other}" for one, other in pairwise(texts)]  # New-Item PARENT -Name KEY
         keys = (resolve_key(self.shell, text.replace("HKLM\\", "HKLM:\\")) for text in (*texts, *joined))
         return bool(self.about) and any(key is not None and str(key).lower().startswith(self.about) for key in keys)
@@ -539,7 +540,7 @@ def _may_change(shell: PSState, stage: PipelineStage, item: PSValue, blocks: Seq
 def skip_method(shell: PSState, unknown: Unknown, name: str, given: Sequence[PSValue], text: str) -> PSValue:
     """Skip a method call whose object or argument is unknown."""
     unknown = Unknown(unknown.why)
-    blocks = [value for value in given if isinstance(value, ScriptBlock)]
+    blocks = select_instances(ScriptBlock, given)
     for block in blocks:
         _skip_statements(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
     if not (blocks and name.lower() == "foreach") and name.lower() not in builtin_methods.PURE:

@@ -23,6 +23,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
+from failsim.syntax.sequences import has_instance, select_instances
 
 ADDS = ("add", "addrange", "append", "appendline", "enqueue", "insert", "push")
 _COMPARISONS = ("eq", "ne", "gt", "ge", "lt", "le")
@@ -85,7 +86,7 @@ def _find_variables(nodes: Sequence[Node]) -> set[str]:
 
 
 def _is_literal(node: Node) -> bool:
-    return not any(isinstance(part, ast.Variable | ast.Command | ast.MethodCall) for part in node.walk())
+    return not has_instance(ast.Variable | ast.Command | ast.MethodCall, node.walk())
 
 
 def _is_reduction(node: Node) -> bool:
@@ -121,7 +122,7 @@ def locate_endless_wait(shell: PSState) -> str:
     """
     frame = shell.run_frame()
     # The body of a `trap` also has a LoopBlock, for `break` and `continue`, but no loop.
-    blocks = (block for block in reversed(frame.open) if isinstance(block, LoopBlock))
+    blocks = select_instances(LoopBlock, reversed(frame.open))
     loop = next((node for block in blocks for node in block.body.loop), None)
     if isinstance(loop, ast.While | ast.Do | ast.For) and has_no_limit(loop, get_traits(shell)):
         return f"{shell.location()}/{frame.at}"

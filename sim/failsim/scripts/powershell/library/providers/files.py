@@ -31,6 +31,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.enumerations import EnumMember
 from failsim.syntax.reason import Reason, depends_on_unsupported, unsupported
+from failsim.syntax.sequences import has_instance, select_instances
 from failsim.windows.filesystem import FileSystem, WrittenFile, get_file_text
 
 _CONTENT = "Path LiteralPath Value Encoding Credential"
@@ -150,7 +151,7 @@ def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
 
 def _varies(shell: PSState, items: list[PSValue]) -> bool:
     """Whether the text of these items may differ from run to run, as a timestamp does."""
-    return bool(shell.timed_depth) or any(isinstance(item, values.Assumed | values.Date) for item in items)
+    return bool(shell.timed_depth) or has_instance(values.Assumed | values.Date, items)
 
 
 def _write(shell: PSState, path: str, written: WrittenFile, *, appends: bool) -> None:
@@ -237,7 +238,7 @@ def _export(shell: PSState, stage: PipelineStage) -> None:
 
 def _format_csv(items: list[PSValue], delimiter: str) -> str:
     """Format objects as CSV, using the first object's properties as columns. Raises UnknownValueError."""
-    objects = [item for item in items if isinstance(item, PSObject)]
+    objects = select_instances(PSObject, items)
     if len(objects) < len(items):
         not_simulated = Unknown(depends_on_unsupported("CSV output for values without properties"))
         raise UnknownValueError(first_unknown(items) or not_simulated)

@@ -44,6 +44,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.scripts.questions import recall_condition, remember_condition
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import without_key
 from failsim.windows.windows_defaults import SCRIPT_FOLDER, UNKNOWN_FOLDER
 
 NOT_FOUND = "System.Management.Automation.ItemNotFoundException"
@@ -313,7 +314,7 @@ def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         path = f"Registry::{root}" if is_bare_key else root
         key = None if stage.command_name == "Remove-PSDrive" else resolve_key(shell, path)
 
-        drives = {drive: target for drive, target in shell.process.drives.items() if drive != name.lower()}
+        drives = without_key(shell.process.drives, name.lower())
         if key is not None:
             drives[name.lower()] = str(key)
         elif root.startswith("\\\\"):

@@ -32,6 +32,7 @@ from failsim.commands.requests import (
     Target,
 )
 from failsim.registry import KeyPath, as_typed, physical
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import UNKNOWN_TEXT, unknown_text
 from failsim.registry.typos import is_likely_typo
 from failsim.scenario.script_protocol import NOT_FOUND_ERROR, CmdletObject
@@ -536,7 +537,7 @@ def _matching_children_then(shell: PSState, stage: PipelineStage, pattern: KeyPa
 
     tops = [thing.key for thing in matches]
     keys = ((thing.key, thing) for thing in shell.reply.things)
-    inside = [thing for key, thing in keys if len(key) > len(pattern) and any(top.covers(key) for top in tops)]
+    inside = [thing for key, thing in keys if len(key) > len(pattern) and is_covered(key, tops)]
     incomplete = incomplete or next(filter(None, map(get_node_environment(shell).find_incomplete, tops)), None)
     _write_subkeys(shell, stage, inside, len(pattern), incomplete)
 

@@ -1,5 +1,6 @@
 """The rows of the usual queries for an availability group's replicas (fact 194). Other results are unknown."""
 
+from failsim.files.text import collapse_spaces
 from failsim.scenario.script_protocol import ClusterView
 from failsim.scripts.availability_groups import find_groups, list_roles
 from failsim.scripts.powershell.runtime.values import PSObject
@@ -26,14 +27,14 @@ _TEST = re.compile_nocase(rf"{_NAME} ?(?P<operator>=|<>) ?N?'(?P<value>[^']*)'")
 
 def list_rows(view: ClusterView, connection: Connection, query: str) -> list[PSObject] | None:
     """Return a query's rows, or None if it is not understood. Raises ConnectError."""
-    text = " ".join(query.split())
+    text = collapse_spaces(query)
     if "sys.availability_replicas" not in text.lower():
         text = _SAME_ROWS.sub("sys.availability_replicas", text, count=1)
     select = _QUERY.fullmatch(text)
     if select is None or "sys.availability_replicas" not in text.lower():
         return None
     has_states = "replica_states" in text.lower()
-    if has_states and not re.search(r"\.replica_id ?= ?\w+\.replica_id", text, re.IGNORECASE):
+    if has_states and not re.search_nocase(r"\.replica_id ?= ?\w+\.replica_id", text):
         return None  # a join by group alone repeats rows
 
     columns = [_COLUMN.fullmatch(column.strip()) for column in select["columns"].split(",")]
