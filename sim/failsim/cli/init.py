@@ -20,6 +20,7 @@ from failsim.cli.exit_codes import exit_on, fail
 from failsim.cli.output import report_written
 from failsim.files.path_patterns import to_relative
 from failsim.gate.shared_options import USUAL_BUDGET
+from failsim.history.names import NodeNames
 from failsim.inventory.model import ClusterError, strip_hklm
 from failsim.scenario.editor_schema import schema
 from failsim.scenario.loader import loads
@@ -57,7 +58,7 @@ failsim_budget = "{USUAL_BUDGET}"
 _PYTEST_FILES = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini", "setup.cfg")
 
 
-def _parse_nodes(text: str) -> tuple[str, ...]:
+def _parse_nodes(text: str) -> NodeNames:
     """Split at commas, or at the spaces into which PowerShell may turn them."""
     names = tuple(text.replace(",", " ").split())
     if not names:

@@ -50,6 +50,7 @@ from failsim.driver.core.budget import Budget
 from failsim.explore.checker.search import INTERRUPTED, StopSearch
 from failsim.explore.runs.executors import DaskError, cpu_count
 from failsim.files.csv_text import to_csv
+from failsim.history.names import RoleNames
 from failsim.inventory.model import ClusterError
 from failsim.judge.outages.estimate_wording import describe_coverage
 from failsim.judge.result import combine_results, exit_code
@@ -147,7 +148,7 @@ def survive(
     classes: tuple[str, ...],
     max_downtime: int | None,
     redundant: tuple[str, ...],
-    roles: tuple[str, ...],
+    roles: RoleNames,
     baseline: str | None,
     markdown: bool,
     suggests: bool,

@@ -11,6 +11,7 @@ from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import earliest_thresholds, heartbeat_thresholds, isolation_period, priority
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.state import PENDING, STOPPED, ClusterState, Mode, NodeStatus, Stage, State
+from failsim.history.names import ResourceNames, RoleNames
 from failsim.json_types import Frozen
 
 MEMBERSHIP = ""
@@ -73,7 +74,7 @@ class GroupCondition(Condition):
 class Settled(Condition):
     """None of the resources is pending."""
 
-    resources: tuple[str, ...]
+    resources: ResourceNames
 
     @property
     def reads(self) -> tuple[str, ...]:
@@ -96,7 +97,7 @@ class NotStarting(Settled):
 class Stopped(Condition):
     """Each of the resources is Offline or Failed."""
 
-    resources: tuple[str, ...]
+    resources: ResourceNames
 
     @property
     def reads(self) -> tuple[str, ...] | None:
@@ -144,7 +145,7 @@ class Hosted(GroupCondition):
 class AllHosted(Condition):
     """`Hosted` holds for every group."""
 
-    groups: tuple[str, ...]
+    groups: RoleNames
 
     def holds(self, cluster: ClusterState) -> bool:
         # The last to begin is usually the last to finish.

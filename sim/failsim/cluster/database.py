@@ -23,6 +23,7 @@ from failsim.cluster.properties import with_cluster_properties
 from failsim.cluster.votes import Model
 from failsim.declarations.defaults import NEVER
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, RESOURCE, ROLE, SETTINGS, find_setting
+from failsim.history.names import NodeNames
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.tree import NameMap
 from failsim.registry.values import plain_data
@@ -121,7 +122,7 @@ def initial_database(plan: ClusterPlan) -> KeyTree:
     return tree
 
 
-def database_from_plan(plan: ClusterPlan, nodes: tuple[str, ...]) -> KeyTree:
+def database_from_plan(plan: ClusterPlan, nodes: NodeNames) -> KeyTree:
     """Return the database for `plan` with only these nodes. The caller adds the checkpoint lists."""
     tree = EMPTY
     numbers = {node: str(number) for number, node in enumerate(plan.nodes, 1)}
@@ -227,7 +228,7 @@ def _read_quorum(tree: KeyTree, base: QuorumPlan, nodes: Mapping[str, str]) -> Q
     )
 
 
-def nodes_in_database(tree: KeyTree, plan: ClusterPlan) -> tuple[str, ...]:
+def nodes_in_database(tree: KeyTree, plan: ClusterPlan) -> NodeNames:
     """Return the nodes that the database lists, in plan order."""
     return tuple(node for number, node in enumerate(plan.nodes, 1) if tree.at(("Nodes", str(number))) is not None)
 

@@ -9,6 +9,7 @@ from failsim.cluster.network import NetworkLink
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import by_priority, priority
 from failsim.cluster.state import ClusterState, NodeStatus, Process, Stage, State, find_reachable
+from failsim.history.names import NodeNames, RoleNames
 from failsim.json_types import Frozen
 
 
@@ -220,14 +221,14 @@ class Listen(_OnNode):
 
 
 class SetStage(Frozen):
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     stage: Stage
 
 
 class SetView(Frozen):
     """Install a view with these members and a new epoch."""
 
-    members: tuple[str, ...]
+    members: NodeNames
 
 
 class Apart(_OnNode):
@@ -259,13 +260,13 @@ class FormDatabase(Frozen):
     The result is then checkpointed (facts 84, 85). With vote-based quorum, the nodes take their newest copy.
     """
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class Prevail(Frozen):
     """Decide between these forming nodes and the others after a forced start. Result: whether they are the cluster."""
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class AwaitReboot(_OnNode):
@@ -353,13 +354,13 @@ class PickOwner(Frozen):
     """Choose the group's new owner nondeterministically."""
 
     group: str
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class PickHolder(Frozen):
     """Choose the node that takes the witness or quorum disk. Result: that node."""
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class BreakTie(Frozen):
@@ -497,7 +498,7 @@ def spawn(operation: Operation) -> Op[None]:
     yield Spawn(operation)
 
 
-def pick_owner(group: str, nodes: tuple[str, ...]) -> Op[str]:
+def pick_owner(group: str, nodes: NodeNames) -> Op[str]:
     return _ask(PickOwner(group, nodes), str)
 
 
@@ -520,7 +521,7 @@ PLACED_FIRST = "placed-first"
 """The subject of the choice among `list_first_to_place`."""
 
 
-def list_first_to_place(plan: ClusterPlan, waiting: Sequence[str]) -> tuple[str, ...]:
+def list_first_to_place(plan: ClusterPlan, waiting: Sequence[str]) -> RoleNames:
     """Return the groups that may get a new owner first, of those that wait for one in the order of `by_priority`.
 
     Anti-affined groups of equal priority compete for nodes, so their order is a choice.

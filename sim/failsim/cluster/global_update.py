@@ -18,6 +18,7 @@ from failsim.checkpoint.files import LogRecord
 from failsim.cluster.conditions import MembershipCondition
 from failsim.cluster.effects import Operation, look, sleep, stop_service, wait_for
 from failsim.cluster.state import ClusterState
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import KeyTree, RegEntry, RegFile, Win32, apply_reg
 
@@ -85,7 +86,7 @@ class GlobalUpdate(Operation):
         error = granted if isinstance(granted, Win32) else (yield from self.spread(granted))
         yield Conclude(self.ticket, error)
 
-    def spread(self, members: tuple[str, ...]) -> Op[Win32 | None]:
+    def spread(self, members: NodeNames) -> Op[Win32 | None]:
         """Log the update and apply it on the locker, then on the others in order. Return None or the error."""
         locker, *others = members
         error: Win32 | None = yield WriteAhead(self.ticket)
@@ -101,7 +102,7 @@ class CompleteUpdate(Operation):
     """Recovery after the sender died: the host, which has applied the update, sends it to every member."""
 
     ticket: int
-    members: tuple[str, ...]
+    members: NodeNames
 
     @property
     def subject(self) -> str:
@@ -126,7 +127,7 @@ class ReachedOrRemoved(MembershipCondition):
         return self.node not in cluster.view.members or can_deliver(cluster, self.sender, self.node)
 
 
-def propagate_update(members: list[str] | tuple[str, ...], ticket: int, sender: str) -> Op[None]:
+def propagate_update(members: list[str] | NodeNames, ticket: int, sender: str) -> Op[None]:
     """Apply a partly applied update on `members`. Then wait for those that are frozen or cut off."""
     silent = []
     for node in members:

@@ -33,6 +33,7 @@ from failsim.cluster.properties import failback_window, group_property, site_ord
 from failsim.cluster.resource import BringOnline, TakeOffline
 from failsim.cluster.state import ClusterState, Mode, State
 from failsim.declarations.obstacles import ObstacleKind
+from failsim.history.names import NodeNames
 
 
 def can_hand_over(cluster: ClusterState, group: str, owner: str, target: str) -> bool:
@@ -110,7 +111,7 @@ def cold_start_nodes(plan: ClusterPlan, group: str) -> set[str]:
     return {node for site in site_order(plan, group, None) for node in plan.nodes_in(site)}
 
 
-def list_contested_groups(cluster: ClusterState, members: tuple[str, ...]) -> list[str]:
+def list_contested_groups(cluster: ClusterState, members: NodeNames) -> list[str]:
     """Return the groups that may meet an anti-affined group on one node when these members form a cluster.
 
     No group runs yet, so even one that keeps its owner can lose the node to a rival that starts first.
@@ -255,7 +256,7 @@ def list_migration_targets(cluster: ClusterState, group: str) -> list[str]:
     return [node for node in nodes if node != owner and can_migrate(cluster, group, node)]
 
 
-def prefer_connected(cluster: ClusterState, group: str, chosen: tuple[str, ...]) -> tuple[str, ...]:
+def prefer_connected(cluster: ClusterState, group: str, chosen: tuple[str, ...]) -> NodeNames:
     """Return the targets for a live migration: the `chosen` ones, unless they have lost the machine's network.
 
     Assumed: a protected machine then goes to any connected host that can run it, if there is one (fact 244).
@@ -267,7 +268,7 @@ def prefer_connected(cluster: ClusterState, group: str, chosen: tuple[str, ...])
     return connected or _list_connected_targets(cluster, group) or chosen
 
 
-def _list_connected_targets(cluster: ClusterState, group: str) -> tuple[str, ...]:
+def _list_connected_targets(cluster: ClusterState, group: str) -> NodeNames:
     return tuple(node for node in list_migration_targets(cluster, group) if _reaches_clients(cluster, node))
 
 
@@ -312,7 +313,7 @@ class HasConnectedHost(Condition):
     def concerns(self) -> str:
         return self.resource
 
-    def list_targets(self, cluster: ClusterState) -> tuple[str, ...]:
+    def list_targets(self, cluster: ClusterState) -> NodeNames:
         group, owner = cluster.plan.resources[self.resource].group, cluster.owner(self.resource)
         if not (cluster.answers(owner) and Hosted(group).holds(cluster) and can_run_on(cluster, group, owner)):
             return ()

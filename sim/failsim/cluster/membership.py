@@ -27,6 +27,7 @@ from failsim.cluster.properties import earliest_thresholds, heartbeat_thresholds
 from failsim.cluster.quarantine import count_departures
 from failsim.cluster.quorum import QuorumStatus, acquire_quorum, quorum_status
 from failsim.cluster.state import ClusterState, MembershipView, NodeStatus, Stage
+from failsim.history.names import NodeNames
 
 RESERVATION_LOST = 1038
 COMMUNICATION_BACK = 1122
@@ -170,7 +171,7 @@ class GoOn(Operation):
     twice; Windows ensures this through reservations on the groups' own disks).
     """
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     view: MembershipView
 
     @property
@@ -195,7 +196,7 @@ class GoOn(Operation):
                 yield from self.clean_up(left)
                 return
 
-    def clean_up(self, nodes: tuple[str, ...]) -> Op[None]:
+    def clean_up(self, nodes: NodeNames) -> Op[None]:
         for stage, timer in ((Stage.CLEANUP_1, "regroup_cleanup_1"), (Stage.CLEANUP_2, "regroup_cleanup_2")):
             yield effects.SetStage(nodes, stage)
             yield from effects.sleep(timer, self.subject)
@@ -231,7 +232,7 @@ class GoOn(Operation):
                 yield from log_node_event(node, QUORUM_LOST, QUORUM_LOST_TEXT)
             yield from stop_service(node, known=not cluster.counts_votes)
 
-    def still_at(self, cluster: ClusterState, stage: Stage) -> tuple[str, ...]:
+    def still_at(self, cluster: ClusterState, stage: Stage) -> NodeNames:
         """Return the nodes at `stage` of this regroup, excluding any that restarted meanwhile."""
         return tuple(
             node
@@ -240,18 +241,18 @@ class GoOn(Operation):
         )
 
 
-def drop_frozen_nodes(nodes: tuple[str, ...]) -> Op[None]:
+def drop_frozen_nodes(nodes: NodeNames) -> Op[None]:
     """Remove frozen nodes from the regroup. They learn the outcome when they resume."""
     cluster = yield from look()
     still = tuple(node for node in nodes if cluster.nodes[node].frozen and cluster.is_up(node))
     yield effects.SetStage(still, Stage.STABILIZED)
 
 
-def filter_by_stage(cluster: ClusterState, nodes: tuple[str, ...], stage: Stage) -> tuple[str, ...]:
+def filter_by_stage(cluster: ClusterState, nodes: NodeNames, stage: Stage) -> tuple[str, ...]:
     return tuple(node for node in nodes if cluster.is_active(node) and cluster.nodes[node].stage is stage)
 
 
-def install_view(nodes: tuple[str, ...]) -> Op[None]:
+def install_view(nodes: NodeNames) -> Op[None]:
     """Make these nodes the cluster, and log the members that it lost."""
     cluster = yield from look()
     lost = [node for node in cluster.view.members if node not in nodes]
@@ -269,7 +270,7 @@ def stop_frozen_outsiders() -> Op[None]:
             yield from stop_service(node, known=True)
 
 
-def record_removals(members: tuple[str, ...], lost: list[str]) -> Op[None]:
+def record_removals(members: NodeNames, lost: list[str]) -> Op[None]:
     """Count the departures toward quarantine, and log them on every member."""
     yield from count_departures(lost)
     for node in members:

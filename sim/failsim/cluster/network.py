@@ -11,6 +11,7 @@ from enum import StrEnum
 from functools import lru_cache
 from itertools import product
 
+from failsim.history.names import NetworkNames, NodeNames
 from failsim.json_types import Frozen
 
 
@@ -43,7 +44,7 @@ class NetworkLink(Frozen, order=True, cache_hash=True):
     """The listener's network, if the link is routed."""
 
     @property
-    def networks(self) -> tuple[str, ...]:
+    def networks(self) -> NetworkNames:
         return (self.network, self.far) if self.far else (self.network,)
 
     def is_broken(self, cuts: frozenset["NetworkLink"], delayed: frozenset[str] = frozenset()) -> bool:
@@ -67,26 +68,26 @@ class Topology(Frozen, cache_hash=True):
     """The role of each network, and the members of those that only some nodes are on, which may include `WITNESS`."""
 
     roles: tuple[tuple[str, str], ...]
-    members: tuple[tuple[str, tuple[str, ...]], ...]
+    members: tuple[tuple[str, NodeNames], ...]
 
     @property
-    def internal(self) -> tuple[str, ...]:
+    def internal(self) -> NetworkNames:
         return tuple(name for name, role in self.roles if Role(role).between_nodes)
 
-    def select(self, node: str | None, networks: tuple[str, ...]) -> tuple[str, ...]:
+    def select(self, node: str | None, networks: NetworkNames) -> tuple[str, ...]:
         """Return those of the networks on which the node has an adapter; all of them without a node."""
         if not self.members or node is None:
             return networks
         absent = {name for name, nodes in self.members if node not in nodes}
         return tuple(name for name in networks if name not in absent)
 
-    def list_exits(self, node: str, networks: tuple[str, ...]) -> tuple[str, ...]:
+    def list_exits(self, node: str, networks: NetworkNames) -> NetworkNames:
         """Like `select`, but a node that is on none of the networks sends through its cluster networks (assumed)."""
         return self.select(node, networks) or self.select(node, self.internal) or networks
 
 
 @lru_cache(maxsize=16384)
-def list_routes(topology: Topology, speaker: str, listener: str, networks: tuple[str, ...]) -> tuple[NetworkLink, ...]:
+def list_routes(topology: Topology, speaker: str, listener: str, networks: NetworkNames) -> tuple[NetworkLink, ...]:
     """Return the links over these networks: those that both are on, and routes between their others (fact 272).
 
     Assumed: only networks for clients have a gateway, unless the nodes would have no link at all.
@@ -100,7 +101,7 @@ def list_routes(topology: Topology, speaker: str, listener: str, networks: tuple
 
 
 @lru_cache(maxsize=1024)
-def list_heartbeat_links(topology: Topology, speaker: str, listeners: tuple[str, ...]) -> tuple[NetworkLink, ...]:
+def list_heartbeat_links(topology: Topology, speaker: str, listeners: NodeNames) -> tuple[NetworkLink, ...]:
     """Return the links that the listeners watch, sorted like `Missed`."""
     uses = product(listeners, (topology.internal, tuple(name for name, _ in topology.roles)))
     return tuple(sorted({link for use in uses for link in list_routes(topology, speaker, *use)}))

@@ -29,6 +29,7 @@ from failsim.declarations.resource_types import ResourceType, service_of
 from failsim.declarations.settings import SETTINGS, ObjectKind, Setting
 from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS, Check, Move, Runs, TypeSpec
 from failsim.history.layout import Layout
+from failsim.history.names import NetworkNames, NodeNames, ResourceNames, RoleNames
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import KeyPath, Value, physical
 from failsim.registry.values import plain_data
@@ -71,10 +72,10 @@ class ResourcePlan(Frozen, kw_only=True, dict=True):
     name: str
     group: str
     type: ResourceType = ResourceType.GENERIC_SERVICE
-    depends_on: tuple[str, ...] = ()
+    depends_on: ResourceNames = ()
     checkpoints: tuple[KeyPath, ...] = ()
     properties: dict[str, Value] = {}
-    possible_owners: tuple[str, ...] | None = None
+    possible_owners: NodeNames | None = None
     needs: tuple[Need, ...] = ()
     reads: Reads = Reads.START
     online: bool = True
@@ -91,7 +92,7 @@ class ResourcePlan(Frozen, kw_only=True, dict=True):
         return self.spec.check in (Check.RESPONDING, Check.SQL_HEALTH)
 
     expression: Requirements = ()
-    off_subnet: tuple[str, ...] = ()
+    off_subnet: NodeNames = ()
     timing: dict[str, Span] = {}
     stated_type: str = ""
     is_guessed: bool = False
@@ -142,7 +143,7 @@ class Subnet(Frozen):
     """`prefix`: its range, such as 10.0.0.0/24. That and `nodes` are empty if they are unknown."""
 
     prefix: str = ""
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     is_inferred: bool = False
 
 
@@ -153,8 +154,8 @@ class GroupPlan(Frozen, kw_only=True):
     """
 
     name: str
-    preferred_owners: tuple[str, ...] = ()
-    resources: tuple[str, ...] = ()
+    preferred_owners: NodeNames = ()
+    resources: ResourceNames = ()
     properties: dict[str, Value] = {}
     owner: str = ""
 
@@ -170,7 +171,7 @@ class QuorumPlan(Frozen, kw_only=True):
     witness: str | None = None
     dynamic: bool | None = None
     dynamic_witness: bool | None = None
-    without_vote: tuple[str, ...] = ()
+    without_vote: NodeNames = ()
     lower_priority: str | None = None
     force_reverts_checkpoints: bool = True
     witness_owner: str | None = None
@@ -193,7 +194,7 @@ class StoragePlan(Frozen, kw_only=True):
     pool: bool = False
     redundant: bool = False
     witness: str = ""
-    networks: tuple[str, ...] = ()
+    networks: NetworkNames = ()
     shared_volume: bool | None = None
     lagging: tuple[str, ...] = ()
 
@@ -234,7 +235,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     `unsimulated`: the stated settings that are relevant but not simulated. A part of a cluster keeps all of them.
     """
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     groups: dict[str, GroupPlan]
     resources: dict[str, ResourcePlan]
     profile: Profile = Profile.NT4
@@ -255,7 +256,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     isolated_vms_run: bool = True
     reordered: tuple[str, ...] = ()
     storage: dict[str, StoragePlan] = {}
-    redundant_networks: tuple[str, ...] = ()
+    redundant_networks: NetworkNames = ()
     unsimulated: tuple[Unsimulated, ...] = ()
     isolated_volumes_work: bool = False
     witness_site: str | None = None
@@ -264,7 +265,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     queues_migrations: bool = False
     """Live migrations wait for their hosts' limit. Only the estimate of the slow end sets this, never a search."""
 
-    network_nodes: dict[str, tuple[str, ...]] = {}
+    network_nodes: dict[str, NodeNames] = {}
     """The nodes of each network that only some nodes have an adapter on."""
 
     subnets: dict[str, Subnet] = {}
@@ -275,7 +276,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     section: JsonObject = {}
     """The file's `cluster:`, for the settings that are not simulated. Only a suite's records get it, never a run."""
 
-    separate_monitors: tuple[str, ...] = ()
+    separate_monitors: ResourceNames = ()
     """The resources whose file sets SeparateMonitor. As a property, it would change released histories."""
 
     stated_ids: dict[str, int] = {}
@@ -312,16 +313,16 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
             if storage.networks and not self.topology.select(node, storage.networks)
         )
 
-    def client_networks_of(self, node: str) -> tuple[str, ...]:
+    def client_networks_of(self, node: str) -> NetworkNames:
         return self.topology.list_exits(node, self.client_networks)
 
     def subnet_of(self, address: str) -> Subnet:
         return self.subnets.get(self.resources[address].subnet, Subnet())
 
-    def nodes_on(self, network: str) -> tuple[str, ...]:
+    def nodes_on(self, network: str) -> NodeNames:
         return self.network_nodes.get(network, self.nodes)
 
-    def networks_of(self, node: str) -> tuple[str, ...]:
+    def networks_of(self, node: str) -> NetworkNames:
         return tuple(network for network in self.networks if node in self.nodes_on(network))
 
     @cached_property
@@ -331,7 +332,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         return Layout(self.sites, witness_site)
 
     @cached_property
-    def nodes_by_id(self) -> tuple[str, ...]:
+    def nodes_by_id(self) -> NodeNames:
         """The nodes in the order that completes each group's node list (fact 151)."""
         return self.reordered or tuple(sorted(self.nodes, key=self.node_ids.__getitem__))
 
@@ -437,16 +438,16 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         """The site of each node, as far as the cluster knows it: from Server 2016 on (fact 214)."""
         return self.sites if self.site_aware and self.since("2016") else {}
 
-    def nodes_at(self, site: str) -> tuple[str, ...]:
+    def nodes_at(self, site: str) -> NodeNames:
         """Return the nodes that are physically in this site, whether or not it is a fault domain."""
         return tuple(node for node, name in self.sites.items() if name == site)
 
-    def nodes_in(self, site: str) -> tuple[str, ...]:
+    def nodes_in(self, site: str) -> NodeNames:
         """Return the nodes in this fault domain."""
         return tuple(node for node, name in self.fault_domains.items() if name.casefold() == site.casefold())
 
     @cached_property
-    def rivals(self) -> dict[str, tuple[str, ...]]:
+    def rivals(self) -> dict[str, RoleNames]:
         """For each group with AntiAffinityClassNames, the other groups that share one of the names (fact 217).
 
         Assumed: case is ignored, as in the cluster's other names.
@@ -511,9 +512,9 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         }
 
     @cached_property
-    def dependents(self) -> dict[str, tuple[str, ...]]:
+    def dependents(self) -> dict[str, ResourceNames]:
         """For each resource that others depend on directly, those others in plan order."""
-        dependents: dict[str, tuple[str, ...]] = {}
+        dependents: dict[str, ResourceNames] = {}
         for name, planned in self.resources.items():
             for need in distinct(planned.depends_on):
                 dependents[need] = (*dependents.get(need, ()), name)
@@ -736,18 +737,18 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         return self.is_nt4 and UNNAMED not in self.networks
 
     @property
-    def declared_networks(self) -> tuple[str, ...]:
+    def declared_networks(self) -> NetworkNames:
         """The networks that the scenario lists."""
         return tuple(filter(None, self.networks))
 
     @cached_property
-    def client_networks(self) -> tuple[str, ...]:
+    def client_networks(self) -> NetworkNames:
         """The networks that lead outside the cluster: the internal ones, if none is listed for clients."""
         listed = tuple(name for name, role in self.networks.items() if role in (Role.CLIENT, Role.MIXED))
         return listed or self.internal_networks
 
     @cached_property
-    def address_networks(self) -> dict[str, tuple[str, ...]]:
+    def address_networks(self) -> dict[str, NetworkNames]:
         """For each IP address, the network that its Network property names, or else every one that it could be on."""
         networks = {}
         for name, resource in self.resources.items():
@@ -758,7 +759,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         return networks
 
     @cached_property
-    def internal_networks(self) -> tuple[str, ...]:
+    def internal_networks(self) -> NetworkNames:
         """The networks that carry traffic between nodes."""
         return tuple(name for name, role in self.networks.items() if role.between_nodes)
 
@@ -781,7 +782,7 @@ def per_plan(compute: Callable[[ClusterPlan], T]) -> Callable[[ClusterPlan], T]:
     return cached
 
 
-def dependency_fields(groups: Sequence[tuple[str, ...]]) -> dict[str, Any]:
+def dependency_fields(groups: Sequence[RoleNames]) -> dict[str, Any]:
     """Return a resource's `depends_on` and `expression` for an AND of OR groups."""
     names = distinct(name for group in groups for name in group)
     has_alternatives = any(len(group) > 1 for group in groups)

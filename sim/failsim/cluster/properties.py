@@ -24,6 +24,7 @@ from failsim.declarations.settings import (
     stored_default,
     stored_value,
 )
+from failsim.history.names import NodeNames
 from failsim.registry import Value
 from failsim.syntax.sequences import without_keys
 
@@ -90,7 +91,7 @@ def group_property(plan: ClusterPlan, group: str, name: str) -> int:
     return stored_value(plan, name, group)
 
 
-def failover_threshold(plan: ClusterPlan, group: str, nodes: tuple[str, ...] = ()) -> int:
+def failover_threshold(plan: ClusterPlan, group: str, nodes: NodeNames = ()) -> int:
     """Return how many failovers for failure the group may make within its period. `nodes`: those not evicted."""
     remaining = replace(plan, nodes=nodes) if nodes and nodes != plan.nodes else plan
     return effective_value(remaining, "FailoverThreshold", group)

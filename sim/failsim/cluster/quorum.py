@@ -17,6 +17,7 @@ from failsim.cluster.effects import PickHolder, Register, look, preempt, reserve
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.state import ClusterState, Mode, NodeStatus
 from failsim.cluster.votes import newest_votes
+from failsim.history.names import NodeNames
 
 
 class QuorumStatus(StrEnum):
@@ -32,7 +33,7 @@ class QuorumStatus(StrEnum):
     """Their file share witness has seen later changes than any of them, but cannot supply them (fact 44: 1561)."""
 
 
-def quorum_status(cluster: ClusterState, nodes: tuple[str, ...]) -> QuorumStatus:
+def quorum_status(cluster: ClusterState, nodes: NodeNames) -> QuorumStatus:
     """Return the quorum status of these nodes, which are all active and connected.
 
     "The survivors must contain the quorum owner" (fact 76): it is one of them, or one of them becomes it.
@@ -120,7 +121,7 @@ def is_witness_taken(cluster: ClusterState, node: str) -> bool:
     return is_defended and quorum_status(cluster, cluster.gathered(node)) is QuorumStatus.CONTESTED
 
 
-def quorum_by_votes(cluster: ClusterState, nodes: tuple[str, ...]) -> QuorumStatus:
+def quorum_by_votes(cluster: ClusterState, nodes: NodeNames) -> QuorumStatus:
     """Return the quorum status by the newest vote assignment that any of the nodes knows.
 
     A disk witness supplies a newer assignment, as it has a copy of the cluster database. A share reveals only that one
@@ -149,7 +150,7 @@ def in_majority(cluster: ClusterState, node: str) -> bool:
     return quorum_status(cluster, cluster.touched(node)) is QuorumStatus.HELD
 
 
-def acquire_quorum(nodes: tuple[str, ...]) -> Op[bool]:
+def acquire_quorum(nodes: NodeNames) -> Op[bool]:
     """Return whether these nodes continue as the cluster, after an arbitration if one is needed."""
     cluster = yield from look()
     match quorum_status(cluster, nodes):
@@ -161,7 +162,7 @@ def acquire_quorum(nodes: tuple[str, ...]) -> Op[bool]:
             return False
 
 
-def challenge(nodes: tuple[str, ...]) -> Op[bool]:
+def challenge(nodes: NodeNames) -> Op[bool]:
     """Reset the bus, wait `arbitration_wait`, and reserve the disk. A live owner has renewed by then (fact 78).
 
     Another bus reset during the wait also breaks the owner's renewal, so the wait restarts (assumed; an initiator

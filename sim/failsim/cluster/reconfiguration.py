@@ -29,6 +29,7 @@ from failsim.cluster.state import (
 from failsim.cluster.votes import Model, configured_votes
 from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.settings import SETTINGS, has_setting
+from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
 from failsim.registry.values import NamedValues
@@ -88,7 +89,7 @@ class SetPossibleOwners(ConfigChange):
     """`Set-ClusterOwnerNode -Resource`: replace the resource's possible owners."""
 
     resource: str
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
@@ -107,7 +108,7 @@ class SetPreferredOwners(ConfigChange):
     """`/setowners`, `Set-ClusterOwnerNode -Group`: replace the ordered list of preferred owners."""
 
     group: str
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.group not in cluster.plan.groups:
@@ -118,14 +119,14 @@ class SetPreferredOwners(ConfigChange):
         return with_group_plan(cluster, self.group, preferred_owners=self.nodes)
 
 
-def possible_owners(cluster: ClusterState, resource: str) -> tuple[str, ...]:
+def possible_owners(cluster: ClusterState, resource: str) -> NodeNames:
     """Return the nodes that may host the resource, in plan order; empty if the resource does not exist."""
     if resource not in cluster.plan.resources:
         return ()
     return tuple(node for node in list_unevicted_nodes(cluster) if cluster.may_host(node, resource))
 
 
-def list_unevicted_nodes(cluster: ClusterState) -> tuple[str, ...]:
+def list_unevicted_nodes(cluster: ClusterState) -> NodeNames:
     """Return the nodes that are not evicted, in plan order."""
     return cluster.belonging()
 
@@ -325,7 +326,7 @@ class ChangeGroup(ConfigChange):
         pending = any(cluster.state_of(name) in PENDING for name in self._dependency_tree(cluster))
         return Win32.INVALID_STATE if pending else None
 
-    def _dependency_tree(self, cluster: ClusterState) -> tuple[str, ...]:
+    def _dependency_tree(self, cluster: ClusterState) -> ResourceNames:
         """Return the resource and all that are tied to it by dependencies, in plan order."""
         reached = find_reachable(self.resource, lambda name: (*cluster.dependents(name), *_needs(cluster, name)))
         return tuple(name for name in cluster.plan.resources if name in reached)
@@ -486,7 +487,7 @@ class SetNodeWeight(ConfigChange):
     def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_quorum(cluster, without_vote=self._nodes_without_vote(cluster))
 
-    def _nodes_without_vote(self, cluster: ClusterState) -> tuple[str, ...]:
+    def _nodes_without_vote(self, cluster: ClusterState) -> NodeNames:
         """Return the nodes that have no vote after this change, in plan order."""
         without = {*cluster.plan.stated_quorum.without_vote, self.node}
         if self.votes:

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from failsim.cluster.state import ClusterState, Stage, find_reachable
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.syntax.sequences import distinct
 
@@ -26,11 +27,11 @@ Hearing = frozenset[tuple[str, str]]
 class Side(Frozen):
     """A strongly connected component: the nodes that continue if they have quorum, and those that are pruned."""
 
-    survivors: tuple[str, ...]
-    pruned: tuple[str, ...]
+    survivors: NodeNames
+    pruned: NodeNames
 
 
-def hearing(cluster: ClusterState, nodes: tuple[str, ...]) -> Hearing:
+def hearing(cluster: ClusterState, nodes: NodeNames) -> Hearing:
     """Return the connectivity graph of the nodes."""
     return frozenset(
         (listener, speaker)
@@ -40,7 +41,7 @@ def hearing(cluster: ClusterState, nodes: tuple[str, ...]) -> Hearing:
     )
 
 
-def find_participants(cluster: ClusterState, starter: str) -> tuple[str, ...]:
+def find_participants(cluster: ClusterState, starter: str) -> NodeNames:
     """Return the nodes that join `starter`'s regroup: those that share its view and hear a participant."""
     view = cluster.nodes[starter].view
     free = [
@@ -55,7 +56,7 @@ def find_participants(cluster: ClusterState, starter: str) -> tuple[str, ...]:
 
 
 def list_prunings(
-    cluster: ClusterState, nodes: tuple[str, ...], owner: str | None, broken: Iterable[tuple[str, str]] = ()
+    cluster: ClusterState, nodes: NodeNames, owner: str | None, broken: Iterable[tuple[str, str]] = ()
 ) -> tuple[tuple[Side, ...], ...]:
     """Return the possible results of a regroup, with the default first. Any node may be favored in a tie.
 
@@ -66,7 +67,7 @@ def list_prunings(
 
 @lru_cache(maxsize=64)
 def _list_prunings(
-    nodes: tuple[str, ...], heard: Hearing, owner: str | None, has_witness: bool
+    nodes: NodeNames, heard: Hearing, owner: str | None, has_witness: bool
 ) -> tuple[tuple[Side, ...], ...]:
     results = [sides(nodes, heard, owner)]
     if any(side.pruned for side in results[0]):
@@ -76,7 +77,7 @@ def _list_prunings(
     return distinct(results)
 
 
-def sides(nodes: tuple[str, ...], heard: Hearing, owner: str | None, favored: str = "") -> tuple[Side, ...]:
+def sides(nodes: NodeNames, heard: Hearing, owner: str | None, favored: str = "") -> tuple[Side, ...]:
     """Split the nodes into sides. Each decides from all nodes that it hears of, so the nodes of a side agree."""
     all_sides = []
     for side, known in _list_components(nodes, heard):
@@ -87,7 +88,7 @@ def sides(nodes: tuple[str, ...], heard: Hearing, owner: str | None, favored: st
 
 
 @lru_cache(maxsize=8)  # `list_prunings` asks again for each owner and favored node
-def _list_components(nodes: tuple[str, ...], heard: Hearing) -> list[tuple[list[str], tuple[str, ...]]]:
+def _list_components(nodes: NodeNames, heard: Hearing) -> list[tuple[list[str], tuple[str, ...]]]:
     """Return the nodes of each side, and the nodes that it hears of."""
     speakers = {node: {other for other in nodes if (node, other) in heard} for node in nodes}
     hears_of = {node: find_reachable(node, speakers.__getitem__) for node in nodes}  # also through others
@@ -101,13 +102,13 @@ def _list_components(nodes: tuple[str, ...], heard: Hearing) -> list[tuple[list[
     return components
 
 
-def find_best_clique(nodes: tuple[str, ...], heard: Hearing, owner: str | None, favored: str = "") -> tuple[str, ...]:
+def find_best_clique(nodes: NodeNames, heard: Hearing, owner: str | None, favored: str = "") -> NodeNames:
     """Return the largest fully connected set, preferring one that contains `owner`, and in a tie `favored`."""
     return max(_list_cliques(nodes, heard), key=lambda chosen: (owner in chosen, len(chosen), favored in chosen))
 
 
 @lru_cache(maxsize=64)
-def _list_cliques(nodes: tuple[str, ...], heard: Hearing) -> list[tuple[str, ...]]:
+def _list_cliques(nodes: NodeNames, heard: Hearing) -> list[tuple[str, ...]]:
     """Those with the earliest nodes come first, and so win a remaining tie."""
     return list(_fully_connected((), nodes, heard))
 

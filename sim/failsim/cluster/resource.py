@@ -26,6 +26,7 @@ from failsim.cluster.generation import NEVER
 from failsim.cluster.properties import failover_threshold, group_property, resource_property
 from failsim.cluster.state import ClusterState, NodeStatus, Process, State
 from failsim.declarations.obstacles import Obstacle, ObstacleKind
+from failsim.history.names import ResourceNames
 
 RESOURCE_FAILED = 1069
 ROLE_FAILED = 1205
@@ -160,7 +161,7 @@ class TakeOffline(Operation):
                 yield from after_offline(name, cluster.plan.policy, cluster.plan.obligations)
                 yield effects.SetState(name, State.OFFLINE)
 
-    def find_affected(self, cluster: ClusterState) -> tuple[str, ...]:
+    def find_affected(self, cluster: ClusterState) -> ResourceNames:
         """Return the direct dependents that stop first: those that have no alternative, or are stopping anyway."""
         dependents = cluster.dependents(self.resource)
         if cluster.group_of(self.resource).moving:
@@ -243,7 +244,7 @@ class Recover(Operation):
             yield from self.give_up(cluster)
             yield from self.retry(dependents)
 
-    def follow_early_restart(self, cluster: ClusterState, dependents: tuple[str, ...]) -> Op[None]:
+    def follow_early_restart(self, cluster: ClusterState, dependents: ResourceNames) -> Op[None]:
         """Start the dependents if a command or a dependent has restarted the resource before its policy (fact 71)."""
         if cluster.state_of(self.resource) in (State.ONLINE, State.ONLINE_PENDING):
             yield from self.start_wanted(dependents)
@@ -263,7 +264,7 @@ class Recover(Operation):
         # A group that is on its way comes online where it goes.
         return not cluster.group_of(self.resource).moving
 
-    def restart(self, dependents: tuple[str, ...], *, is_retry: bool = False) -> Op[None]:
+    def restart(self, dependents: ResourceNames, *, is_retry: bool = False) -> Op[None]:
         """After RestartDelay, bring the resource online, then its dependents (KB 171791)."""
         cluster = yield from look()
         delay = resource_property(cluster.plan, self.resource, "RestartDelay") * 1000
@@ -306,14 +307,14 @@ class Recover(Operation):
             ready = tuple(each for each in dependents if is_ready_to_start(cluster, each))
             yield from self.follow_early_restart(cluster, ready)
 
-    def start_wanted(self, resources: tuple[str, ...]) -> Op[None]:
+    def start_wanted(self, resources: ResourceNames) -> Op[None]:
         """Start the resources that should be online, unless that would restart a dependency against its policy."""
         for each in resources:
             cluster = yield from look()
             if each in cluster.resources and cluster.resources[each].wanted and not is_held_back(cluster, each):
                 yield effects.Spawn(BringOnline(self.host, each))
 
-    def retry(self, dependents: tuple[str, ...]) -> Op[None]:
+    def retry(self, dependents: ResourceNames) -> Op[None]:
         """Leave the resource failed, and retry after RetryPeriodOnFailure (fact 66).
 
         Without that period, only a restart that a pause has prevented is still made (assumed).

@@ -26,6 +26,7 @@ from failsim.declarations.obstacles import (
     list_obstacles,
     list_owner_obstacles,
 )
+from failsim.history.names import NetworkNames, NodeNames, ResourceNames, RoleNames
 from failsim.json_types import Frozen
 from failsim.syntax.sequences import distinct
 
@@ -93,7 +94,7 @@ class MembershipView(Frozen, cache_hash=True):
     """
 
     epoch: int = 0
-    members: tuple[str, ...] = ()
+    members: NodeNames = ()
     owner: str | None = None
     votes: VoteAssignment = VoteAssignment(frozenset())
 
@@ -198,12 +199,12 @@ class Group(Frozen, cache_hash=True):
     failed_over: int = 0
     failovers: tuple[int, ...] = ()
     attended: bool = False
-    stopped_replicas: tuple[str, ...] = ()
-    unsynchronized: tuple[str, ...] = ()
+    stopped_replicas: NodeNames = ()
+    unsynchronized: NodeNames = ()
     suspended: tuple[tuple[str, str], ...] = ()
     resolving: bool = False
     forced_to: str | None = None
-    failed_on: tuple[str, ...] = ()
+    failed_on: NodeNames = ()
     bound_for: str | None = None
     copying_to: str | None = None
     instance: str = ""
@@ -242,7 +243,7 @@ class ClusterState(Frozen):
     cuts: frozenset[NetworkLink] = frozenset()
     delayed: frozenset[str] = frozenset()
     losses: dict[str, Loss] = {}
-    forming: tuple[str, ...] = ()
+    forming: NodeNames = ()
     reservation: DiskReservation = DiskReservation()
     share_gone: bool = False
     witness_online: bool = True
@@ -298,7 +299,7 @@ class ClusterState(Frozen):
             self.plan.topology, self.cuts, networks or tuple(self.plan.networks), one, other
         )
 
-    def listeners(self, node: str) -> tuple[str, ...]:
+    def listeners(self, node: str) -> NodeNames:
         """Return the active nodes that expect heartbeats from this one."""
         listeners = []
         members, is_member = None, False
@@ -322,11 +323,11 @@ class ClusterState(Frozen):
         links = list_heartbeat_links(self.plan.topology, node, self.listeners(node))
         return tuple([link for link in links if link.is_broken(self.cuts, self.delayed)]) if active else links
 
-    def outcasts(self, node: str) -> tuple[str, ...]:
+    def outcasts(self, node: str) -> NodeNames:
         """Return the non-members that hear this member and so learn that they were removed."""
         if len(self.view.members) == len(self.nodes) or node not in self.view.members or not self.is_active(node):
             return ()
-        outcasts: tuple[str, ...] = ()
+        outcasts: NodeNames = ()
         for other in filterfalse(set(self.view.members).__contains__, self.plan.nodes):
             is_listening = self.is_active(other) and self.hears(other, node)
             if is_listening and (self.nodes[other].mode is not Mode.SPLIT or self.plan.since("2012 R2")):
@@ -366,11 +367,11 @@ class ClusterState(Frozen):
         """Return whether the node's side challenges for the quorum disk, or the node does to form a cluster."""
         return self.runs(node) and (self.nodes[node].stage is Stage.PRUNING or node in self.forming)
 
-    def members(self) -> tuple[str, ...]:
+    def members(self) -> NodeNames:
         """Return the nodes of the cluster's view that are up, in plan order."""
         return tuple(filter(self.is_up, self.view.members))
 
-    def active(self) -> tuple[str, ...]:
+    def active(self) -> NodeNames:
         """Return the members that are not frozen."""
         nodes = self.nodes
         return tuple([name for name in self.view.members if nodes[name].state in _UP and not nodes[name].frozen])
@@ -513,7 +514,7 @@ class ClusterState(Frozen):
         """Return whether the witness responds to one of these nodes."""
         return self.witness_there and not all(map(self.is_cut_from_witness, nodes))
 
-    def holds_witness(self, nodes: tuple[str, ...]) -> bool:
+    def holds_witness(self, nodes: NodeNames) -> bool:
         """Return whether the witness is available and held by one of these nodes.
 
         Only the core group's owner defends it, so a former holder's reservation does not count beside another owner.
@@ -530,11 +531,11 @@ class ClusterState(Frozen):
         """Return those of the nodes that can own the core group: if they need the witness, those that reach it."""
         return (self.needs_witness(nodes) and tuple(filter(self.reaches_witness, nodes))) or nodes
 
-    def is_behind_share(self, nodes: tuple[str, ...]) -> bool:
+    def is_behind_share(self, nodes: NodeNames) -> bool:
         """Return whether the witness share has a later timestamp than the database of any of these nodes."""
         return max(self.nodes[node].revision for node in nodes) < self.witness_revision
 
-    def touched(self, node: str) -> tuple[str, ...]:
+    def touched(self, node: str) -> NodeNames:
         """Return the active members that are connected to the node and so receive its changes."""
         active = self.active()
         if not (self.cuts or self.delayed):
@@ -546,7 +547,7 @@ class ClusterState(Frozen):
         """Return whether any of the nodes was started with forced quorum."""
         return any(self.nodes[node].mode is Mode.FORCED for node in nodes)
 
-    def in_touch(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
+    def in_touch(self, nodes: NodeNames) -> NodeNames:
         """Return the running `nodes` that are on the side with quorum, or else on that of the core group's owner."""
         running = [node for node in nodes if self.runs(node)]
         if not running or not (self.cuts or self.delayed):
@@ -554,7 +555,7 @@ class ClusterState(Frozen):
         first = max(running, key=lambda node: (self.reaches_quorum(node), node == self.quorum_owner))
         return tuple(node for node in running if self.connected(first, node))
 
-    def gathered(self, node: str) -> tuple[str, ...]:
+    def gathered(self, node: str) -> NodeNames:
         """Return a fully connected set of nodes, including this one, that are waiting to form a cluster.
 
         Without vote-based quorum each node tries alone, and the others join the winner. So does a forced node.
@@ -570,7 +571,7 @@ class ClusterState(Frozen):
                 chosen.append(other)
         return tuple(name for name in self.plan.nodes if name in chosen)
 
-    def belonging(self) -> tuple[str, ...]:
+    def belonging(self) -> NodeNames:
         """Return the nodes that are not evicted, in plan order."""
         return tuple(node for node in self.plan.nodes if not self.nodes[node].evicted)
 
@@ -651,7 +652,7 @@ class ClusterState(Frozen):
         """Return whether enough of the resource's dependencies are online."""
         return all(State.ONLINE in map(self.state_of, group) for group in self.plan.resources[resource].requirements)
 
-    def stopping_with(self, resource: str) -> tuple[str, ...]:
+    def stopping_with(self, resource: str) -> ResourceNames:
         """Return the direct and indirect dependents that cannot stay online without the resource, in plan order."""
         dependents = self.all_dependents(resource)
         if not self.plan.alternatives:
@@ -674,7 +675,7 @@ class ClusterState(Frozen):
         """Return whether the resource is part of an OR dependency that another, online resource satisfies."""
         return resource in self.plan.alternatives and not self.stopping_with(resource)
 
-    def rivals_on(self, node: str, group: str) -> tuple[str, ...]:
+    def rivals_on(self, node: str, group: str) -> RoleNames:
         """Return the resources on the node that should be online, and whose groups are anti-affined with this one.
 
         Assumed: a moving group counts on both nodes.
@@ -693,7 +694,7 @@ class ClusterState(Frozen):
         after: str | None = None,
         is_cold_start: bool = False,
         avoid: tuple[str, ...] = (),
-    ) -> tuple[str, ...]:
+    ) -> NodeNames:
         """Return the most suitable members to own the group, in the order of its node list (facts 214, 216, 217).
 
         Assumed: anti-affinity counts first, and a preferred owner that is next in the list counts before any site.
@@ -728,7 +729,7 @@ class ClusterState(Frozen):
         others = self._owners(group, besides, after, ignoring=OWNER_RULES)
         return self.best_owner(group, besides=besides, after=after) or next(others, None)
 
-    def by_chance(self, group: str, found: str, *, besides: str | None = None, moved: bool = False) -> tuple[str, ...]:
+    def by_chance(self, group: str, found: str, *, besides: str | None = None, moved: bool = False) -> NodeNames:
         """Return the candidates for a random choice of owner. `found`, which an unseeded run picks, comes first.
 
         A group without preferred owners goes to any candidate, after a node failure or a move without a target.
@@ -755,15 +756,15 @@ class ClusterState(Frozen):
             if node != besides and not self.find_obstacle(node, group, ignoring=ignoring):
                 yield node
 
-    def dependents(self, resource: str) -> tuple[str, ...]:
+    def dependents(self, resource: str) -> ResourceNames:
         return self.plan.dependents.get(resource, ())
 
-    def all_dependents(self, resource: str) -> tuple[str, ...]:
+    def all_dependents(self, resource: str) -> ResourceNames:
         """Return the resources that depend on this one, directly or not, in plan order."""
         reached = find_reachable(resource, self.dependents)
         return tuple(name for name in self.plan.resources if name in reached and name != resource)
 
-    def all_dependencies(self, resource: str) -> tuple[str, ...]:
+    def all_dependencies(self, resource: str) -> ResourceNames:
         """Return the resource's transitive dependencies, in plan order."""
         planned = self.plan.resources
         reached = find_reachable(resource, lambda name: planned[name].depends_on if name in planned else ())
@@ -790,7 +791,7 @@ def find_all_reachable(starts: Iterable[_Item], neighbors: Callable[[_Item], Ite
 
 @lru_cache(maxsize=64)
 def _find_unheard(
-    nodes: tuple[str, ...], topology: Topology, cuts: frozenset[NetworkLink], delayed: frozenset[str]
+    nodes: NodeNames, topology: Topology, cuts: frozenset[NetworkLink], delayed: frozenset[str]
 ) -> frozenset[tuple[str, str]]:
     """Return the pairs (listener, speaker) for which no internal network delivers."""
     networks = topology.internal
@@ -802,9 +803,7 @@ def _find_unheard(
 
 
 @lru_cache(maxsize=1024)
-def _is_cut(
-    topology: Topology, cuts: frozenset[NetworkLink], networks: tuple[str, ...], one: str, *others: str
-) -> bool:
+def _is_cut(topology: Topology, cuts: frozenset[NetworkLink], networks: NetworkNames, one: str, *others: str) -> bool:
     return all(link.is_cut(cuts) for other in others for link in list_routes(topology, one, other, networks))
 
 
@@ -864,7 +863,7 @@ def with_nodes(cluster: ClusterState, names: Iterable[str], **changed: object) -
     return replace(cluster, nodes=nodes)
 
 
-def with_view(cluster: ClusterState, members: tuple[str, ...]) -> ClusterState:
+def with_view(cluster: ClusterState, members: NodeNames) -> ClusterState:
     """Install a new view on each member that is up, which ends its regroup.
 
     If the members have quorum, they also reassign the votes.
@@ -903,7 +902,7 @@ def can_receive_from(cluster: ClusterState, other: str, node: str) -> bool:
 
 
 def with_votes(
-    cluster: ClusterState, members: tuple[str, ...], *, agreeing: tuple[str, ...], before: ClusterState | None = None
+    cluster: ClusterState, members: NodeNames, *, agreeing: NodeNames, before: ClusterState | None = None
 ) -> ClusterState:
     """Reassign the votes to `members`, provided that the `agreeing` nodes have quorum.
 
@@ -945,7 +944,7 @@ def without_vote(cluster: ClusterState, node: str) -> ClusterState:
     return replace(cluster, nodes=nodes, view=view, witness=witness)
 
 
-def with_new_revision(cluster: ClusterState, nodes: tuple[str, ...]) -> ClusterState:
+def with_new_revision(cluster: ClusterState, nodes: NodeNames) -> ClusterState:
     """Record a new database revision on `nodes`, and on the witness if one of them holds it."""
     revision = 1 + max(node.revision for node in cluster.nodes.values())
     witness_informed = cluster.witness_online and cluster.holds_witness(nodes)

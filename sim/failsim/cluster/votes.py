@@ -22,6 +22,7 @@ from enum import StrEnum
 
 from msgspec.structs import replace
 
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 
 
@@ -60,9 +61,9 @@ class QuorumConfiguration(Frozen, kw_only=True):
     dynamic: bool = False
     dynamic_witness: bool = False
     tie_breaker: bool = False
-    without_vote: tuple[str, ...] = ()
+    without_vote: NodeNames = ()
     lower_priority: str | None = None
-    favored: tuple[str, ...] = ()
+    favored: NodeNames = ()
 
     @property
     def has_witness(self) -> bool:

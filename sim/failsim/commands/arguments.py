@@ -14,6 +14,7 @@ from typing import TypeVar
 from failsim.commands.hints import TYPOGRAPHIC
 from failsim.commands.lookups import note_lookup
 from failsim.commands.requests import Target
+from failsim.history.names import NetworkNames, NodeNames, ResourceNames, RoleNames
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, physical, upcase
 from failsim.registry.reg_text import RegFile
@@ -90,11 +91,11 @@ class ClusterNames(Frozen):
     `instance_nodes`: by the name of a SQL Server instance, the nodes that have one.
     """
 
-    nodes: tuple[str, ...]
-    groups: tuple[str, ...]
-    resources: tuple[str, ...]
+    nodes: NodeNames
+    groups: RoleNames
+    resources: ResourceNames
     services: dict[str, str] = {}
-    networks: tuple[str, ...] = ()
+    networks: NetworkNames = ()
     cluster: str = ""
     running: dict[str, bool] = {}
     witness: str = ""
@@ -111,7 +112,7 @@ class ClusterNames(Frozen):
             name for name in self.running if name not in self.resources and name.upper().startswith(("MSSQL", "SQL"))
         ]
 
-    def list_hosts(self, text: str, *, is_sql: bool = False) -> tuple[str, ...]:
+    def list_hosts(self, text: str, *, is_sql: bool = False) -> NodeNames:
         """Return the nodes of the SQL Server instances that a text names; all nodes if it names none.
 
         `is_sql`: the text is about an instance in any case, so a cluster's only one needs no name.

@@ -53,6 +53,7 @@ from failsim.commands.requests import (
     SetParameters,
 )
 from failsim.declarations.settings import SETTINGS, SWITCH, ObjectKind, Setting
+from failsim.history.names import NodeNames
 from failsim.registry import Value
 from failsim.registry.values import NamedValues
 from failsim.syntax import lazy_re as re
@@ -351,7 +352,7 @@ def _get_action(switches: Switches) -> ParsedSwitch:
     return next(iter(switches.values()), ParsedSwitch("/status", None, 0))
 
 
-def _parse_node_list(word: Word, names: ClusterNames) -> tuple[str, ...]:
+def _parse_node_list(word: Word, names: ClusterNames) -> NodeNames:
     """Parse `N1,N2`. Raises CommandError for an unknown or duplicate node."""
     nodes: list[str] = []
     for part in word.text.split(","):

@@ -44,6 +44,7 @@ from failsim.commands.cluster_exe import (
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.net_exe import build_service_request, parse_start_mode
 from failsim.commands.requests import GroupVerb, Listing, NodeVerb, OnResource, Reconfigure, Request, ResourceVerb
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.registry.values import Type
@@ -633,7 +634,7 @@ def _build_owners_request(verb: str, given: _Arguments, names: ClusterNames) -> 
     return Reconfigure(reconfiguration.SetPossibleOwners(resource, nodes))
 
 
-def _resolve_owners(given: _Arguments, names: ClusterNames) -> tuple[str, ...]:
+def _resolve_owners(given: _Arguments, names: ClusterNames) -> NodeNames:
     """Return the nodes of -Owners in order, without duplicates."""
     return distinct(map(names.resolve_node, arguments.split_list(given.require("Owners"))))
 

@@ -11,6 +11,7 @@ from enum import StrEnum
 
 from failsim.cluster.reconfiguration import AnyChange
 from failsim.cluster.state import Mode
+from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.registry.reg_text import RegFile
@@ -416,7 +417,7 @@ class ReadEventLog(_Tagged):
     `newest`: the maximum entries per node. `by_time`: merge all nodes' entries by timestamp, oldest first.
     """
 
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     newest: int | None = None
     by_time: bool = False
 
@@ -451,7 +452,7 @@ class OnService(_Tagged):
     resource: str
     verb: ServiceVerb
     node: str | None = None
-    dependents: tuple[str, ...] = ()
+    dependents: ResourceNames = ()
     force: bool = False
 
 

@@ -15,6 +15,7 @@ from failsim.commands import arguments
 from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, has_wildcards, show
 from failsim.commands.lookups import note_lookup
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
+from failsim.history.names import ResourceNames
 from failsim.sql_server import services as sql_services
 from failsim.syntax.reason import Reason
 
@@ -88,7 +89,7 @@ def find_truncated_service(name: str, names: ClusterNames) -> str | None:
     return next((service for service in names.services if service.lower().startswith(f"{name.lower()}$")), None)
 
 
-def find_dependent_resources(service: str, names: ClusterNames) -> tuple[str, ...]:
+def find_dependent_resources(service: str, names: ClusterNames) -> ResourceNames:
     """Return the resources whose services Windows must stop before it stops this one."""
     dependent = sql_services.find_dependent_service(normalize_service_name(service))
     clustered = dependent and find_clustered_service(dependent, names)

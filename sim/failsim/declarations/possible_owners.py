@@ -13,6 +13,7 @@ from collections.abc import Iterable, Sequence
 from functools import cached_property
 from itertools import chain
 
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.syntax.sequences import distinct
 
@@ -36,7 +37,7 @@ class ResourceLimits(Frozen):
 
     listed: tuple[str, ...] | None = None
     requirements: Requirements = ()
-    off_subnet: tuple[str, ...] = ()
+    off_subnet: NodeNames = ()
     is_availability_group: bool = False
 
     def lists(self, node: str, owner: str) -> bool:
@@ -64,7 +65,7 @@ class RoleLimits(Frozen, dict=True):
         """Return whether the whole role can come online on the node, once it has moved there."""
         return not self.list_excluding(node, owner=node)
 
-    def list_possible_owners(self, resource: str, nodes: Iterable[str], owner: str) -> tuple[str, ...]:
+    def list_possible_owners(self, resource: str, nodes: Iterable[str], owner: str) -> NodeNames:
         """Return the nodes on which this resource can run together with its role.
 
         An availability group's list limits only that resource: a manual failover takes the others to any replica.

@@ -7,6 +7,7 @@ from enum import StrEnum
 from msgspec import json
 from msgspec.structs import replace
 
+from failsim.history.names import RoleNames
 from failsim.history.notes import RISKY_SETTING
 from failsim.json_types import Frozen, JsonObject
 from failsim.syntax.sequences import without_key
@@ -80,7 +81,7 @@ class Risk(Frozen):
 
     rule: str
     urgency: Urgency
-    roles: tuple[str, ...]
+    roles: RoleNames
     subjects: tuple[str, ...]
     text: str
     advice: str = ""

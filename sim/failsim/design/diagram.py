@@ -15,6 +15,7 @@ from failsim.design.failures import Combination
 from failsim.design.model import Design
 from failsim.design.results import Cell, Survival, Survives
 from failsim.history.expect import Expect
+from failsim.history.names import RoleNames
 from failsim.history.service_state import ServiceState
 from failsim.json_types import JsonObject
 from failsim.report.page.interned import InternTable
@@ -84,7 +85,7 @@ def _find_examples(design: Design, combination: Combination, cell: Cell) -> list
     return [examples[survived] for survived in sorted(examples)]
 
 
-def _run_example(scenario: Scenario, roles: tuple[str, ...], seed: int) -> tuple[bool, JsonObject]:
+def _run_example(scenario: Scenario, roles: RoleNames, seed: int) -> tuple[bool, JsonObject]:
     """Return whether the cluster and all roles are up at the end, and the final state."""
     run = start_run(scenario, seed=seed)
     world, plan = run.world, run.world.plan

@@ -18,7 +18,7 @@ from failsim.explore.deciding import find_deciding
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import RunResult, run_scenario
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.source import Source
@@ -99,9 +99,7 @@ def run_example(design: Design, combination: Combination, slowest_for: str | Non
     return examples[key]
 
 
-def find_deciding_in(
-    examples: Iterable[Example], margins: Margins, known: Sequence[str] = ()
-) -> tuple[ScenarioNote, ...]:
+def find_deciding_in(examples: Iterable[Example], margins: Margins, known: Sequence[str] = ()) -> ScenarioNotes:
     """Return a note for each assumed setting that decides whether a role comes back, and in time, in an example."""
     notes: dict[str, ScenarioNote] = {}
     for example in examples:

@@ -17,6 +17,7 @@ from failsim.declarations.assumptions import WITNESS_SERVER
 from failsim.declarations.type_specs import Check
 from failsim.design.targets import list_standby_instances
 from failsim.explore.shrink import read_document
+from failsim.history.names import RoleNames
 from failsim.history.notes import DEFAULT_RELEASE, ScenarioNote
 from failsim.inventory.model import Cluster
 from failsim.json_types import Frozen
@@ -48,7 +49,7 @@ class Design(Frozen, dict=True):
     document: dict[str, Any]
     files: dict[str, bytes] = {}
     redundant: frozenset[str] = frozenset()
-    excluded_roles: tuple[str, ...] = ()
+    excluded_roles: RoleNames = ()
     unplugs: bool = False
     collected: Cluster | None = None
     has_chosen_roles: bool = False
@@ -149,7 +150,7 @@ class Design(Frozen, dict=True):
         return notes
 
     @cached_property
-    def roles(self) -> tuple[str, ...]:
+    def roles(self) -> RoleNames:
         """The roles to review."""
         return tuple(name for name in self.all_roles if name not in (*self.excluded_roles, *self.standby_roles))
 
@@ -165,7 +166,7 @@ class Design(Frozen, dict=True):
         return sorted(list_standby_instances(self.plan))
 
     @cached_property
-    def all_roles(self) -> tuple[str, ...]:
+    def all_roles(self) -> RoleNames:
         """The roles that are meant to run: those with a resource that is online or failed at the start."""
         plan = self.plan
         wanted = {resource.group for resource in plan.resources.values() if resource.online or resource.failed}

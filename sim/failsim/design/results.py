@@ -18,6 +18,7 @@ from failsim.design.ranges import Ranges, SlowRow
 from failsim.explore.assumed_settings import DURATION_KEYS
 from failsim.history.notes import (
     ScenarioNote,
+    ScenarioNotes,
     accept_warning,
     merge_notes,
     notes_to_json,
@@ -206,7 +207,7 @@ class Survival(Frozen, dict=True):
     cells: tuple[Cell, ...]
     is_interrupted: bool = False
     margins: Margins = {}
-    limit_warnings: tuple[ScenarioNote, ...] = ()
+    limit_warnings: ScenarioNotes = ()
     is_strict: bool = False
     passed: bool | None = None
     risks: tuple[Risk, ...] = ()
@@ -254,7 +255,7 @@ class Survival(Frozen, dict=True):
         return list(distinct((*first, *by_kind.values())))
 
     @cached_property
-    def notes(self) -> tuple[ScenarioNote, ...]:
+    def notes(self) -> ScenarioNotes:
         """The notes of the design, and those that runs of its failures record."""
         recorded = (note for example in self.examples for note in example.run.verdict().scenario_notes)
         # The table has the release, and makes an answer inconclusive if it needs the site of a disk.

@@ -3,12 +3,13 @@
 from failsim.cluster.plan import ClusterPlan, StoragePlan
 from failsim.declarations.replica_modes import Failover
 from failsim.driver.core.witness_holder import CORE_GROUP
+from failsim.history.names import RoleNames
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.scenario.cases import list_possible_owners
 from failsim.syntax.sequences import distinct
 
 
-def list_running_roles(plan: ClusterPlan) -> tuple[str, ...]:
+def list_running_roles(plan: ClusterPlan) -> RoleNames:
     """Return the roles that have a resource online, without the cluster's own groups."""
     running = distinct(each.group for each in plan.resources.values() if each.online)
     return tuple(role for role in running if role.lower() not in (CORE_GROUP, AVAILABLE_STORAGE))

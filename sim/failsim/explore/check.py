@@ -92,12 +92,13 @@ from failsim.explore.samples import Samples
 from failsim.explore.search_result import SearchResult
 from failsim.explore.slow_edits import SlowRun, expects_edits
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict, needs_slow_end
-from failsim.history.account import RATES_NOT_COVERED, Entry
+from failsim.history.account import RATES_NOT_COVERED, Entries
 from failsim.history.expect import PROCEDURE, Expect
 from failsim.history.fates import Fate
 from failsim.history.notes import (
     INEFFECTIVE_FAULT,
     ScenarioNote,
+    ScenarioNotes,
     merge_notes,
     notes_to_json,
     select_assumptions,
@@ -221,9 +222,9 @@ class Check(SearchResult, kw_only=True):
     anomalies: dict[str, Shown]
     failing: dict[str, Shown]
     unfinished: tuple[str, ...] = ()
-    fault_notes: tuple[ScenarioNote, ...] = ()
-    not_reached: tuple[Entry, ...] = ()
-    assumptions: tuple[Entry, ...] = ()
+    fault_notes: ScenarioNotes = ()
+    not_reached: Entries = ()
+    assumptions: Entries = ()
     uncertainty: Uncertainty = CERTAIN
     temporary: tuple[TemporaryChange, ...] = ()
     warnings: tuple[LocatedWarning, ...] = ()
@@ -242,7 +243,7 @@ class Check(SearchResult, kw_only=True):
     is_probed: bool = False
 
     @property
-    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+    def scenario_notes(self) -> ScenarioNotes:
         """The notes about the scenario, and the assumptions that any timing uses."""
         windows = list_window_notes(self.loss_windows)
         return merge_notes(*self.scenario.search_notes, *self.fault_notes, *self.assumed_settings, *windows)

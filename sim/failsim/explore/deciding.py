@@ -25,7 +25,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.explore.runs.token import decode_token
 from failsim.explore.slow_end import EXTRA_TIME
 from failsim.explore.upgrade import explain_upgrade
-from failsim.history.notes import ScenarioNote, make_assumption
+from failsim.history.notes import ScenarioNote, ScenarioNotes, make_assumption
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.outages.estimate import Estimate
@@ -49,7 +49,7 @@ def find_deciding(
     used: Iterable[ScenarioNote] = (),
     compare_further: Callable[[Scenario, Sequence[Verdict]], str] = lambda *_: "",
     check_again: Callable[[Scenario], str | None] = lambda _: None,
-) -> tuple[ScenarioNote, ...]:
+) -> ScenarioNotes:
     """Return a note for each assumed setting that changes the result of these runs, of which failing ones come first.
 
     `only_run`: the run of the only example, if it is known. `skipped`: keys not to try. `scope`: follows the effect.
@@ -135,7 +135,7 @@ def _run_examples(
     return sources, stated
 
 
-def without_repeats(deciding: Iterable[ScenarioNote], estimate: Estimate) -> tuple[ScenarioNote, ...]:
+def without_repeats(deciding: Iterable[ScenarioNote], estimate: Estimate) -> ScenarioNotes:
     """Leave out the notes on durations if a warning already says that the result depends on them."""
     return tuple(note for note in deciding if not (estimate.warnings and note.key in DURATION_KEYS))
 

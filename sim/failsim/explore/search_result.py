@@ -5,8 +5,8 @@ from typing import Self
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.history.account import Entry
-from failsim.history.notes import ScenarioNote
+from failsim.history.account import Entries
+from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.json_types import Frozen
 from failsim.judge.failures.failure import fail_warnings
 from failsim.judge.result import decide, warn_of_truth_test
@@ -20,9 +20,9 @@ class SearchResult(Frozen, kw_only=True, dict=True):
     policy: Policy | None = None
     until: int | None = None
     left: tuple[str, ...] = ()  # a line for each reason why the result is incomplete
-    unresolved: tuple[Entry, ...] = ()  # the commands that could not be analyzed in some run
-    run_warnings: tuple[ScenarioNote, ...] = ()  # the failed steps of all runs, and the other warnings of examples
-    assumed_settings: tuple[ScenarioNote, ...] = ()  # the assumptions that any run uses
+    unresolved: Entries = ()  # the commands that could not be analyzed in some run
+    run_warnings: ScenarioNotes = ()  # the failed steps of all runs, and the other warnings of examples
+    assumed_settings: ScenarioNotes = ()  # the assumptions that any run uses
     strict_failures: tuple[str, ...] = ()
 
     @property

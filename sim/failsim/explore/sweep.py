@@ -67,12 +67,13 @@ from failsim.explore.sampling.uptime import (
 )
 from failsim.explore.search_result import SearchResult
 from failsim.explore.slow_end import estimate_slow_end, needs_slow_end
-from failsim.history.account import Entry, Status
+from failsim.history.account import Entries, Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.notes import (
     FEW_OUTAGES,
     ScenarioNote,
+    ScenarioNotes,
     make_assumption,
     make_warning,
     merge_notes,
@@ -235,12 +236,12 @@ class Sweep(SearchResult, kw_only=True):
     availability: SweptAvailability = SweptAvailability(0, {}, {})
     folder_note: str = ""
     outdated: bool = False
-    assumptions: tuple[Entry, ...] = ()
+    assumptions: Entries = ()
     unlabeled: dict[str, Share] = {}
     loss_windows: tuple[LossWindow, ...] = ()
 
     @property
-    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+    def scenario_notes(self) -> ScenarioNotes:
         """The notes about the scenario, and the assumptions that any run uses."""
         windows = list_window_notes(self.loss_windows)
         return merge_notes(*self.scenario.search_notes, *self.assumed_settings, *windows, *self._note_fixed_holder())
@@ -562,7 +563,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
     )
 
 
-def _collect_warnings(work: SweepJob, runs: Sequence[RunFigures]) -> tuple[ScenarioNote, ...]:
+def _collect_warnings(work: SweepJob, runs: Sequence[RunFigures]) -> ScenarioNotes:
     """Return the warnings of the default run and of these. A command is not reached only if none reaches it."""
     default = work.rerun().verdict()
     counts = Counter(note for figures in runs for note in figures.warnings)

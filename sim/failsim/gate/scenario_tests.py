@@ -25,7 +25,14 @@ from failsim.gate.known_failures import (
     suggest_accepting,
 )
 from failsim.history.expect import ExpectedRole
-from failsim.history.notes import SLOW_EDIT, UNCHECKED_LOSS, ScenarioNote, make_assumption, select_assumptions
+from failsim.history.notes import (
+    SLOW_EDIT,
+    UNCHECKED_LOSS,
+    ScenarioNote,
+    ScenarioNotes,
+    make_assumption,
+    select_assumptions,
+)
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.findings.upgrade_notes import UPGRADE
@@ -151,7 +158,7 @@ class ReportedRun(Run):
         return *checked, *(warning for warning in self.run.all_warnings if warning.code not in codes)
 
     @property
-    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+    def scenario_notes(self) -> ScenarioNotes:
         checked = () if self.check is None else select_assumptions(*self.check.scenario_notes)
         if self._proven_by:  # its notes name its own roles
             noted = {note.key for note in self.run.scenario_notes}

@@ -32,7 +32,7 @@ from failsim.harness.session import Interrupted, SimulationError
 from failsim.harness.simulation import Simulation
 from failsim.harness.tracebacks import omit_repeated_tracebacks
 from failsim.history import events
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import ScenarioNotes
 from failsim.registry import physical
 from failsim.results import Run
 from failsim.scenario.times import Time, format_time
@@ -144,7 +144,7 @@ class CrashSimulation(Simulation):
 
     crash_point = ""
     cancel_notice: Callback  # for pytest, if its report names the point
-    _inherited: tuple[ScenarioNote, ...] = ()  # the findings without a crash, which may come after the last write
+    _inherited: ScenarioNotes = ()  # the findings without a crash, which may come after the last write
     _judged_at: tuple[int, int] | None = None
 
     def __init__(self, point: _Point | None, cluster: ScenarioOrPath, **options: Any) -> None:
@@ -430,7 +430,7 @@ def crashes(
         given = applications() if callable(applications) else applications
         return CrashSimulation(point, cluster, applications=given, **options)
 
-    def run_without_crash(expected: list[_Write] | None) -> tuple[list[_Write], _Points, tuple[ScenarioNote, ...]]:
+    def run_without_crash(expected: list[_Write] | None) -> tuple[list[_Write], _Points, ScenarioNotes]:
         with closing(create(None)) as sim:
             if expected is None and sim._session.storage.has_folders and sim._applications.has_generators:
                 announce("failsim.crashes() does not see the files of a generator function. Use a failsim.Program.")

@@ -9,6 +9,7 @@ from failsim.history.notes import (
     REVERTED_CHANGE,
     UNPROTECTED_STATE,
     ScenarioNote,
+    ScenarioNotes,
     list_accepted,
     make_warning,
 )
@@ -34,7 +35,7 @@ class Findings:
         """Add a finding, unless there is one with this code and key. Any thread may call this."""
         self.notes.setdefault((code, key), make_warning(code, key, message))
 
-    def list_warnings(self, verdict: Verdict) -> tuple[ScenarioNote, ...]:
+    def list_warnings(self, verdict: Verdict) -> ScenarioNotes:
         """Return the findings so far, except those in the cluster's `accept_warnings`."""
         notes, accepted = (*self._derive(verdict), *self.notes.values()), list_accepted(verdict.scenario_notes)
         return distinct(note for note in notes if note.code not in accepted)

@@ -301,6 +301,9 @@ class Entry(Frozen, order=True):
         return entry
 
 
+Entries = tuple[Entry, ...]
+
+
 def merge_sites(entries: Iterable[Entry]) -> tuple[Entry, ...]:
     """Return the entries as a report lists them: equal commands on one line appear once."""
     return distinct(replace(entry, site=0) for entry in entries)

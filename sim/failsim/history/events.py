@@ -19,6 +19,7 @@ from typing import Any, Literal
 from msgspec import UNSET, UnsetType
 
 from failsim.history.expect import Expect
+from failsim.history.names import NodeNames, ResourceNames, RoleNames
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Value, upcase
 from failsim.registry.names import is_covered
@@ -28,6 +29,9 @@ FORMAT = 1
 
 OPERATOR = "operator"
 """The `by` of a command that no application ran."""
+
+EventIds = tuple[int, ...]
+"""The `id` of each of several events, such as the causes of another."""
 
 Checkpoint = tuple[str, KeyPath]
 """A resource and the key that it checkpoints."""
@@ -71,8 +75,8 @@ class GroupAtStart(Frozen):
     """A role (group) at the start of the run."""
 
     owner: str
-    preferred_owners: tuple[str, ...]
-    resources: tuple[str, ...]
+    preferred_owners: NodeNames
+    resources: ResourceNames
 
 
 class ResourceAtStart(Frozen, omit_defaults=True):
@@ -87,10 +91,10 @@ class ResourceAtStart(Frozen, omit_defaults=True):
     guid: str
     state: str
     node: str
-    depends_on: tuple[str, ...]
+    depends_on: ResourceNames
     alternatives: tuple[tuple[str, ...], ...] = ()
     auxiliary: bool = False
-    off_subnet: tuple[str, ...] = ()
+    off_subnet: NodeNames = ()
     subnet: str = ""
 
 
@@ -101,9 +105,9 @@ class InstanceAtStart(Frozen):
     """
 
     keys: tuple[KeyPath, ...]
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     resource: str
-    groups: tuple[str, ...]
+    groups: RoleNames
 
     def is_elsewhere(self, node: str, key: KeyPath) -> bool:
         """Whether this is a clustered instance with that key, which is therefore never restored on that node."""
@@ -125,7 +129,7 @@ class Event(Frozen, kw_only=True, tag_field="kind"):
     id: int
     at: int
     node: str | None = None
-    because: tuple[int, ...] = ()
+    because: EventIds = ()
 
 
 class Begin(Event, kw_only=True, tag="begin"):
@@ -149,7 +153,7 @@ class Begin(Event, kw_only=True, tag="begin"):
     policy: str
     engine: dict[str, bool]
     timing: dict[str, float | tuple[float, float]]
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     quorum_owner: str
     groups: dict[str, GroupAtStart]
     resources: dict[str, ResourceAtStart]
@@ -162,14 +166,14 @@ class Begin(Event, kw_only=True, tag="begin"):
     quorum: dict[str, str] = {}
     networks: dict[str, str] = {}
     assumed: tuple[str, ...] = ()
-    network_nodes: dict[str, tuple[str, ...]] | UnsetType = UNSET
+    network_nodes: dict[str, NodeNames] | UnsetType = UNSET
     instances: tuple[InstanceAtStart, ...] = ()
 
     def list_instances(self, key: KeyPath) -> list[InstanceAtStart]:
         """Return the instances that the key belongs to. Two on different nodes can have the same keys."""
         return [each for each in self.instances if is_covered(key, each.keys)]
 
-    def nodes_on(self, network: str) -> tuple[str, ...]:
+    def nodes_on(self, network: str) -> NodeNames:
         """Return the nodes that have an adapter on the network."""
         return self.nodes if self.network_nodes is UNSET else self.network_nodes.get(network, self.nodes)
 
@@ -271,7 +275,7 @@ class Write(Event, kw_only=True, tag="write"):
     data: Value | None
     replaced: tuple[int, ...] = ()
     rejected: bool = False
-    nodes: tuple[str, ...] | None = None
+    nodes: NodeNames | None = None
     logged: bool = False
     direct: bool = False
 
@@ -454,7 +458,7 @@ class SubnetChanged(Event, kw_only=True, tag="subnet-changed"):
 
     resource: str
     subnet: str
-    off_subnet: tuple[str, ...]
+    off_subnet: NodeNames
 
 
 class ResourceDeleted(Event, kw_only=True, tag="resource-deleted"):
@@ -504,22 +508,22 @@ class Regroup(Event, kw_only=True, tag="regroup"):
     """These nodes reached this stage of a regroup, in which nodes agree on cluster membership."""
 
     stage: str
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class View(Event, kw_only=True, tag="view"):
     """The `nodes` agreed on a new list of cluster `members`. `owner` is the node that has the quorum disk."""
 
     epoch: int
-    members: tuple[str, ...]
+    members: NodeNames
     owner: str | None
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class Votes(Event, kw_only=True, tag="votes"):
     """The quorum votes changed. `nodes` have a vote, and `witness` says whether the witness has one."""
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     witness: bool
 
 
@@ -548,7 +552,7 @@ class QuorumForced(Event, kw_only=True, tag="quorum-forced"):
 class SplitBrain(Event, kw_only=True, tag="split-brain"):
     """These nodes run as a second cluster, because quorum was forced on a node that they cannot reach."""
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
 
 class Fault(Event, kw_only=True, tag="fault"):
@@ -570,7 +574,7 @@ class CheckpointAdded(CheckpointEvent, kw_only=True, tag="checkpoint-added"):
     """
 
     number: int
-    nodes: tuple[str, ...] | None = None
+    nodes: NodeNames | None = None
     logged: bool = False
     loaded: bool = False
 
@@ -583,7 +587,7 @@ class CheckpointRemoved(CheckpointEvent, kw_only=True, tag="checkpoint-removed")
     """
 
     number: int
-    nodes: tuple[str, ...] | None = None
+    nodes: NodeNames | None = None
     logged: bool = False
     loaded: bool = False
     image_left: bool = False

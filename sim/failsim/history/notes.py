@@ -130,6 +130,9 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return self.parts.describe(labeled=self.parts.label is not Label.ASSUMED, brief=brief)
 
 
+ScenarioNotes = tuple[ScenarioNote, ...]
+
+
 def make_note(code: str, key: str, parts: NoteParts, line: int = 0) -> ScenarioNote:
     is_brief = parts.short and code not in WARNING_CODES  # a warning is shortened only if its details are shown anyway
     return ScenarioNote(code, key, line, parts.describe(), parts.describe(brief=True) if is_brief else "", parts)

@@ -18,7 +18,8 @@ from failsim.history.expect import Expect
 from failsim.history.instance_changes import ReplicaChange
 from failsim.history.key_copies import KeyCopy, KeySource, ShadowData
 from failsim.history.layout import Layout
-from failsim.history.notes import ScenarioNote
+from failsim.history.names import NetworkNames
+from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.history.questions import Question
 from failsim.history.rejections import Rejection
 from failsim.history.temporary import TemporaryChange
@@ -68,10 +69,10 @@ class RunSetup(Frozen, kw_only=True):
     initial_votes: InitialVotes | None = None
     """The nodes that have a vote at the start, and whether the witness has one."""
 
-    networks_without_witness: tuple[str, ...] = ()
+    networks_without_witness: NetworkNames = ()
     """The networks that the witness is not on."""
 
-    witness_storage_networks: tuple[str, ...] = ()
+    witness_storage_networks: NetworkNames = ()
     """The networks that lead to the witness's storage, if it needs any."""
 
     layout: Layout = Layout()
@@ -86,7 +87,7 @@ class RunFacts(Frozen, kw_only=True):
 
     # --- the cluster
 
-    scenario_notes: tuple[ScenarioNote, ...] = ()
+    scenario_notes: ScenarioNotes = ()
     """The scenario's notes, the warnings about the run, and the assumptions that it has used."""
 
     risky_commands: Mapping[ScenarioNote, int] = {}

@@ -14,6 +14,7 @@ import msgspec
 from failsim.declarations.possible_owners import Requirements, ResourceLimits, RoleLimits, combine_requirements
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, ROLE
+from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
 from failsim.registry.files import with_end
@@ -81,7 +82,7 @@ class Group(Frozen):
     name: str
     owner: str = ""
     state: str = ""
-    preferred_owners: tuple[str, ...] = ()
+    preferred_owners: NodeNames = ()
     properties: dict[str, object] = {}
 
 
@@ -95,8 +96,8 @@ class Resource(Frozen):
     group: str = ""
     type: str = ""
     state: str = ""
-    depends_on: tuple[str, ...] = ()
-    possible_owners: tuple[str, ...] = ()
+    depends_on: ResourceNames = ()
+    possible_owners: NodeNames = ()
     checkpoints: tuple[KeyPath, ...] = ()
     properties: dict[str, object] = {}
     parameters: dict[str, object] = {}
@@ -117,7 +118,7 @@ class Quorum(Frozen):
 
     type: str = ""
     witness: str = ""
-    without_vote: tuple[str, ...] = ()
+    without_vote: NodeNames = ()
 
 
 class StateChange(Frozen):
@@ -220,7 +221,7 @@ class Cluster(Frozen):
         """Return whether the resource's state and owner node are both known."""
         return bool(resource.state) and self.host(resource) in self.registry
 
-    def listed_owners(self, resource: Resource) -> tuple[str, ...]:
+    def listed_owners(self, resource: Resource) -> NodeNames:
         """Return the nodes in the resource's own list of possible owners, which are all nodes unless it lists some."""
         nodes = tuple(node.name for node in self.nodes)
         return tuple(canonical_name(node, nodes) for node in resource.possible_owners) or nodes

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.service_values import SERVICE_VALUES
+from failsim.history.names import RoleNames
 from failsim.history.notes import summarize_names
 from failsim.inventory.model import Cluster, format_value_path
 from failsim.inventory.replicas import list_groups
@@ -31,7 +32,7 @@ def list_stated_faults(cluster: Cluster) -> Iterator[Risk]:
     yield from find_different_settings(cluster)
 
 
-def find_sole_voter(cluster: Cluster, roles: tuple[str, ...]) -> Iterator[Risk]:
+def find_sole_voter(cluster: Cluster, roles: RoleNames) -> Iterator[Risk]:
     """Dynamic quorum also takes a vote from healthy nodes, so that is reported only if a single vote is left."""
     up = [node for node in cluster.nodes if node.state in ("Up", "Paused")]
     voters = [node.name for node in up if node.current_weight != 0]
@@ -68,7 +69,7 @@ def find_different_settings(cluster: Cluster) -> Iterator[Risk]:
             yield Risk("nodes-differ", Urgency.ONE_FAULT, (), (place,), text)
 
 
-def find_untried_standbys(cluster: Cluster, roles: tuple[str, ...]) -> Iterator[Risk]:
+def find_untried_standbys(cluster: Cluster, roles: RoleNames) -> Iterator[Risk]:
     """Find the roles that no log shows online on another possible owner. An unread log proves nothing."""
     if cluster.states_since is None or not cluster.transitions:
         return

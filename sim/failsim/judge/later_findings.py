@@ -10,7 +10,7 @@ from failsim.history.context_json import convert_record
 from failsim.history.events import AnyEvent, Attachment
 from failsim.history.expect import Invariant
 from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, get_context
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import ScenarioNotes
 from failsim.history.run_facts import Annotation, Noted
 from failsim.json_types import Frozen
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
@@ -23,10 +23,10 @@ class LaterFindings(Frozen):
     uncertainty: Uncertainty = CERTAIN
     """How the result differs in the other cases, and on the other clusters that the scenario allows."""
 
-    case_warnings: tuple[ScenarioNote, ...] | None = None
+    case_warnings: ScenarioNotes | None = None
     """The warnings of all cases, which replace the run's own."""
 
-    application_warnings: tuple[ScenarioNote, ...] = ()
+    application_warnings: ScenarioNotes = ()
     """The findings of a simulation."""
 
     estimate: Estimate = NO_ESTIMATE

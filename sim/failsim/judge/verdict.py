@@ -17,7 +17,15 @@ from msgspec import structs
 from failsim.declarations.assumptions import OUTSIDE_SUBNET
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
-from failsim.history.account import SECOND_CLUSTER_REMAINS, Entry, Location, Status, make_unnoticed_entry, merge_sites
+from failsim.history.account import (
+    SECOND_CLUSTER_REMAINS,
+    Entries,
+    Entry,
+    Location,
+    Status,
+    make_unnoticed_entry,
+    merge_sites,
+)
 from failsim.history.context_json import Deferred
 from failsim.history.events import AnyEvent
 from failsim.history.expect import Invariant
@@ -25,6 +33,7 @@ from failsim.history.fates import LOSSES, Cause, Fate, join_fates
 from failsim.history.jsonl import digest
 from failsim.history.notes import (
     ScenarioNote,
+    ScenarioNotes,
     list_replica_notes,
     make_step_warning,
     notes_to_json,
@@ -524,13 +533,13 @@ class Verdict:
         )
 
     @property
-    def loss_warnings(self) -> tuple[ScenarioNote, ...]:
+    def loss_warnings(self) -> ScenarioNotes:
         """A warning for each step whose changes do not survive, unless `expect:` covers it."""
         fates = {label: [join_fates(dict(judged))] for label, judged in self.fates.items()}
         return tuple(list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses))
 
     @cached_property
-    def step_warnings(self) -> tuple[ScenarioNote, ...]:
+    def step_warnings(self) -> ScenarioNotes:
         """The warnings about steps that failed, or whose changes look like mistakes."""
         monitor, suspect = self.monitor, find_write_warnings(self.history) if self.doubts else {}
         mistakes = [(write._command_id, *suspect[write.id]) for write in self.writes if write.id in suspect]
@@ -703,21 +712,21 @@ class Verdict:
         return *self.monitor.entries(Status.UNRESOLVED), *distinct(recorded), *self.uncertainty.unresolved
 
     @property
-    def not_reached(self) -> tuple[Entry, ...]:
+    def not_reached(self) -> Entries:
         """The commands that could change something and did not run, each for a known reason."""
         if self.uncertainty.cases is not None:
             return self.uncertainty.all_not_reached
         return self.monitor.entries(Status.NOT_REACHED)
 
     @property
-    def assumptions(self) -> tuple[Entry, ...]:
+    def assumptions(self) -> Entries:
         """The assumptions about single commands, such as those that the user declared harmless."""
         if self.uncertainty.cases is not None:
             return self.uncertainty.all_assumptions
         return *self.monitor.entries(Status.ASSUMED), *self.uncertainty.assumptions
 
     @property
-    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+    def scenario_notes(self) -> ScenarioNotes:
         """The settings that were ignored, and whether the release is a default. They do not affect the result."""
         kind = ResourceType.SQL_SERVER_AVAILABILITY_GROUP
         roles = {resource.group for resource in self.begin.resources.values() if resource.type == kind}

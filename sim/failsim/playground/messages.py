@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 
 from msgspec import Meta
 
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen, JsonObject
 from failsim.report.picture.model import Picture
 
@@ -75,7 +76,7 @@ class Server(Frozen):
 class Quorum(Frozen):
     """`witness`: whether it is online; None without one. `copies`: each server's checkpoint. `downtime`: seconds."""
 
-    voters: tuple[str, ...]
+    voters: NodeNames
     witness: bool | None
     copies: dict[str, str | None]
     downtime: float

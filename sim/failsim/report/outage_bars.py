@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from failsim.declarations.durations import SECOND
 from failsim.history.expect import ExpectedRole
+from failsim.history.names import RoleNames
 from failsim.history.service_state import ObservedState
 from failsim.json_types import Frozen
 from failsim.judge.failures.failure import Subject
@@ -49,7 +50,7 @@ class OutageBar(Frozen):
     unmeasured: int | None  # how much longer the bar can be; None if the role can stay down
     estimate: str  # that range in words
     has_failed: bool
-    roles: tuple[str, ...] = ()
+    roles: RoleNames = ()
     label: str = ""
 
 

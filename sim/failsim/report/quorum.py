@@ -8,6 +8,7 @@ from failsim.declarations.faults import TARGETS, Impact, kinds_with
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.ledger import get_context
+from failsim.history.names import NodeNames
 from failsim.history.run_facts import InitialVotes, RunContext
 from failsim.history.service_state import ServiceState
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters
@@ -161,7 +162,7 @@ class Links:
 class VoteCount(NamedTuple):
     """The nodes and the witness that have a vote, and those of them that are available."""
 
-    voters: tuple[str, ...]
+    voters: NodeNames
     available: tuple[str, ...]
     has_members: bool
 

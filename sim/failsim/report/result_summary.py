@@ -21,6 +21,7 @@ from failsim.history.notes import (
     UNCHECKED_LOSS,
     UNMEASURED_DURATION,
     ScenarioNote,
+    ScenarioNotes,
     make_assumption,
     select_assumptions,
     select_warnings,
@@ -103,9 +104,9 @@ class Summary(Frozen):
     reason: str = ""
     failures: tuple[str, ...] = ()
     unresolved: tuple[str, ...] = ()
-    warnings: tuple[ScenarioNote, ...] = ()
-    shown: tuple[ScenarioNote, ...] = ()
-    counted: tuple[ScenarioNote, ...] = ()
+    warnings: ScenarioNotes = ()
+    shown: ScenarioNotes = ()
+    counted: ScenarioNotes = ()
     next_step: str = ""
     causes: tuple[str, ...] = ()
     estimates: tuple[str, ...] = ()

@@ -17,6 +17,7 @@ from failsim.declarations.faults import CUTTING, TARGETS
 from failsim.history import events
 from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.ledger import Ledger, Place
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -97,7 +98,7 @@ class Timeline(Frozen, omit_defaults=True):
 
     title: str
     end: int
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     writes: tuple[WriteVerdict, ...]
     states: tuple[TimelineSpan, ...]
     node_states: tuple[TimelineSpan, ...]

@@ -38,7 +38,8 @@ from failsim.history.account import Suppression
 from failsim.history.events import InstanceAtStart
 from failsim.history.expect import Expect
 from failsim.history.key_copies import KeySource, ShadowData
-from failsim.history.notes import FORCED_FAILOVER_NOTE, IGNORED_SETTING, ScenarioNote, make_warning
+from failsim.history.names import NodeNames, ResourceNames
+from failsim.history.notes import FORCED_FAILOVER_NOTE, IGNORED_SETTING, ScenarioNotes, make_warning
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree
 from failsim.scenario.notes import Origin, list_notes, list_registry_notes, list_version_notes
@@ -152,7 +153,7 @@ class Fault(Frozen):
     network: str | None = None
     one_way: bool = False
     share: Loss | None = None
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     site: str | None = None
     owner_of: str | None = None
     manual_failover: bool = False
@@ -326,7 +327,7 @@ class AssumedCheckpoint(Frozen):
     """
 
     key: KeyPath
-    resources: tuple[str, ...]
+    resources: ResourceNames
     certain: bool = True
     settle_holder: str = ""
     settle_key: str = ""
@@ -513,7 +514,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
         return [self.machines[node] for node in nodes]
 
     @cached_property
-    def notes(self) -> tuple[ScenarioNote, ...]:
+    def notes(self) -> ScenarioNotes:
         """The stated settings that have no effect, and whether the release is a default."""
         versions = list_version_notes(self.cluster, self.machines, self.origin)
         operator = list_operator_notes(self.operator, self.cluster) if self.operator else ()
@@ -522,7 +523,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
         return *operator, *stated, *list_registry_notes(self.registry), *versions
 
     @property
-    def search_notes(self) -> tuple[ScenarioNote, ...]:
+    def search_notes(self) -> ScenarioNotes:
         """The notes for a result of many runs. A single run says instead which of its failovers can lose data."""
         texts = (step.act.text for step in self.steps if isinstance(step.act, Script))
         may_force = any(re.search(r"(?is)allow_?data_?loss|DbaAgFailover.*-force", text) for text in texts)

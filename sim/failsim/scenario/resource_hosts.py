@@ -9,12 +9,13 @@ Assumed:  from 2008 R2, this affects no other type.
 
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.votes import Model
+from failsim.history.names import RoleNames
 from failsim.syntax.sequences import distinct
 
 SEPARATE_MONITOR = "SeparateMonitor"
 
 
-def list_roles_beside_witness(plan: ClusterPlan) -> tuple[str, ...]:
+def list_roles_beside_witness(plan: ClusterPlan) -> RoleNames:
     shared = {
         name: each
         for name, each in plan.resources.items()

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from failsim.declarations.resource_types import ResourceType
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen, JsonObject, without_empty
 from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_writer import write
@@ -22,7 +23,7 @@ class Starter(Frozen, kw_only=True):
     `checkpoints`: keys relative to HKLM; None: not stated. `witness`: a key of `WITNESSES`, or a share's path.
     """
 
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     sql_server: int | str = 0
     instance: str = ""
     instance_id: str = ""

@@ -17,6 +17,7 @@ from failsim.commands import transcript
 from failsim.commands.arguments import find_name
 from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import SourceLine
+from failsim.history.names import NodeNames
 from failsim.scenario.script_protocol import ScriptMachine
 from failsim.scripts.detect import (
     DetectedProcedure,
@@ -214,7 +215,7 @@ def _is_unfinished(lines: list[str], shell: str) -> bool:
     return shell == "powershell" and not is_valid_script("\n".join(lines))
 
 
-def _resolve_node(block: Block, nodes: tuple[str, ...]) -> Block:
+def _resolve_node(block: Block, nodes: NodeNames) -> Block:
     """Spell a block's node as the cluster does. PowerShell resolves any other name, such as a network name."""
     if block.node is None or (node := find_name(block.node, nodes)):
         return block._replace(node=block.node and node)

@@ -22,6 +22,7 @@ from failsim.commands.arguments import LOCALHOST_NAMES, find_name
 from failsim.commands.lookups import is_recording, note_lookup
 from failsim.files.text import WESTERN_CODE_PAGE, TextError, read_text
 from failsim.history.key_copies import KeySource
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import HiveError, KeyPath, KeyTree, read_hive, upcase, write_reg
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
@@ -84,7 +85,7 @@ class FileSystem(Frozen):
     `down`: unreachable nodes. `folder`: the working directory; empty if unknown.
     """
 
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     files: dict[FileLocation, FileContent] = {}
     leads: dict[str, str] = {}
     clustered: dict[str, str] = {}

@@ -12,6 +12,7 @@ from itertools import pairwise
 from failsim.cluster.components.blockers import find_unplugged
 from failsim.cluster.conditions import Condition, MembershipCondition
 from failsim.cluster.state import ClusterState, Mode
+from failsim.history.names import RoleNames
 from failsim.registry import Win32
 
 
@@ -36,7 +37,7 @@ class Call(Condition):
 
     route: tuple[str, ...] = ()
     needs: Needs = Needs.COMPUTER
-    groups: tuple[str, ...] = ()
+    groups: RoleNames = ()
 
     @property
     def from_anywhere(self) -> "Call":

@@ -16,6 +16,7 @@ from failsim.cluster.components.blockers import find_blocker, find_volume_owner
 from failsim.cluster.conditions import Condition
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.state import ClusterState
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 
 
@@ -25,7 +26,7 @@ class Copy(Frozen):
     name: str
     place: str
 
-    def list_hosts(self, plan: ClusterPlan) -> tuple[str, ...]:
+    def list_hosts(self, plan: ClusterPlan) -> NodeNames:
         return (self.place,)
 
     def is_behind(self, cluster: ClusterState) -> bool:
@@ -68,7 +69,7 @@ class Replica(Copy):
 
 
 class SiteCopy(Copy):
-    def list_hosts(self, plan: ClusterPlan) -> tuple[str, ...]:
+    def list_hosts(self, plan: ClusterPlan) -> NodeNames:
         return plan.nodes_at(self.place)
 
     def receives_from(self, cluster: ClusterState, source: str) -> bool:

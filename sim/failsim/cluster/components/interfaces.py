@@ -10,6 +10,7 @@ from itertools import permutations
 from failsim.cluster.network import WITNESS, NetworkLink, list_routes
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.state import ClusterState
+from failsim.history.names import NetworkNames
 
 
 def list_lost_links(plan: ClusterPlan, network: str, node: str | None) -> frozenset[NetworkLink]:
@@ -20,7 +21,7 @@ def list_lost_links(plan: ClusterPlan, network: str, node: str | None) -> frozen
     return frozenset(NetworkLink(one, other, network) for one, other in pairs if node in (None, one, other))
 
 
-def has_lost_paths(networks: tuple[str, ...], node: str | None, unavailable: Container[object]) -> bool:
+def has_lost_paths(networks: NetworkNames, node: str | None, unavailable: Container[object]) -> bool:
     """Return whether all of these networks are unavailable on the node, or for None, everywhere (fact 232)."""
     return bool(networks) and all(
         ("network", network, None) in unavailable or ("network", network, node) in unavailable for network in networks

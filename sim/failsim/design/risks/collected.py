@@ -8,6 +8,7 @@ from failsim.declarations.risks import Risk, Urgency
 from failsim.design.risks.current import find_node_risks
 from failsim.design.risks.standby import find_blocked_services
 from failsim.design.targets import list_running_roles
+from failsim.history.names import RoleNames
 from failsim.history.notes import summarize_names
 from failsim.inventory import risks
 from failsim.inventory.model import Cluster
@@ -36,7 +37,7 @@ def find_collected_risks(cluster: Cluster, scenario: Scenario) -> list[Risk]:
     ]
 
 
-def _find_diskless_instances(scenario: Scenario, roles: tuple[str, ...]) -> Iterator[Risk]:
+def _find_diskless_instances(scenario: Scenario, roles: RoleNames) -> Iterator[Risk]:
     """A cluster file may omit its disks, but a collection lists them. A known data folder has its own warning."""
     plan = scenario.cluster
     first, *others = (scenario.registry.get(node, EMPTY) for node in plan.nodes)

@@ -20,6 +20,7 @@ from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.expect import Expect, ExpectedRole
+from failsim.history.names import RoleNames
 from failsim.history.notes import RISKY_SETTING, select_warnings, summarize_names
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.json_types import JsonObject
@@ -42,7 +43,7 @@ _ABOUT_ADDRESSES = "depends_on", "networks"
 class _Effect(NamedTuple):
     """What one more failure would do: the roles that it stops, and a sentence that begins with a space."""
 
-    roles: tuple[str, ...] = ()
+    roles: RoleNames = ()
     text: str = ""
     evidence: Evidence | None = None
 

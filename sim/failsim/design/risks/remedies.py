@@ -32,6 +32,7 @@ from failsim.design.model import Design
 from failsim.driver.run import RunError
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import run_scenario
+from failsim.history.names import RoleNames
 from failsim.history.notes import summarize_names
 from failsim.syntax.yaml_document import ScenarioError
 
@@ -48,7 +49,7 @@ def with_remedies(
     reviewed: dict[str, Sequence[Risk] | None] = {}
 
     @cache
-    def list_changed(roles: tuple[str, ...]) -> list[Design]:
+    def list_changed(roles: RoleNames) -> list[Design]:
         firsts = list(_apply(design, _list_changes(design, roles)))
         # To survive the loss of a site, a design can need both quorum and a copy of its data.
         seconds = ((first, second) for first in firsts for second in _apply(first, _list_changes(first, roles)))

@@ -6,6 +6,7 @@ Invariant: the course so far is part of the fingerprint, so a complete search fi
 
 from failsim.explore.checker.search import StopSearch
 from failsim.history import events
+from failsim.history.names import ResourceNames
 from failsim.history.service_state import ServiceState
 from failsim.json_types import Frozen
 
@@ -42,7 +43,7 @@ class Tracking(Frozen):
     """Events to record: the moves of `role`, and the starts of `resources`. `failing` may fail on the first owner."""
 
     role: str
-    resources: tuple[str, ...]
+    resources: ResourceNames
     failing: tuple[str, ...]
 
     def record(self, state: PartState, event: events.AnyEvent, begin: events.Begin) -> None:

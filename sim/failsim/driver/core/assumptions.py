@@ -21,6 +21,7 @@ from failsim.declarations.client_waits import note_client_wait
 from failsim.declarations.faults import BLOCKING, CABLES, DISK, LINKS, SHARE, Impact, kinds_of, kinds_with
 from failsim.declarations.properties import Situation
 from failsim.driver.core.world import World
+from failsim.history.names import NodeNames, ResourceNames, RoleNames
 from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.scenario.client_waits import list_client_waits, read_dns_settings
 from failsim.scenario.data_disks import list_disk_notes
@@ -148,7 +149,7 @@ def _list_for_storage(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]
         yield assumptions.SEPARATE_QUORUM_DISK.note()
 
 
-def list_for_stop(world: World, node: str, surviving: tuple[str, ...]) -> Iterator[ScenarioNote]:
+def list_for_stop(world: World, node: str, surviving: RoleNames) -> Iterator[ScenarioNote]:
     """Yield what is assumed when a node's Cluster service stops. `surviving`: its roles that keep running."""
     plan = world.plan
     if world.cluster.counts_votes and plan.stated_quorum.model is None:
@@ -179,7 +180,7 @@ def list_for_witness(cluster: ClusterState, node: str) -> Iterator[ScenarioNote]
         yield assumptions.WITNESS_RETURN.note(matters=not cluster.votes.suffice(cluster.touched(node), witness=False))
 
 
-def list_for_view(cluster: ClusterState, members: tuple[str, ...]) -> Iterator[ScenarioNote]:
+def list_for_view(cluster: ClusterState, members: NodeNames) -> Iterator[ScenarioNote]:
     """Yield what is assumed when these nodes are about to become the members."""
     if not members:
         return
@@ -233,7 +234,7 @@ def list_for_move(world: World, group: str, node: str) -> Iterator[ScenarioNote]
     yield from list_disk_notes(plan, world.machines[seen.owner].registry.root, group)
 
 
-def _list_for_other_site(plan: ClusterPlan, resources: tuple[str, ...], node: str) -> Iterator[ScenarioNote]:
+def _list_for_other_site(plan: ClusterPlan, resources: ResourceNames, node: str) -> Iterator[ScenarioNote]:
     yield from _list_for_sites(plan)
     for name in resources:
         storage = plan.storage.get(plan.storage_of.get(name, ""))

@@ -15,6 +15,7 @@ from failsim.cluster.state import ClusterState
 from failsim.driver.core.backend import Clock
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect
+from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 
 BEAT_ORDER_BASE = -(2**40)
@@ -85,7 +86,7 @@ class Beats(Mutable):
             number += 1
         return number
 
-    def find(self, flight: PendingEffect, cluster: ClusterState, because: tuple[int, ...]) -> None:
+    def find(self, flight: PendingEffect, cluster: ClusterState, because: EventIds) -> None:
         """Reschedule a wait after the cluster has changed. None of its counted beats may have elapsed."""
         assert flight.condition is not None
         holds = flight.condition.holds(cluster)

@@ -16,6 +16,8 @@ from failsim.cluster.network import WITNESS, NetworkLink
 from failsim.declarations.faults import TARGETS
 from failsim.driver.core.world import World
 from failsim.driver.core.world_parts import ActiveFault
+from failsim.history.events import EventIds
+from failsim.history.names import NetworkNames
 from failsim.scenario.model import Fault, FaultKind
 
 
@@ -25,7 +27,7 @@ class WitnessOutage(ActiveFault):
     holder: str = ""  # the share's server or the disk, if known
 
 
-def update_components(world: World, because: tuple[int, ...] = ()) -> None:
+def update_components(world: World, because: EventIds = ()) -> None:
     """Derive the state from the faults and the configuration. Of several slowdowns or losses, the worst applies."""
     faults = [active.fault for active in world.faults.active if list_networks(world, active.fault)]
     kinds = {fault.kind for fault in faults}
@@ -88,7 +90,7 @@ def _find_unavailable(world: World, faults: list[Fault]) -> frozenset[tuple[str,
     }
 
 
-def list_networks(world: World, fault: Fault) -> tuple[str, ...]:
+def list_networks(world: World, fault: Fault) -> NetworkNames:
     """Return the network that the fault names, or all networks, without those that its node is not on."""
     named = tuple(world.plan.networks) if fault.network is None else (fault.network,)
     return world.plan.topology.select(fault.node, named) if fault.disconnects else named

@@ -20,6 +20,7 @@ from failsim.cluster.reconfiguration import ConfigChange
 from failsim.commands.requests import SetParameters, Shell
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.outcomes import Edit
+from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
 
@@ -31,7 +32,7 @@ class UpdatePurpose(Frozen):
     edits: tuple[Edit, ...] = ()
     request: SetParameters | ConfigChange | None = None
     listing: EnterList | LeaveList | None = None  # a checkpoint that is added to its resource's list, or removed
-    because: tuple[int, ...] = ()
+    because: EventIds = ()
 
 
 class ActiveUpdate(Frozen):

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import MEMBERSHIP, Condition
 from failsim.cluster.effects import Operation
+from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 
 IN_FLIGHT = object()
@@ -36,7 +37,7 @@ class RunningOperation(Struct, eq=False):
 
     number: int  # counts the operations of a run, from 1
     operation: Operation
-    because: tuple[int, ...]  # its latest event, which is the cause of its next one
+    because: EventIds  # its latest event, which is the cause of its next one
     subject: str  # `operation.subject`, stored for speed
     live: Op[None] | None = None  # the generator; None in a copy that has not rebuilt it yet
     answers: list[object] = []

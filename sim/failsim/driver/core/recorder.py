@@ -3,7 +3,7 @@
 from typing import Any
 
 from failsim.driver.core.mutable import Mutable
-from failsim.history.events import AnyEvent, Begin, Command, ErrorCode
+from failsim.history.events import AnyEvent, Begin, Command, ErrorCode, EventIds
 from failsim.history.ledger import Ledger
 from failsim.registry import Win32
 
@@ -29,9 +29,7 @@ class Recorder(Mutable):
         self._events = []
         return taken
 
-    def emit(
-        self, kind: type[AnyEvent], at: int, node: str | None, because: tuple[int, ...], fields: dict[str, Any]
-    ) -> int:
+    def emit(self, kind: type[AnyEvent], at: int, node: str | None, because: EventIds, fields: dict[str, Any]) -> int:
         """Record an event and return its id."""
         self.last += 1
         event = kind(id=self.last, at=at, node=node, because=because, **fields)

@@ -19,6 +19,7 @@ from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.world import World
 from failsim.history.expect import Expect
+from failsim.history.names import NodeNames
 from failsim.scenario.cases import with_owner
 from failsim.scenario.model import Act, App, Do, Fault, FaultKind, Scenario, may_have_witness
 
@@ -61,7 +62,7 @@ def _may_involve_witness(act: Act, expect: Expect) -> bool:
     return expect.depends_on_delays
 
 
-def list_holders(scenario: Scenario) -> tuple[str, ...]:
+def list_holders(scenario: Scenario) -> NodeNames:
     """Return the nodes that can hold the witness at the start, with the default first."""
     plan = scenario.cluster
     stated = plan.stated_quorum.witness_owner

@@ -52,7 +52,9 @@ from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world_parts import Checkpoints, Faults, Operations, Processes, StepProgress, WorldSettings
 from failsim.history import events
 from failsim.history.account import UNKNOWN_VALUE, Entry, Status
+from failsim.history.events import EventIds
 from failsim.history.ledger import Ledger
+from failsim.history.names import NodeNames
 from failsim.history.questions import Question
 from failsim.history.trail import note_question
 from failsim.json_types import Frozen
@@ -102,7 +104,7 @@ class InstantEnded(Frozen):
 class DiskReported(Frozen):
     """Notification that the store found a problem during a request caused by these events."""
 
-    because: tuple[int, ...]
+    because: EventIds
 
 
 Handler = Callable[["World", RunningOperation, Any], object]
@@ -258,7 +260,7 @@ class World(Mutable, kw_only=True):
 
     # --- running operations -------------------------------------------------------------------------------
 
-    def start(self, operation: Operation, because: tuple[int, ...]) -> None:
+    def start(self, operation: Operation, because: EventIds) -> None:
         """Start an operation and run it until it waits.
 
         Nothing is started if an equal operation is running, or if the operation's node turns out to be down.
@@ -411,9 +413,7 @@ class World(Mutable, kw_only=True):
 
     # --- recording ----------------------------------------------------------------------------------------
 
-    def emit(
-        self, kind: type[events.AnyEvent], node: str | None, because: tuple[int, ...] = (), **fields: object
-    ) -> int:
+    def emit(self, kind: type[events.AnyEvent], node: str | None, because: EventIds = (), **fields: object) -> int:
         """Record an event at this instant and return its id."""
         return self.recorder.emit(kind, self.clock.now, node, because, fields)
 
@@ -423,7 +423,7 @@ class World(Mutable, kw_only=True):
         running.because = (event,)
         return event
 
-    def log_event(self, node: str, because: tuple[int, ...], source: str, number: int, text: str) -> int:
+    def log_event(self, node: str, because: EventIds, source: str, number: int, text: str) -> int:
         """Add an entry to the node's event log, stamped by the node's clock. Return the event id.
 
         Entries of the Cluster service get the source name of the simulated Windows version.
@@ -452,7 +452,7 @@ class World(Mutable, kw_only=True):
         answer = case.answers.get(question.name)
         return answer if answer in question.answers else question.answers[0]
 
-    def note_image_change(self, checkpoint: Checkpoint, receivers: tuple[str, ...]) -> None:
+    def note_image_change(self, checkpoint: Checkpoint, receivers: NodeNames) -> None:
         """Before an image is replaced or deleted on `receivers`, record the one that each other node keeps."""
         if not self.cluster.counts_votes:
             return
@@ -464,26 +464,26 @@ class World(Mutable, kw_only=True):
 
     # --- changing the cluster -----------------------------------------------------------------------------
 
-    def changed(self, cluster: ClusterState, because: tuple[int, ...] = ()) -> None:
+    def changed(self, cluster: ClusterState, because: EventIds = ()) -> None:
         """Set the cluster state, and wake the operations that wait for it. A beat that detects it cites `because`."""
         if cluster.view is not self.cluster.view and cluster.view.votes.lots != self.cluster.view.votes.lots:
             cluster = self.with_lots_drawn(cluster)
         self._set_cluster(cluster, list_changed_parts(self.cluster, cluster), because)
 
-    def change_resource(self, name: str, because: tuple[int, ...] = (), **fields: object) -> None:
+    def change_resource(self, name: str, because: EventIds = (), **fields: object) -> None:
         """Like `changed` for the fields of one resource, without comparing all the others."""
         cluster = self.cluster
         resources = cluster.resources.copy()
         resources[name] = replace(resources[name], **fields)
         self._set_cluster(replace(cluster, resources=resources), (name,), because)
 
-    def change_progress(self, nodes: Iterable[str], because: tuple[int, ...] = (), **fields: object) -> None:
+    def change_progress(self, nodes: Iterable[str], because: EventIds = (), **fields: object) -> None:
         """Like `changed` for the fields of nodes that few conditions read (see `Condition.reads_progress`)."""
         cluster = state.with_nodes(self.cluster, nodes, **fields)
         waiters = self.clock.flights.under(PROGRESS)
         self._wake(cluster, sorted(waiters, key=due_order) if len(waiters) > 1 else waiters, because)
 
-    def _set_cluster(self, cluster: ClusterState, parts: Sequence[str], because: tuple[int, ...]) -> None:
+    def _set_cluster(self, cluster: ClusterState, parts: Sequence[str], because: EventIds) -> None:
         """Set the cluster state, and check only the conditions that read these changed parts of it."""
         if self.processes.idle_polls:
             for name in parts:
@@ -497,7 +497,7 @@ class World(Mutable, kw_only=True):
             keys += [ROLE] if names is None else [(ROLE, name) for name in names]
         self._wake(cluster, self.clock.flights.under_any(keys), because)
 
-    def _wake(self, cluster: ClusterState, waiters: Iterable[PendingEffect], because: tuple[int, ...]) -> None:
+    def _wake(self, cluster: ClusterState, waiters: Iterable[PendingEffect], because: EventIds) -> None:
         """Set the cluster state, and check the waiters' conditions. One that waits for a beat is only rescheduled."""
         before = self.cluster
         self.cluster = cluster

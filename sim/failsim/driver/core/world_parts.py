@@ -13,7 +13,7 @@ from failsim.cluster.effects import Operation
 from failsim.cluster.state import ClusterState
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
-from failsim.history.events import Trigger
+from failsim.history.events import EventIds, Trigger
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Case, Fault
@@ -72,7 +72,7 @@ class Operations(Mutable):
         """Return the operations on this subject, in the order in which they started."""
         return tuple(map(self.by_number.__getitem__, self.by_subject.get(subject, ())))
 
-    def add(self, operation: Operation, because: tuple[int, ...], generator: Op[None]) -> RunningOperation:
+    def add(self, operation: Operation, because: EventIds, generator: Op[None]) -> RunningOperation:
         number = self.last_number = self.last_number + 1
         subject = operation.subject
         running = self.by_number[number] = RunningOperation(number, operation, because, subject, generator)

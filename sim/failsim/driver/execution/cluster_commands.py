@@ -113,6 +113,7 @@ from failsim.driver.handlers.varied_times import delay_moves
 from failsim.driver.handlers.witness_retry import set_witness_stopped
 from failsim.history import events
 from failsim.history.account import Location, Status
+from failsim.history.names import NodeNames, RoleNames
 from failsim.registry import KeyPath, Win32, physical
 from failsim.sql_server.placement import find_local_service
 from failsim.syntax.sequences import distinct
@@ -177,9 +178,9 @@ class ClusterResponse(Struct):
     resource: str = ""
     wanted: State | None = None
     destination: str | None = None
-    groups: tuple[str, ...] = ()  # the roles whose owner nodes send the reply
+    groups: RoleNames = ()  # the roles whose owner nodes send the reply
     step_awaits: Condition | None = None  # the command returns on acceptance, but its step waits for this
-    unmoved: tuple[str, ...] = ()  # the roles for which a drain finds no target
+    unmoved: RoleNames = ()  # the roles for which a drain finds no target
     doubts: list[tuple[Status, str, str]] = []  # what is assumed or unknown about the keys of new checkpoints
     assumed_keys: list[KeyPath] = []  # those of them that no node has yet
 
@@ -661,7 +662,7 @@ def _cluster_service(world: World, name: str, request: OnNode, shell: Shell) -> 
     if shell is Shell.POWERSHELL and not request.is_direct and _costs_quorum(world, name):
         return ClusterResponse(Win32.INVALID_STATE)
     output = f"The {CLUSTER_SERVICE} service is stopping." if shell is Shell.NET else ""
-    nodes: tuple[str, ...] = (name,)
+    nodes: NodeNames = (name,)
     if request.stops_all:
         nodes += world.cluster.touched(name)
         world.changed(with_nodes(world.cluster, nodes, leaving=True))  # at once, so that none takes another's groups

@@ -32,6 +32,7 @@ from failsim.driver.execution.name_resolution import resolve_network_names
 from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.results import exit_code_for, format_error_output
 from failsim.driver.handlers.node_registries import read_registry
+from failsim.history.names import NodeNames
 from failsim.registry import KeyPath, KeyTree, Win32, upcase
 from failsim.scenario.model import Do
 from failsim.scenario.script_protocol import NOT_A_MACHINE, Answer, CmdletObject
@@ -165,7 +166,7 @@ def _query_cluster(world: World, request: Request) -> tuple[CmdletObject, ...]:
     return ()
 
 
-def _make_owner_list(cluster: ClusterState, owned: CmdletObject, nodes: tuple[str, ...]) -> CmdletObject:
+def _make_owner_list(cluster: ClusterState, owned: CmdletObject, nodes: NodeNames) -> CmdletObject:
     owners = tuple(make_node_object(cluster, node) for node in nodes)
     return CmdletObject("ClusterOwnerNodeList", {"ClusterObject": owned, "OwnerNodes": owners})
 

@@ -5,6 +5,7 @@ from failsim.commands import requests
 from failsim.commands.requests import GroupVerb, OnGroup, OnResource, OnService, ResourceVerb, ServiceVerb
 from failsim.driver.core.world import World
 from failsim.history.account import INITIAL_STATE, Entry, Location, Status
+from failsim.history.names import ResourceNames
 from failsim.registry import physical
 from failsim.scenario.model import Fault
 from failsim.syntax import lazy_re as re
@@ -70,7 +71,7 @@ def note_needless_start(world: World, index: int, command: requests.Command, loc
     """
     match command.request:
         case OnResource(verb=ResourceVerb.ONLINE, resource=str(name)) | OnService(name, ServiceVerb.START):
-            to_start: tuple[str, ...] = (name,)
+            to_start: ResourceNames = (name,)
         case OnGroup(verb=GroupVerb.ONLINE, group=str(name)) if name in world.plan.groups:
             to_start = world.plan.groups[name].resources
         case _:

@@ -24,6 +24,7 @@ from failsim.driver.handlers.replicas import change_primary
 from failsim.driver.handlers.timers import timer_span
 from failsim.driver.handlers.varied_times import track_open_destination
 from failsim.history import events
+from failsim.history.names import NodeNames
 
 HOUR = 3_600_000_000
 DAY = 24 * HOUR
@@ -188,7 +189,7 @@ def _pick_owner(world: World, _: RunningOperation, effect: effects.PickOwner) ->
     return pick_owner(world, effect.group, effect.nodes)
 
 
-def pick_owner(world: World, group: str, nodes: tuple[str, ...]) -> str:
+def pick_owner(world: World, group: str, nodes: NodeNames) -> str:
     """Choose one of the nodes nondeterministically."""
     if len(nodes) > 1:
         track_open_destination(world)

@@ -22,6 +22,7 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers.membership import voting_nodes
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
 from failsim.registry.names import is_covered
 
@@ -56,7 +57,7 @@ def intended_edits(world: World, change: ConfigChange, here: str) -> tuple[Edit,
     return tuple(edits)
 
 
-def apply_change(world: World, change: ConfigChange, here: str, because: tuple[int, ...]) -> None:
+def apply_change(world: World, change: ConfigChange, here: str, because: EventIds) -> None:
     before = world.cluster
     after = change.applied(before, here)
     for name in before.plan.resources:
@@ -74,7 +75,7 @@ def apply_change(world: World, change: ConfigChange, here: str, because: tuple[i
     retry_failed_witness(world, because)
 
 
-def finish_config_change(world: World, change: object, because: tuple[int, ...]) -> None:
+def finish_config_change(world: World, change: object, because: EventIds) -> None:
     """Act on a change once every member has it: an evicted node that is up or joining leaves gracefully (fact 165)."""
     if isinstance(change, reconfiguration.EvictNode) and world.cluster.nodes[change.node].state is not NodeStatus.DOWN:
         world.start(LeaveCluster(change.node, change.node), because)
@@ -85,7 +86,7 @@ def finish_config_change(world: World, change: object, because: tuple[int, ...])
             world.start(failback, because)
 
 
-def record_changes(world: World, before: ClusterState, because: tuple[int, ...]) -> None:
+def record_changes(world: World, before: ClusterState, because: EventIds) -> None:
     """Record new groups, and resources that are new or have another group, subnet or OR dependency."""
     after = world.cluster
     for name, planned in after.plan.resources.items():
@@ -106,7 +107,7 @@ def record_changes(world: World, before: ClusterState, because: tuple[int, ...])
             world.emit(events.GroupOwner, seen.owner, because, group=group, owner=seen.owner)
 
 
-def adopt_database(world: World, node: str, because: tuple[int, ...]) -> None:
+def adopt_database(world: World, node: str, because: EventIds) -> None:
     """Reconfigure the cluster from the database of the node that formed it, which may differ from the last agreed one.
 
     Objects missing from that copy are removed, and deleted ones that it still lists return. Images are not changed.
@@ -140,7 +141,7 @@ def adopt_database(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def _record_checkpoints(
-    world: World, before: ClusterPlan, one: KeyTree, other: KeyTree, because: tuple[int, ...], *, added: bool = False
+    world: World, before: ClusterPlan, one: KeyTree, other: KeyTree, because: EventIds, *, added: bool = False
 ) -> None:
     """Record an event for each checkpoint that `one` lists and `other` does not."""
     kind: type[events.AnyEvent] = events.CheckpointAdded if added else events.CheckpointRemoved
@@ -153,7 +154,7 @@ def _record_checkpoints(
                 world.emit(kind, None, because, loaded=True, **asdict(each), **fields)
 
 
-def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
+def _delete(world: World, name: str, because: EventIds) -> None:
     """Delete a resource with its operations, its checkpoints and their files (fact 8)."""
     owner = world.cluster.owner(name)
     world.kill(lambda operation: _about(operation) == name)

@@ -17,6 +17,7 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.quorum_disk import InitialImages
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 from failsim.registry import Win32
 
@@ -49,7 +50,7 @@ def is_log_current(world: World, copy: DatabaseCopy) -> bool:
     return log is not None and quorum_log.last_sequence(log) == copy.sequence and world.database.disk == copy.root
 
 
-def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
+def checkpoint(world: World, trigger: str, because: EventIds) -> None:
     """Checkpoint the quorum owner's copy, unless the disk is up to date."""
     owner = world.cluster.quorum_owner
     if owner is None or world.cluster.counts_votes:
@@ -66,7 +67,7 @@ def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
         return  # the next request to that node detects the crash
 
 
-def force_checkpoint(world: World, owner: str, trigger: str, because: tuple[int, ...]) -> Win32 | None:
+def force_checkpoint(world: World, owner: str, trigger: str, because: EventIds) -> Win32 | None:
     """Take a checkpoint unconditionally. Return an error or None."""
     databases = world.database
     copy = databases.copies[owner]

@@ -14,6 +14,7 @@ from failsim.cluster.quorum import MayStart, is_witness_taken
 from failsim.cluster.state import ClusterState, NodeStatus
 from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.world import World
+from failsim.history.events import EventIds
 
 NOT_STARTED = 5
 """Our own event, because no event is documented for a service that Windows does not try to start."""
@@ -74,7 +75,7 @@ def wake_start_steps(world: World, node: str) -> None:
             world.clock.wake(pending, None)
 
 
-def refuse_start(world: World, node: str, because: tuple[int, ...], *, at_boot: bool) -> bool:
+def refuse_start(world: World, node: str, because: EventIds, *, at_boot: bool) -> bool:
     """Return whether the service's startup type keeps it from starting now, and log that."""
     start_type = read_start_type(world.machines[node].registry.root)
     if start_type == "Disabled" or (start_type and at_boot):
@@ -84,7 +85,7 @@ def refuse_start(world: World, node: str, because: tuple[int, ...], *, at_boot: 
     return False
 
 
-def log_failed_join(world: World, node: str, because: tuple[int, ...]) -> None:
+def log_failed_join(world: World, node: str, because: EventIds) -> None:
     """Log which members a starting node cannot reach. Windows repeats these events at each attempt; this does not."""
     cluster = world.cluster
     if not cluster.counts_votes or not (unreached := _list_unreached(cluster, node)):
@@ -96,7 +97,7 @@ def log_failed_join(world: World, node: str, because: tuple[int, ...]) -> None:
         world.log_event(node, because, SOURCE, WITNESS_NOT_ACCESSIBLE, WITNESS_NOT_ACCESSIBLE_TEXT.format(node))
 
 
-def log_timeout(world: World, node: str, because: tuple[int, ...]) -> None:
+def log_timeout(world: World, node: str, because: EventIds) -> None:
     if world.cluster.counts_votes and world.cluster.nodes[node].waits and world.cluster.runs(node):
         text = "The cluster failed to start on this node. The nodes that it reaches cannot form one."
         world.log_event(node, because, SOURCE, FAILED_TO_FORM, text)

@@ -25,6 +25,7 @@ from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
 from failsim.driver.handlers.unnoticed_stops import vary_next_poll
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyPath, Win32Error
 from failsim.scenario.model import Fault, FaultKind
@@ -154,7 +155,7 @@ def end_fault(world: World, fault: Fault) -> None:
         _apply_to_components(world, fault, (ended,) if fault.kind in BLOCKING else ())
 
 
-def _apply_to_components(world: World, fault: Fault, because: tuple[int, ...]) -> None:
+def _apply_to_components(world: World, fault: Fault, because: EventIds) -> None:
     update_components(world, because)
     if fault.kind in BLOCKING:
         if fault.disconnects:
@@ -162,14 +163,14 @@ def _apply_to_components(world: World, fault: Fault, because: tuple[int, ...]) -
         end_blocked_processes(world, because)
 
 
-def start_service(world: World, node: str, because: tuple[int, ...]) -> None:
+def start_service(world: World, node: str, because: EventIds) -> None:
     """Start the cluster service of a node whose system runs."""
     seen = world.cluster.nodes[node]
     if seen.system and seen.state is NodeStatus.DOWN and not seen.evicted:
         world.start(StartService(node, node), because)
 
 
-def _fail(world: World, resource: str, because: tuple[int, ...], traceback: str) -> None:
+def _fail(world: World, resource: str, because: EventIds, traceback: str) -> None:
     if resource not in world.cluster.resources:
         return  # it was deleted
     if world.cluster.resources[resource].process or traceback:
@@ -177,7 +178,7 @@ def _fail(world: World, resource: str, because: tuple[int, ...], traceback: str)
         vary_next_poll(world, resource)
 
 
-def _damage(world: World, file: str, because: tuple[int, ...]) -> None:
+def _damage(world: World, file: str, because: EventIds) -> None:
     folder, _, name = file.replace("/", "\\").rpartition("\\")
     if not folder:
         damage_database(world, name, because)
@@ -193,7 +194,7 @@ def _damage(world: World, file: str, because: tuple[int, ...]) -> None:
                     world.emit(events.ImageDamaged, None, because, **fields)
 
 
-def damage_database(world: World, name: str, because: tuple[int, ...]) -> None:
+def damage_database(world: World, name: str, because: EventIds) -> None:
     """Corrupt the quorum log, or the checkpoint that it starts from."""
     log = world.disk.log
     file = name if log is None or name.lower() == quorum_log.LOG else log.checkpoint
@@ -204,7 +205,7 @@ def damage_database(world: World, name: str, because: tuple[int, ...]) -> None:
         world.emit(events.DatabaseDamaged, None, because, file=file)
 
 
-def _lose_disk(world: World, node: str, because: tuple[int, ...]) -> None:
+def _lose_disk(world: World, node: str, because: EventIds) -> None:
     nodes.crash(world, node, because)
     world.kill(lambda operation: isinstance(operation, Flush) and operation.node == node)
     world.machines[node].lose_disk()
@@ -240,7 +241,7 @@ def parameters(fault: Fault) -> dict[str, str]:
     return _parameters(fault, 0) | ({} if fault.by is None else {"by": _stated(fault.by)})
 
 
-def _attend_lost_groups(world: World, because: tuple[int, ...]) -> None:
+def _attend_lost_groups(world: World, because: EventIds) -> None:
     """Let an operator fail over each availability group that has lost its primary replica."""
     for group, seen in world.cluster.groups.items():
         if group in world.plan.manual_groups and not world.cluster.is_up(seen.owner):

@@ -19,6 +19,8 @@ from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, membership, node_registries, nodes
 from failsim.driver.handlers.images import event_fields
 from failsim.history import events
+from failsim.history.events import EventIds
+from failsim.history.names import NodeNames
 from failsim.syntax.sequences import distinct
 
 
@@ -67,7 +69,7 @@ def _prevail(world: World, running: RunningOperation, effect: effects.Prevail) -
     return True
 
 
-def _has_lost_images(world: World, forming: tuple[str, ...]) -> bool:
+def _has_lost_images(world: World, forming: NodeNames) -> bool:
     """Whether none of these nodes has the newest image of some checkpoint, as after disk losses."""
     outdated = world.database.outdated_images
     return any(
@@ -103,7 +105,7 @@ def _with_newest_votes(cluster: ClusterState, node: str) -> ClusterState:
     return state.with_new_revision(state.with_node(cluster, node, view=view), (node,))
 
 
-def _split_off(world: World, split: tuple[str, ...], because: tuple[int, ...]) -> None:
+def _split_off(world: World, split: NodeNames, because: EventIds) -> None:
     """Leave these nodes up as a second cluster, which neither regroups nor saves."""
     world.emit(events.SplitBrain, None, because, nodes=split)
     members = set(filter(world.cluster.is_up, split))
@@ -145,7 +147,7 @@ def reset_persistent_states(world: World, node: str) -> None:
     world.database.replaced_disks |= {node}
 
 
-def _adopt_persistent_states(world: World, forming: tuple[str, ...]) -> None:
+def _adopt_persistent_states(world: World, forming: NodeNames) -> None:
     """Undo the pauses, resumes, starts and stops that all of these nodes have missed."""
     cluster, missed = world.cluster, world.database.missed_states
     for flag, name in sorted({(flag, name) for _, flag, name in missed}):

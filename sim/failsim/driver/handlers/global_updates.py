@@ -28,6 +28,8 @@ from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World,
 from failsim.driver.handlers import cluster_changes, database_disk, node_registries, polls
 from failsim.driver.handlers.replicas import start_catching_up
 from failsim.history import events
+from failsim.history.events import EventIds
+from failsim.history.names import NodeNames
 from failsim.registry import KeyTree, Value, Win32
 from failsim.registry.reg_text import RegCreate, RegDeleteKey, RegDeleteValue, RegEntry, RegFile, RegSet, apply_reg
 
@@ -35,7 +37,7 @@ LOCKER_FAILED = (Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT)
 """The errors that a sender gets when the locker node has failed (codes assumed)."""
 
 
-def send(world: World, sender: str, purpose: UpdatePurpose, because: tuple[int, ...]) -> int:
+def send(world: World, sender: str, purpose: UpdatePurpose, because: EventIds) -> int:
     """Start a global update. Return the ticket under which `StepProgress.replies` gets its result."""
     entries = tuple(map(_entry, purpose.edits)) if purpose.listing is None else (_listing(world, purpose.listing),)
     ticket = world.database.sent(purpose)
@@ -132,9 +134,7 @@ def _conclude(world: World, running: RunningOperation, effect: global_update.Con
     conclude(world, effect.ticket, effect.error, running.because)
 
 
-def conclude(
-    world: World, ticket: int, error: Win32 | None, because: tuple[int, ...], *, may_checkpoint: bool = True
-) -> None:
+def conclude(world: World, ticket: int, error: Win32 | None, because: EventIds, *, may_checkpoint: bool = True) -> None:
     """Commit or abort the update, release the lock and wake the waiters."""
     databases = world.database
     held = databases.underway
@@ -241,7 +241,7 @@ def record_write(
     command: int,
     *,
     rejected: bool = False,
-    nodes: tuple[str, ...] | None = None,
+    nodes: NodeNames | None = None,
     logged: bool = False,
     is_direct: bool = False,
 ) -> int:
@@ -277,7 +277,7 @@ def _wake_next(world: World) -> None:
         world.clock.wake(pending, None)
 
 
-def _checkpoint_if_due(world: World, because: tuple[int, ...]) -> None:
+def _checkpoint_if_due(world: World, because: EventIds) -> None:
     """After an update, take or schedule a checkpoint if the log is full or the disk is behind (fact 85)."""
     if world.database.owed is not None:
         owed, world.database.owed = world.database.owed, None
@@ -302,7 +302,7 @@ def roll_back_node(world: World, node: str) -> None:
         databases.underway = databases.underway.forgotten_by(node)
 
 
-def handle_node_loss(world: World, because: tuple[int, ...]) -> None:
+def handle_node_loss(world: World, because: EventIds) -> None:
     """Complete or drop the update of a node now known to be down, and take a checkpoint (fact 85)."""
     databases, view = world.database, world.cluster.view.members
     if databases.underway is not None:
@@ -323,7 +323,7 @@ def handle_node_loss(world: World, because: tuple[int, ...]) -> None:
         database_disk.checkpoint(world, "node-down", because)
 
 
-def abort_current_update(world: World, because: tuple[int, ...]) -> None:
+def abort_current_update(world: World, because: EventIds) -> None:
     """End the update of a former cluster, whose sender is frozen, before a node reads the quorum log."""
     if underway := world.database.underway:
         world.kill(lambda each: _carries(each, underway.ticket))

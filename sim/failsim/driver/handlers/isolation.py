@@ -11,9 +11,11 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import polls
 from failsim.history import events
+from failsim.history.events import EventIds
+from failsim.history.names import RoleNames
 
 
-def find_surviving_groups(world: World, node: str) -> tuple[str, ...]:
+def find_surviving_groups(world: World, node: str) -> RoleNames:
     """Return the node's groups that keep running if its Cluster service stops now."""
     cluster, plan = world.cluster, world.plan
     if not plan.isolated_vms_run or not set(cluster.members()) - {node}:
@@ -38,7 +40,7 @@ def _is_at_rest(world: World, group: str) -> bool:
     return states - {State.OFFLINE} == {State.ONLINE}
 
 
-def end_unmonitored(world: World, because: tuple[int, ...], *, node: str = "", group: str = "") -> None:
+def end_unmonitored(world: World, because: EventIds, *, node: str = "", group: str = "") -> None:
     """Stop the groups that run unmonitored: those on a node, one group, or all."""
     ended = [
         operation
@@ -51,7 +53,7 @@ def end_unmonitored(world: World, because: tuple[int, ...], *, node: str = "", g
         _stop_resources(world, operation.group, operation.node, because)
 
 
-def readmit(world: World, because: tuple[int, ...]) -> None:
+def readmit(world: World, because: EventIds) -> None:
     """End the isolation of the nodes that are members again, and monitor their groups."""
     if not world.plan.since("2016"):
         return
@@ -65,7 +67,7 @@ def readmit(world: World, because: tuple[int, ...]) -> None:
     )
 
 
-def list_unmonitored_groups(world: World) -> tuple[str, ...]:
+def list_unmonitored_groups(world: World) -> RoleNames:
     return tuple(operation.group for operation in _list_unmonitored(world))
 
 
@@ -82,7 +84,7 @@ def list_online(world: World, group: str) -> list[str]:
     return [name for name in names if world.cluster.state_of(name) is State.ONLINE]
 
 
-def _stop_resources(world: World, group: str, node: str, because: tuple[int, ...]) -> None:
+def _stop_resources(world: World, group: str, node: str, because: EventIds) -> None:
     names = list_online(world, group)
     for name in names:
         if world.cluster.resources[name].process:

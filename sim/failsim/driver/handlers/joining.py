@@ -12,6 +12,8 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World, perform_again
 from failsim.driver.handlers import cluster_changes, database_disk, global_updates
 from failsim.history import events
+from failsim.history.events import EventIds
+from failsim.history.names import NodeNames
 
 LOG_CORRUPT = 1019
 CHECKPOINT_GONE = 1016
@@ -59,7 +61,7 @@ def _form(world: World, running: RunningOperation, effect: effects.FormDatabase)
         world.begin_beats(*database_disk.INTERVAL, node)
 
 
-def _list_witness_sources(world: World, forming: tuple[str, ...]) -> list[str]:
+def _list_witness_sources(world: World, forming: NodeNames) -> list[str]:
     """Return the nodes whose changes the forming nodes can read from a disk witness, which has a copy (fact 30)."""
     cluster = world.cluster
     if world.plan.quorum.model.is_share or not cluster.reaches_witness(*forming):
@@ -67,7 +69,7 @@ def _list_witness_sources(world: World, forming: tuple[str, ...]) -> list[str]:
     return [name for name, node in cluster.nodes.items() if node.revision <= cluster.witness_revision]
 
 
-def keep_witness_copy(world: World, node: str, because: tuple[int, ...]) -> None:
+def keep_witness_copy(world: World, node: str, because: EventIds) -> None:
     """Before a node loses its disk, record the changes that only it and a disk witness have."""
     cluster, databases = world.cluster, world.database
     copy = databases.copies[node]

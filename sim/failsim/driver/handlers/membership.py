@@ -31,6 +31,8 @@ from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.replicas import disconnect_replica
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
+from failsim.history.events import EventIds
+from failsim.history.names import NetworkNames, NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import Win32
 from failsim.scenario.model import FaultKind
@@ -66,7 +68,7 @@ def begin(world: World) -> None:
     _renew(world, before.quorum_owner, ())
 
 
-def install_view(world: World, cluster: ClusterState, because: tuple[int, ...]) -> int:
+def install_view(world: World, cluster: ClusterState, because: EventIds) -> int:
     """Install the cluster's new view and return the id of its event."""
     add_notes(world, *list_for_view(world.cluster, cluster.view.members))
     old_votes, old_members = world.cluster.votes, world.cluster.view.members
@@ -105,14 +107,14 @@ def catch_up(world: World) -> None:
         world.changed(state.with_nodes(cluster, reached, revision=max(revisions)))
 
 
-def _deliver_images(world: World, nodes: tuple[str, ...]) -> None:
+def _deliver_images(world: World, nodes: NodeNames) -> None:
     outdated = world.database.outdated_images.items()
     world.database.outdated_images = {place: tree for place, tree in outdated if place[0] not in nodes}
     world.database.missed_states -= {missed for missed in world.database.missed_states if missed[0] in nodes}
     world.database.replaced_disks -= set(nodes)
 
 
-def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
+def take_quorum(world: World, node: str, because: EventIds) -> bool:
     """Make the node that holds the reservation the disk's owner. Return False if a rival claims the disk."""
     add_notes(world, *list_for_witness(world.cluster, node))
     old_owner = world.disk.owner
@@ -128,7 +130,7 @@ def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
     return world.disk.take_over(node) is not Win32.QUORUM_OWNER_ALIVE
 
 
-def move_witness(world: World, node: str, because: tuple[int, ...]) -> None:
+def move_witness(world: World, node: str, because: EventIds) -> None:
     """Hand the witness to the node to which the core group is moved. During a regroup, arbitration decides instead.
 
     A witness that the members need stays with its holder if the node cannot reach it (assumed).
@@ -145,7 +147,7 @@ def move_witness(world: World, node: str, because: tuple[int, ...]) -> None:
         take_quorum(world, node, because)
 
 
-def has_quorum_after_leave(cluster: ClusterState, members: tuple[str, ...]) -> bool:
+def has_quorum_after_leave(cluster: ClusterState, members: NodeNames) -> bool:
     """Return whether `members` keep quorum after a graceful leave, which hands over a dynamic vote."""
     return not cluster.counts_votes or quorum_status(cluster, cluster.in_touch(members)) is not QuorumStatus.LACKING
 
@@ -158,7 +160,7 @@ def _with_witness(cluster: ClusterState, node: str) -> ClusterState:
     return replace(cluster, reservation=held or cluster.reservation, witness_online=cluster.reaches_witness(node))
 
 
-def _renew(world: World, node: str, because: tuple[int, ...]) -> None:
+def _renew(world: World, node: str, because: EventIds) -> None:
     world.begin_beats("reservation_renewal", node, node)
     world.start(RenewReservation(None, node), because)
     if world.cluster.counts_votes:
@@ -178,7 +180,7 @@ def _listen(world: World, _: RunningOperation, effect: effects.Listen) -> tuple[
     return tuple(sorted({*cluster.silent(effect.node), *lost}))
 
 
-def delay(world: World, networks: tuple[str, ...], by: int, because: tuple[int, ...]) -> None:
+def delay(world: World, networks: NetworkNames, by: int, because: EventIds) -> None:
     """Delay all traffic on the networks by `by`, including traffic held back by an earlier delay (assumed)."""
     world.kill(lambda each: isinstance(each, Delay) and each.network in networks)
     world.changed(replace(world.cluster, delayed=world.cluster.delayed.union(networks)), because)
@@ -263,12 +265,12 @@ def _agree_on_votes(world: World, running: RunningOperation, effect: effects.Agr
         _report_votes(world, running.because)
 
 
-def _report_votes(world: World, because: tuple[int, ...]) -> None:
+def _report_votes(world: World, because: EventIds) -> None:
     view = world.cluster.view
     world.emit(events.Votes, None, because, nodes=voting_nodes(world.cluster), witness=view.votes.witness)
 
 
-def voting_nodes(cluster: ClusterState) -> tuple[str, ...]:
+def voting_nodes(cluster: ClusterState) -> NodeNames:
     """Return the nodes that have a vote, in plan order."""
     return tuple(node for node in cluster.plan.nodes if node in cluster.votes.nodes)
 

@@ -20,6 +20,7 @@ from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import processes
 from failsim.driver.handlers.images import SaveOnChange, event_fields
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, RegFile, physical
 
@@ -67,7 +68,7 @@ def read_registry(world: World, node: str, key: KeyPath) -> KeyTree:
     return world.visible(select_registry(world, node, key).root)
 
 
-def notify_changed(world: World, node: str, because: tuple[int, ...]) -> None:
+def notify_changed(world: World, node: str, because: EventIds) -> None:
     """Handle a change in a node's registry: schedule a flush, and notify watches and readers."""
     if node not in world.cluster.nodes:
         return
@@ -91,14 +92,14 @@ def find_unread_watches(world: World, node: str, key: KeyPath) -> tuple[Checkpoi
     return tuple(each for each in watched if each.resource in unread and physical(each.key).covers(key))
 
 
-def notify_rewritten(world: World, node: str, watched: tuple[Checkpoint, ...], because: tuple[int, ...]) -> None:
+def notify_rewritten(world: World, node: str, watched: tuple[Checkpoint, ...], because: EventIds) -> None:
     """Trigger a save for a write that changed nothing. It is a real change if the assumed image is wrong."""
     for checkpoint in watched:
         world.checkpoints.repeats |= {(node, checkpoint)}
         _noticed(world, node, checkpoint, because)
 
 
-def end_watches(world: World, node: str, because: tuple[int, ...]) -> None:
+def end_watches(world: World, node: str, because: EventIds) -> None:
     """End the watches whose keys were deleted.
 
     A re-created key is a different key. It is not checkpointed until the cluster watches it again, when the resource
@@ -117,7 +118,7 @@ def is_signalled(world: World, node: str, checkpoint: Checkpoint) -> bool:
     return watch is not None and ((node, checkpoint) in world.checkpoints.repeats or machine.registry.signalled(watch))
 
 
-def end_watch(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
+def end_watch(world: World, node: str, checkpoint: Checkpoint, because: EventIds) -> None:
     """End the watch of a deleted key."""
     unwatch(world, node, checkpoint)
     if not world.plan.obligations.resumes_monitoring:
@@ -135,7 +136,7 @@ def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
             world.clock.wake(pending, Woken.CLOSED)
 
 
-def _noticed(world: World, node: str, checkpoint: Checkpoint, because: tuple[int, ...]) -> None:
+def _noticed(world: World, node: str, checkpoint: Checkpoint, because: EventIds) -> None:
     notice = world.emit(events.Notified, node, because, **event_fields(checkpoint))
     operation = SaveOnChange(node, checkpoint)
     if operation not in world.operations:

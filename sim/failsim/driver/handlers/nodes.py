@@ -79,7 +79,8 @@ from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.replicas import disconnect_replica, set_engine
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
-from failsim.history.events import Trigger
+from failsim.history.events import EventIds, Trigger
+from failsim.history.names import NodeNames, RoleNames
 from failsim.registry import KeyTree
 from failsim.scenario.model import At, Do, Fault, FaultKind, Step
 
@@ -87,7 +88,7 @@ POWER_CYCLE = 20_000
 """Microseconds that a restart takes on top of its boot time (assumed). Stored golden verdicts contain them."""
 
 
-def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bool, has_power: bool = True) -> None:
+def stop_service(world: World, node: str, because: EventIds, *, known: bool, has_power: bool = True) -> None:
     """Stop a node's Cluster service and everything it hosts, without saving.
 
     Unless the stop is `known` (graceful), the others must first detect it, and the node's reservation of the quorum
@@ -153,7 +154,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
     _finish_shutdown(world, node, (down,))
 
 
-def kill_service(world: World, node: str, because: tuple[int, ...]) -> None:
+def kill_service(world: World, node: str, because: EventIds) -> None:
     """Kill a node's Cluster service. Its system still runs, so the others need not wait for heartbeats (fact 209)."""
     is_noticed = world.cluster.is_active(node) and world.plan.since("2016")
     stop_service(world, node, because, known=False)
@@ -161,7 +162,7 @@ def kill_service(world: World, node: str, because: tuple[int, ...]) -> None:
         world.start(NoticeExit(None, node), because)
 
 
-def stop_and_restart(world: World, node: str, because: tuple[int, ...], *, known: bool) -> None:
+def stop_and_restart(world: World, node: str, because: EventIds, *, known: bool) -> None:
     """Stop a Cluster service that cannot continue. It restarts later, unless a step is stopping it or will start it.
 
     Only a cluster that counts votes restarts it (fact 204). If a remaining step starts the node before any stops it,
@@ -187,7 +188,7 @@ def stop_and_restart(world: World, node: str, because: tuple[int, ...], *, known
         plan_restart(world, node, because, attempted)
 
 
-def plan_restart(world: World, node: str, because: tuple[int, ...], attempted: Container[int | None]) -> None:
+def plan_restart(world: World, node: str, because: EventIds, attempted: Container[int | None]) -> None:
     """Schedule the restart, or leave it to a later step (see `stop_and_restart`). `attempted`: the steps to ignore."""
     # The `may:` faults and failure rates after these steps are not certain, and their times can be symbolic.
     foreseen = () if world.settings.is_recorded else _sort_by_time(world.steps[: world.ledger.run_setup.step_count])
@@ -228,7 +229,7 @@ def _find_earliest_start(world: World, index: int) -> int:
     return _list_start_times(world.steps[: index + 1], shortest)[-1]
 
 
-def schedule_restart(world: World, node: str, because: tuple[int, ...]) -> None:
+def schedule_restart(world: World, node: str, because: EventIds) -> None:
     """Let a stopped Cluster service start by itself, as soon as it can join or form a cluster."""
     world.changed(with_node(world.cluster, node, mode=Mode.RESTARTS))
     world.start(RestartService(None, node), because)
@@ -275,7 +276,7 @@ def _gone(cluster: ClusterState, node: str) -> ClusterState:
     return replace(cluster, forming=forming)
 
 
-def freeze(world: World, node: str, because: tuple[int, ...]) -> None:
+def freeze(world: World, node: str, because: EventIds) -> None:
     """Stall a node without its knowledge: it sends no heartbeats and renews no reservation.
 
     Assumed: virtual machines that run unmonitored on it do not resume until the cluster starts them again.
@@ -291,7 +292,7 @@ def freeze(world: World, node: str, because: tuple[int, ...]) -> None:
     world.changed(with_abandoned_volumes(with_node(world.cluster, node, frozen=True)), because)
 
 
-def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
+def thaw(world: World, node: str, because: EventIds) -> None:
     """Resume a frozen node. If the cluster continued without it, it notices at once (fact 79)."""
     if not world.cluster.nodes[node].frozen:
         return
@@ -326,7 +327,7 @@ def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
     _finish_shutdown(world, node, because)
 
 
-def _log_removal(world: World, node: str, because: tuple[int, ...], *, owned_quorum: bool) -> None:
+def _log_removal(world: World, node: str, because: EventIds, *, owned_quorum: bool) -> None:
     """Log why the service of a thawed node has stopped. Only a disk's owner can lose a reservation (fact 44)."""
     if owned_quorum and world.plan.quorum.has_disk:
         text = "The node was not part of the cluster any more when it went on; its Cluster service stopped."
@@ -348,7 +349,7 @@ def _saves_in_flight(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyT
 
 
 def _land_late(
-    world: World, node: str, tenure: Tenure, checkpoint: Checkpoint, tree: KeyTree, because: tuple[int, ...]
+    world: World, node: str, tenure: Tenure, checkpoint: Checkpoint, tree: KeyTree, because: EventIds
 ) -> None:
     """Fail a save that was sent before the node froze and reaches a disk with a new owner."""
     error = world.disk.save_late(checkpoint, tree, node, tenure)
@@ -367,7 +368,7 @@ def handle_unreachable(world: World, gone: UnreachableError) -> None:
         crash(world, gone.node, because)
 
 
-def shut_down(world: World, node: str, because: tuple[int, ...], shutdown: Shutdown) -> None:
+def shut_down(world: World, node: str, because: EventIds, shutdown: Shutdown) -> None:
     """Begin a shutdown or restart: the node leaves the cluster if it is in it (fact 164), and then turns off."""
     if not world.has_power(node):
         if shutdown.powers_on:
@@ -381,7 +382,7 @@ def shut_down(world: World, node: str, because: tuple[int, ...], shutdown: Shutd
     _finish_shutdown(world, node, because)
 
 
-def _finish_shutdown(world: World, node: str, because: tuple[int, ...]) -> None:
+def _finish_shutdown(world: World, node: str, because: EventIds) -> None:
     """Flush the registry and turn the computer off, if a shutdown no longer has to wait for the Cluster service."""
     seen = world.cluster.nodes[node]
     if not (seen.shut_down and seen.is_running and seen.state is NodeStatus.DOWN):
@@ -394,7 +395,7 @@ def _finish_shutdown(world: World, node: str, because: tuple[int, ...]) -> None:
         world.start(Reboot(node, node), because)
 
 
-def crash(world: World, node: str, because: tuple[int, ...]) -> None:
+def crash(world: World, node: str, because: EventIds) -> None:
     """Cut the node's power. That also ends a shutdown or a boot."""
     world.change_progress((node,), shut_down=False, restarts=False)
     if world.has_power(node):
@@ -405,7 +406,7 @@ def crash(world: World, node: str, because: tuple[int, ...]) -> None:
     failed_starts.wake_start_steps(world, node)
 
 
-def _power_off(world: World, node: str, because: tuple[int, ...]) -> None:
+def _power_off(world: World, node: str, because: EventIds) -> None:
     """End the node's services, processes, commands, handles and volatile keys. Its registry is what was flushed."""
     machine = world.machines[node]
     ledger = world.ledger
@@ -457,7 +458,7 @@ def _power_up(world: World, running: RunningOperation, effect: PowerUp) -> None:
             set_engine(world, effect.node, name, runs=False)
 
 
-def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -> None:
+def _take_over(world: World, node: str, owned: bool, because: EventIds) -> None:
     """Move a gracefully departed node's groups to the members, if they can reach the quorum disk."""
     members = [member for member in world.cluster.active() if can_receive_from(world.cluster, member, node)]
     if all(LeaveCluster(member, member, with_cluster=True) in world.operations for member in members):
@@ -476,7 +477,7 @@ def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -
                 world.start(TakeGroup(None, name, node), because)
 
 
-def lose_quorum(world: World, members: tuple[str, ...], because: tuple[int, ...]) -> None:
+def lose_quorum(world: World, members: NodeNames, because: EventIds) -> None:
     """Stop the remaining members, which have lost their majority."""
     for node in members:
         log_entry = world.log_event(node, because, SOURCE, QUORUM_LOST, QUORUM_LOST_TEXT)
@@ -503,7 +504,7 @@ def _handle_disk_reports(world: World, reported: DiskReported) -> None:
 
 
 def _end_resources(
-    world: World, cluster: ClusterState, node: str, because: tuple[int, ...], surviving: tuple[str, ...]
+    world: World, cluster: ClusterState, node: str, because: EventIds, surviving: RoleNames
 ) -> ClusterState:
     """End the resources of the node, except those of the `surviving` groups and those that already run unmonitored."""
     hosted = []

@@ -15,12 +15,13 @@ from failsim.cluster.state import State
 from failsim.declarations.type_specs import Check
 from failsim.driver.core.world import World
 from failsim.driver.handlers import stalls
+from failsim.history.events import EventIds
 
 POLLS = (PollResource, PollClosely)
 """LooksAlive and IsAlive. `WatchProcess` is a subclass of `PollResource`, so whatever stops the polls stops it too."""
 
 
-def start_polls(world: World, resource: str, because: tuple[int, ...]) -> None:
+def start_polls(world: World, resource: str, because: EventIds) -> None:
     """Start the LooksAlive and IsAlive polls of a resource that is online (fact 63)."""
     if not world.processes.are_polled or health.is_unmonitored(world.plan, resource):
         return
@@ -33,7 +34,7 @@ def start_polls(world: World, resource: str, because: tuple[int, ...]) -> None:
         _start_or_defer(world, WatchProcess(host, resource), because)
 
 
-def restart_polls(world: World, resource: str, because: tuple[int, ...]) -> None:
+def restart_polls(world: World, resource: str, because: EventIds) -> None:
     """Poll a monitored resource with its new settings from now on (assumed)."""
     cluster = world.cluster
     if cluster.state_of(resource) is State.ONLINE and cluster.is_up(cluster.owner(resource)):
@@ -43,7 +44,7 @@ def restart_polls(world: World, resource: str, because: tuple[int, ...]) -> None
             stalls.start_timeouts(world, resource, because)
 
 
-def _start_or_defer(world: World, poll: PollResource | PollClosely, because: tuple[int, ...]) -> None:
+def _start_or_defer(world: World, poll: PollResource | PollClosely, because: EventIds) -> None:
     """Start a poll if it could find a failure now, or if this run defers none. Otherwise record it as idle."""
     idle, cluster, name = world.processes.idle_polls, world.cluster, poll.resource
     if idle is None or cluster.resources[name].is_unhealthy or cluster.nodes[cluster.owner(name)].frozen:

@@ -9,6 +9,7 @@ from failsim.driver.core.world import World
 from failsim.driver.core.world_parts import Hang
 from failsim.driver.handlers.start_failures import ask_whether_start_fails
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 
 
@@ -84,7 +85,7 @@ def resume_process(world: World, node: str, resource: str) -> None:
             world.clock.wake(pending, None)
 
 
-def read_keys(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+def read_keys(world: World, node: str, resource: str, because: EventIds) -> int | None:
     """Let the process read its settings. If they are unusable, end it and return the event id."""
     planned = world.plan.resources.get(resource)
     if planned is None or not planned.needs:
@@ -93,13 +94,13 @@ def read_keys(world: World, node: str, resource: str, because: tuple[int, ...]) 
     return None if found is None else end_process(world, node, resource, because, "died", found)
 
 
-def read_keys_at_start(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+def read_keys_at_start(world: World, node: str, resource: str, because: EventIds) -> int | None:
     """Like `read_keys`, for a process that has just started. A case may assume that changed settings are unusable."""
     ask_whether_start_fails(world, node, resource)
     return read_keys(world, node, resource, because)
 
 
-def refuse_disabled(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+def refuse_disabled(world: World, node: str, resource: str, because: EventIds) -> int | None:
     """If the resource's service is disabled on the node, end its process and return the event id."""
     planned = world.plan.resources.get(resource)
     if planned is None or planned.spec.runs is Runs.PROCESS:
@@ -108,7 +109,7 @@ def refuse_disabled(world: World, node: str, resource: str, because: tuple[int, 
     return None if found is None else end_process(world, node, resource, because, "died", found)
 
 
-def refuse_blocked_start(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+def refuse_blocked_start(world: World, node: str, resource: str, because: EventIds) -> int | None:
     """If `block-start` applies to a process that has just started, end it and return the event id."""
     if not (fault := find_unavailable(world.cluster, "start", resource, node)):
         return None
@@ -116,7 +117,7 @@ def refuse_blocked_start(world: World, node: str, resource: str, because: tuple[
     return end_process(world, node, resource, because, "died", blocker=blocker)
 
 
-def refuse_blocked(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+def refuse_blocked(world: World, node: str, resource: str, because: EventIds) -> int | None:
     """If the resource cannot run on the node, end its process and return the event id."""
     blocker = find_blocker(world.cluster, resource, node)
     return None if blocker is None else end_process(world, node, resource, because, "died", blocker=blocker)
@@ -126,7 +127,7 @@ def end_process(
     world: World,
     node: str,
     resource: str,
-    because: tuple[int, ...],
+    because: EventIds,
     reason: str,
     why: events.Misfit | None = None,
     traceback: str = "",

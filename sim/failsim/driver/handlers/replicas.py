@@ -18,6 +18,7 @@ from failsim.driver.core.copies import mark, track_copies, warn_if_recent
 from failsim.driver.core.world import CopiesAffected, Listeners, World
 from failsim.driver.handlers import processes
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.history.notes import warn_of_forced_failover
 from failsim.scenario.model import Fault
 
@@ -59,7 +60,7 @@ def get_engine_service(world: World, resource: str) -> str:
     return name_engine_service(world.plan.availability_groups[resource])
 
 
-def refuse_start(world: World, node: str, resource: str, because: tuple[int, ...]) -> int | None:
+def refuse_start(world: World, node: str, resource: str, because: EventIds) -> int | None:
     """If the group cannot log in to its instance, end its process and return the event id.
 
     On a hung instance, it waits or fails (fact 250). The failure is tried only if it could fail over (assumed).
@@ -119,7 +120,7 @@ def awaits_engine(world: World, node: str, resource: str) -> bool:
     return is_hosted and seen.state is state.State.FAILED and seen.wanted and not is_moving
 
 
-def kill_instance(world: World, node: str, resource: str, because: tuple[int, ...]) -> None:
+def kill_instance(world: World, node: str, resource: str, because: EventIds) -> None:
     """Kill the engine of all groups of this instance. Neither Windows nor the cluster starts it again (fact 251).
 
     The next poll finds a primary failed. Its restart then fails too, and the restart policy decides what follows.
@@ -136,7 +137,7 @@ def kill_instance(world: World, node: str, resource: str, because: tuple[int, ..
         stop_engine(world, node, name)
 
 
-def start_instance(world: World, node: str, resource: str, because: tuple[int, ...]) -> None:
+def start_instance(world: World, node: str, resource: str, because: EventIds) -> None:
     """Start a killed instance, unless it already runs again, another fault still lasts, or its service is disabled."""
     is_killed = any(_has_killed(world, each.fault, node, resource) for each in world.faults.active)
     if is_killed or not is_instance_stopped(world, node, resource):
@@ -151,7 +152,7 @@ def start_instance(world: World, node: str, resource: str, because: tuple[int, .
             world.start(RestartPrimary(node, name), because)
 
 
-def change_primary(world: World, node: str, group: str, because: tuple[int, ...]) -> None:
+def change_primary(world: World, node: str, group: str, because: EventIds) -> None:
     """The node is about to get the group. If that had to be forced, suspend all other copies (fact 228)."""
     record = world.cluster.groups[group]
     for name in world.plan.availability_groups:

@@ -28,6 +28,7 @@ from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.core.world_parts import Hang
 from failsim.driver.handlers import processes, replicas
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.scenario.model import Fault
 
 
@@ -61,7 +62,7 @@ class LoseSession(Operation):
         return frozenset() if world.cluster.nodes[self.node].frozen else world.everything_at(None)
 
 
-def hang(world: World, fault: Fault, because: tuple[int, ...]) -> None:
+def hang(world: World, fault: Fault, because: EventIds) -> None:
     """Hang the resource's process on the fault's node, or else on its owner.
 
     If the fault's node has no such process, every start there hangs until the fault ends.
@@ -121,7 +122,7 @@ def end_hang(world: World, fault: Fault) -> None:
         stop_timeouts(world, node, name)
 
 
-def note_freeze(world: World, node: str, because: tuple[int, ...]) -> None:
+def note_freeze(world: World, node: str, because: EventIds) -> None:
     """Start the timeouts of a node that is about to freeze."""
     for name in world.plan.resources:
         if world.cluster.owner(name) == node:
@@ -130,7 +131,7 @@ def note_freeze(world: World, node: str, because: tuple[int, ...]) -> None:
             world.start(LoseSession(None, name, node), because)
 
 
-def start_timeouts(world: World, name: str, because: tuple[int, ...], *, is_frozen: bool = False) -> None:
+def start_timeouts(world: World, name: str, because: EventIds, *, is_frozen: bool = False) -> None:
     """Start the health check timeout and the lease timeout of a resource that has stopped responding."""
     if not health.has_health_check(world.plan, name) or world.cluster.state_of(name) is not State.ONLINE:
         return

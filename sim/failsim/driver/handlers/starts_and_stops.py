@@ -36,10 +36,11 @@ from failsim.driver.handlers.start_failures import is_assumed_to_fail, stop_savi
 from failsim.driver.handlers.varied_times import draw_pending_time, extend_pending_time
 from failsim.driver.handlers.virtual_machines import update_client_access, update_pause
 from failsim.history import events
+from failsim.history.events import EventIds
 from failsim.scenario.times import MAX_TIME
 
 
-def end_blocked_processes(world: World, because: tuple[int, ...] = ()) -> None:
+def end_blocked_processes(world: World, because: EventIds = ()) -> None:
     """End each process that can no longer run on its node. The next poll notices it. A virtual machine pauses."""
     if (lost := find_lost_volumes(world.cluster)) != world.cluster.lost_volumes:
         world.changed(replace(world.cluster, lost_volumes=lost))

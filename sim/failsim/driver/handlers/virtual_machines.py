@@ -17,6 +17,7 @@ from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers.processes import end_process
 from failsim.history import events
+from failsim.history.events import EventIds
 
 
 class AwaitStorage(Operation):
@@ -32,7 +33,7 @@ class AwaitStorage(Operation):
         yield self
 
 
-def update_client_access(world: World, name: str, because: tuple[int, ...]) -> None:
+def update_client_access(world: World, name: str, because: EventIds) -> None:
     """Record whether clients reach a running resource. They reach nothing on an unplugged node.
 
     Assumed: a virtual machine needs any one client network. Without one, it moves if it is protected (fact 235).
@@ -55,7 +56,7 @@ def update_client_access(world: World, name: str, because: tuple[int, ...]) -> N
             world.start(LeaveDisconnectedHost(None, name), because)
 
 
-def update_pause(world: World, name: str, minutes: int, because: tuple[int, ...]) -> bool:
+def update_pause(world: World, name: str, minutes: int, because: EventIds) -> bool:
     """Pause or resume a resource that outlasts a loss of its storage by `minutes`. Return whether it is paused now."""
     cluster, node = world.cluster, world.cluster.owner(name)
     current = next(

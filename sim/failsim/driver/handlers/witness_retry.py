@@ -4,6 +4,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.membership import RetryWitness
 from failsim.driver.core.world import World
+from failsim.history.events import EventIds
 
 
 def set_witness_stopped(world: World, *, stopped: bool) -> None:
@@ -17,7 +18,7 @@ def set_witness_stopped(world: World, *, stopped: bool) -> None:
         world.start(RetryWitness(None, cluster.quorum_owner), ())
 
 
-def retry_failed_witness(world: World, because: tuple[int, ...]) -> None:
+def retry_failed_witness(world: World, because: EventIds) -> None:
     """If the witness has failed, have the core group's owner retry it (MSDN witnessrestartinterval)."""
     cluster, owner = world.cluster, world.cluster.quorum_owner
     has_failed = cluster.counts_votes and cluster.plan.quorum.has_witness and not cluster.witness_online

@@ -60,6 +60,7 @@ from failsim.explore.checker.symbolic_time import Instant, SymbolicTime
 from failsim.explore.checker.write_runs import drop_finished_saves
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.history.events import Event
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.judge import state_key
 from failsim.registry import KeyPath, KeyTree
@@ -505,7 +506,7 @@ def _list_own_groups(cluster: ClusterState, node: str) -> object:
     return tuple((name, cluster.best_owner(name, besides=node) is None) for name in own)
 
 
-def _describe_side(cluster: ClusterState, nodes: tuple[str, ...]) -> object:
+def _describe_side(cluster: ClusterState, nodes: NodeNames) -> object:
     records = ((cluster.is_active(node), cluster.nodes[node].stage, cluster.nodes[node].view) for node in nodes)
     return cluster.resets, *records
 

@@ -47,6 +47,7 @@ from failsim.explore.unmeasured import with_slow_durations
 from failsim.history.notes import (
     SLOW_EDIT,
     ScenarioNote,
+    ScenarioNotes,
     merge_notes,
     notes_to_json,
     select_assumptions,
@@ -87,7 +88,7 @@ class LossMap(SearchResult, kw_only=True):
     failures: tuple[str, ...] = ()
     recorded_lines: tuple[str, ...] = ()
     interrupted: bool = False
-    deciding: tuple[ScenarioNote, ...] = ()  # the assumed settings that change the result of a sample of timings
+    deciding: ScenarioNotes = ()  # the assumed settings that change the result of a sample of timings
     picture: LossPicture | None = None  # of a complete map with one window
 
     @property

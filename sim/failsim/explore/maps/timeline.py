@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from failsim.declarations.faults import FaultKind, describe_fault
 from failsim.history import events
+from failsim.history.names import NodeNames, ResourceNames
 from failsim.judge.loss_picture import DOWN, PASSIVE
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import name_change
@@ -50,8 +51,8 @@ class View(NamedTuple):
     """
 
     steps: frozenset[int]
-    resources: tuple[str, ...] = ()
-    nodes: tuple[str, ...] = ()
+    resources: ResourceNames = ()
+    nodes: NodeNames = ()
     follows_writes: bool = False
     is_on_owner: bool = True
 

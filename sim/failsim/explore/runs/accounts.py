@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from failsim.history.account import NO_ELEMENTS, NOT_UNDONE, STOPPED, Entry, Location, Status, merge_sites
+from failsim.history.account import NO_ELEMENTS, NOT_UNDONE, STOPPED, Entries, Entry, Location, Status, merge_sites
 from failsim.history.notes import ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
@@ -31,7 +31,7 @@ class MergedAccounts(Struct):
 
     unresolved: dict[Entry, None] = {}
     assumptions: dict[Entry, None] = {}
-    not_reached: tuple[Entry, ...] | None = None
+    not_reached: Entries | None = None
     temporary: dict[TemporaryChange, None] = {}
     warnings: dict[LocatedWarning, None] = {}
     questions: dict[Question, None] = {}
@@ -86,7 +86,7 @@ class MergedAccounts(Struct):
             )
 
 
-def distinct_entries(entries: Iterable[Entry]) -> tuple[Entry, ...]:
+def distinct_entries(entries: Iterable[Entry]) -> Entries:
     """Return the entries without those that have the same description as an earlier one."""
     by_description: dict[object, Entry] = {}
     for entry in entries:

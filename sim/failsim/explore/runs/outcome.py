@@ -15,10 +15,10 @@ from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult, run_scenario
-from failsim.history.account import Entry
+from failsim.history.account import Entries, Entry
 from failsim.history.events import QuorumOwner
 from failsim.history.fates import Cause, Fate
-from failsim.history.notes import IGNORED_SETTING, ScenarioNote, select_assumptions, select_copy_warnings
+from failsim.history.notes import IGNORED_SETTING, ScenarioNotes, select_assumptions, select_copy_warnings
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.findings.warnings import list_failed_steps, list_unchecked_state, list_unreached
 from failsim.judge.outages.availability import Availability, RoleAvailability
@@ -78,8 +78,8 @@ class RunFigures(Frozen, array_like=True):
     lost: dict[str, int] | None = None
     fault_sets: dict[str, FaultsAndEffect] = {}
     unlabeled: tuple[str, ...] = ()
-    warnings: tuple[ScenarioNote, ...] = ()
-    assumed_settings: tuple[ScenarioNote, ...] = ()
+    warnings: ScenarioNotes = ()
+    assumed_settings: ScenarioNotes = ()
     partly_online: dict[str, int] = {}
     takeovers: tuple[str, ...] = ()
 
@@ -131,7 +131,7 @@ class SweepJob(Job):
     def outcome(self, seed: int) -> Outcome:
         return self.judged(seed)[0]
 
-    def judged(self, seed: int) -> tuple[Outcome, tuple[Entry, ...], RunFigures | None]:
+    def judged(self, seed: int) -> tuple[Outcome, Entries, RunFigures | None]:
         """Return the outcome of a seed's run, its unresolved commands and ignored settings, and its availability."""
         try:
             result = self.run_seed(seed)

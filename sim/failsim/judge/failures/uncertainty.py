@@ -11,7 +11,7 @@ from itertools import chain
 
 from msgspec.structs import replace
 
-from failsim.history.account import DISPUTED, GUESSED, Entry, Location, Statement, Status
+from failsim.history.account import DISPUTED, GUESSED, Entries, Entry, Location, Statement, Status
 from failsim.history.questions import Question
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.failures.failure import Subject
@@ -120,7 +120,7 @@ class AllCases(Frozen, kw_only=True):
     complete: bool
     questions: tuple[Question, ...]
     answers: dict[str, str]
-    account: tuple[Entry, ...]
+    account: Entries
     more_failures: tuple[str, ...] = ()
     conditions: tuple[tuple[Location, str], ...] = ()
     rollback: Rollback | None = None
@@ -153,7 +153,7 @@ class Uncertainty(Frozen, kw_only=True):
 
     alternatives: tuple[Alternative, ...] = ()
     settle: tuple[str, ...] = ()
-    disputes: tuple[Entry, ...] = ()
+    disputes: Entries = ()
     disputed_labels: frozenset[str] = frozenset()
     shared: frozenset[str] = frozenset()
     inferred: tuple[str, ...] = ()
@@ -179,7 +179,7 @@ class Uncertainty(Frozen, kw_only=True):
         return (Entry(Status.UNRESOLVED, Location(0), "no loss found", "the cluster is a guess", remedy, code=GUESSED),)
 
     @property
-    def assumptions(self) -> tuple[Entry, ...]:
+    def assumptions(self) -> Entries:
         return tuple(Entry(Status.ASSUMED, Location(0), guess, "", code=GUESSED) for guess in self.inferred)
 
     @property
@@ -191,19 +191,19 @@ class Uncertainty(Frozen, kw_only=True):
         return None if self.cases is None else self.cases.rollback
 
     @property
-    def all_unresolved(self) -> tuple[Entry, ...]:
+    def all_unresolved(self) -> Entries:
         """The unresolved entries of all cases, and `unresolved`."""
         return *self._list_entries(Status.UNRESOLVED), *self.unresolved
 
     @property
-    def all_not_reached(self) -> tuple[Entry, ...]:
+    def all_not_reached(self) -> Entries:
         return self._list_entries(Status.NOT_REACHED)
 
     @property
-    def all_assumptions(self) -> tuple[Entry, ...]:
+    def all_assumptions(self) -> Entries:
         return *self._list_entries(Status.ASSUMED), *self.assumptions
 
-    def _list_entries(self, status: Status) -> tuple[Entry, ...]:
+    def _list_entries(self, status: Status) -> Entries:
         return tuple(entry for entry in (self.cases.account if self.cases else ()) if entry.status is status)
 
     def to_json(self) -> JsonObject:

@@ -32,6 +32,7 @@ from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.fates import LOSSES, Cause, Fate
 from failsim.history.ledger import Ledger
+from failsim.history.names import ResourceNames
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fates.fate import judge
 from failsim.judge.fates.implicit_deletes import ImplicitDeletes
@@ -533,7 +534,7 @@ def _list_sibling_writes(reading: HistoryIndex, write: int, resource: str) -> tu
     return tuple(siblings)
 
 
-def _list_resources_to_start(reading: HistoryIndex, resource: str, index: int) -> tuple[str, ...]:
+def _list_resources_to_start(reading: HistoryIndex, resource: str, index: int) -> ResourceNames:
     """Return the resources that start with this one: its offline dependencies, then itself."""
     dependencies: list[str] = []
     for dependency in reading.resources[resource].depends_on:

@@ -5,6 +5,7 @@ that, every node's copy, since any node may form the cluster; with vote-based qu
 """
 
 from failsim.history.ledger import Place
+from failsim.history.names import NodeNames
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.monitor_state import UP
 from failsim.registry import KeyPath, KeyTree, upcase
@@ -23,7 +24,7 @@ def effective_copies(monitor: Monitor) -> list[Place]:
     return list(monitor.copies.values()) if monitor.quorum is None else [monitor.quorum]
 
 
-def list_nodes(monitor: Monitor) -> tuple[str, ...]:
+def list_nodes(monitor: Monitor) -> NodeNames:
     """Return the nodes that are not evicted."""
     nodes, database = monitor.begin.nodes, effective_copies(monitor)[0].tree
     numbers = _list_subkeys(database, "Nodes")

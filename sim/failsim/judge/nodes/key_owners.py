@@ -18,6 +18,7 @@ from failsim.declarations.resource_types import ResourceType, service_of
 from failsim.declarations.service_values import SERVICES
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.history.events import Write
+from failsim.history.names import NodeNames
 from failsim.judge.nodes.database_copies import effective_copies, list_nodes, read_property
 from failsim.judge.nodes.role_owners import list_hosts
 from failsim.judge.tracking.monitor import Monitor
@@ -28,7 +29,7 @@ _ROOT_DEPTH = 4
 r"""The number of names in a service's key, and in an instance's: SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.X."""
 
 
-def possible_owners(monitor: Monitor, event: Write) -> tuple[str, ...]:
+def possible_owners(monitor: Monitor, event: Write) -> NodeNames:
     """Return the nodes that need the write, as the module's docstring defines them."""
     root, instance = KeyPath(event.key.names[:_ROOT_DEPTH]), monitor.find_instance(event)
     if instance is not None:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
 from failsim.declarations.resource_types import ResourceType
 from failsim.history.events import Begin
+from failsim.history.names import NodeNames
 from failsim.judge.nodes.database_copies import effective_copies, list_nodes, read_property
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.write_record import ONLINE
@@ -17,7 +18,7 @@ ReadResource = Callable[..., object]
 
 
 def read_limits(
-    begin: Begin, guids: Mapping[str, str], read: ReadResource, off_subnet: Mapping[str, tuple[str, ...]]
+    begin: Begin, guids: Mapping[str, str], read: ReadResource, off_subnet: Mapping[str, NodeNames]
 ) -> RoleLimits:
     """Return the limits of the role that has these resources. The database does not store `off_subnet`."""
     names = {guid: name for name, guid in guids.items()}
@@ -46,7 +47,7 @@ def _resolve(identifiers: Iterable[str], names: Mapping[str, str]) -> tuple[str,
     return tuple(names[identifier] for identifier in identifiers if identifier in names)
 
 
-def list_hosts(monitor: Monitor, resource: str) -> tuple[str, ...]:
+def list_hosts(monitor: Monitor, resource: str) -> NodeNames:
     """Return the nodes that need a resource's settings: the possible owners of its role; all if it has none.
 
     Another node can have the role as a last resort (fact 212). It counts if the role serves clients there.

@@ -10,6 +10,7 @@ from collections.abc import Container, Iterable, Mapping, Sequence
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
+from failsim.history.names import ResourceNames
 from failsim.history.run_facts import InitialVotes
 from failsim.history.service_state import ServiceState
 from failsim.json_types import Frozen, JsonObject
@@ -26,7 +27,7 @@ class PartlyOnline(Frozen):
     """
 
     length: int = 0
-    resources: tuple[str, ...] = ()
+    resources: ResourceNames = ()
     is_routine: bool = True
 
     def add(self, length: int, resources: Iterable[str], *, is_routine: bool = False) -> "PartlyOnline":

@@ -5,7 +5,7 @@
 
 from typing import Self
 
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import ScenarioNotes
 from failsim.json_types import Frozen, JsonObject, without_empty
 
 
@@ -60,7 +60,7 @@ class Estimate(Frozen):
     ranges: dict[str, DowntimeRange] = {}
     """Only the roles whose downtime is longer at the slow end."""
 
-    warnings: tuple[ScenarioNote, ...] = ()
+    warnings: ScenarioNotes = ()
     """For the user's own limits that hold as simulated, but not at the slow end."""
 
     stated: tuple[str, ...] = ()

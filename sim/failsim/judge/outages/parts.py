@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from failsim.declarations.defaults import NEVER
 from failsim.declarations.faults import FAULT_SPECS
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.judge.wording import format_clock, join_with_and
 
@@ -136,7 +137,7 @@ class Part(Frozen):
     """One statement in a reason. `at`: a time in the run, in microseconds. `command`: such as `step 2` or `line 7`."""
 
     kind: Phrase
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     sites: tuple[str, ...] = ()
     resource: str = ""
     at: int | None = None

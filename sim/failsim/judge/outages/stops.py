@@ -7,6 +7,7 @@ from operator import attrgetter
 
 from failsim.declarations.faults import CUTTING, FAULT_SPECS
 from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLog, Fault, NodeState, View, Votes
+from failsim.history.names import NodeNames
 from failsim.history.run_facts import InitialVotes
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
@@ -20,11 +21,11 @@ FAULTS = {kind: spec.repair for kind, spec in FAULT_SPECS.items() if spec.phrase
 """The faults that can stop a node or a save, each with the recovery that ends it."""
 
 
-def _list_voters(nodes: Sequence[str], *, has_witness: bool) -> tuple[str, ...]:
+def _list_voters(nodes: Sequence[str], *, has_witness: bool) -> NodeNames:
     return (*nodes, WITNESS) if has_witness else tuple(nodes)
 
 
-def initial_voters(begin: Begin) -> tuple[str, ...]:
+def initial_voters(begin: Begin) -> NodeNames:
     """The nodes and the witness that vote at the start, by the rules of `cluster.votes`. No event records them."""
     if begin.quorum.get("model") == "DiskOnly":
         return (WITNESS,)

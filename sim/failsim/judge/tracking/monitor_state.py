@@ -11,6 +11,7 @@ from msgspec import structs
 from failsim.history import events
 from failsim.history.account import (
     STOPPED,
+    Entries,
     Entry,
     Location,
     Statement,
@@ -128,7 +129,7 @@ class MonitorState(Ledger):
         called = ((number, at.callers) for number, at in self.statements.items() if at.callers)
         return {number: tuple(call.calling_line for call in calls) for number, calls in called}
 
-    def entries(self, status: Status) -> tuple[Entry, ...]:
+    def entries(self, status: Status) -> Entries:
         """The entries with this status, except for unresolved ones that are suppressed."""
         matching = (entry for entry in self.account if entry.status is status)
         if status is Status.UNRESOLVED and self.run_setup.suppressions:

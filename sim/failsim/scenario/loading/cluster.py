@@ -29,6 +29,7 @@ from failsim.cluster.votes import Model
 from failsim.commands.arguments import find_name
 from failsim.declarations.resource_types import SHARED_VOLUME, find_resource_type
 from failsim.declarations.settings import ObjectKind
+from failsim.history.names import NodeNames
 from failsim.registry import KeyPath
 from failsim.registry.lookup import HKLM_PREFIX
 from failsim.scenario.loading.auxiliary import find_auxiliary
@@ -110,9 +111,7 @@ def cluster(source: Source, item: YamlNode) -> ClusterPlan:
     )
 
 
-def _load_collected_keys(
-    source: Source, item: YamlNode | None, nodes: tuple[str, ...]
-) -> dict[str, tuple[KeyPath, ...]]:
+def _load_collected_keys(source: Source, item: YamlNode | None, nodes: NodeNames) -> dict[str, tuple[KeyPath, ...]]:
     """Return the keys that were collected from each node. An unlisted node has none."""
     if item is None:
         return {}
@@ -126,7 +125,7 @@ def _load_collected_keys(
 
 
 def _load_groups(
-    source: Source, item: YamlNode, nodes: tuple[str, ...]
+    source: Source, item: YamlNode, nodes: NodeNames
 ) -> tuple[dict[str, GroupPlan], dict[str, ResourcePlan]]:
     """Return the groups and the resources, each by name."""
     groups: dict[str, GroupPlan] = {}
@@ -168,7 +167,7 @@ def _load_groups(
 
 
 def _load_resource(
-    source: Source, name: str, group: str, item: YamlNode, siblings: list[str], nodes: tuple[str, ...]
+    source: Source, name: str, group: str, item: YamlNode, siblings: list[str], nodes: NodeNames
 ) -> ResourcePlan:
     """Load one resource. `siblings` are the resources of its group, the only ones that it can depend on."""
     kind, stated_type = _load_type(source, item)
@@ -220,7 +219,7 @@ def _load_resource(
     )
 
 
-def _load_nodes(source: Source, item: YamlNode | None, nodes: tuple[str, ...], kind: str) -> tuple[str, ...]:
+def _load_nodes(source: Source, item: YamlNode | None, nodes: NodeNames, kind: str) -> NodeNames:
     """Load an optional list of distinct nodes. `kind` is the term for an entry in the error about a duplicate."""
     if item is None:
         return ()
@@ -229,7 +228,7 @@ def _load_nodes(source: Source, item: YamlNode | None, nodes: tuple[str, ...], k
 
 
 def _place_on_owner(
-    source: Source, members: YamlNode, group: GroupPlan, resources: dict[str, ResourcePlan], nodes: tuple[str, ...]
+    source: Source, members: YamlNode, group: GroupPlan, resources: dict[str, ResourcePlan], nodes: NodeNames
 ) -> None:
     """Check that the group's initial owner is a possible owner of each of its resources.
 
@@ -360,7 +359,7 @@ def _load_allowed_values(source: Source, item: YamlNode) -> Between | OneOf:
     return Between(low, high)
 
 
-def _load_quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> QuorumPlan:
+def _load_quorum(source: Source, item: YamlNode | None, nodes: NodeNames) -> QuorumPlan:
     """Load the quorum settings. An `nt4` scenario may include them for runs under `wsfc`."""
     if item is None:
         return QuorumPlan()
@@ -415,7 +414,7 @@ def _load_networks(source: Source, item: YamlNode | None) -> dict[str, Role]:
     return roles
 
 
-def _load_clocks(source: Source, item: YamlNode, nodes: tuple[str, ...]) -> dict[str, NodeClock]:
+def _load_clocks(source: Source, item: YamlNode, nodes: NodeNames) -> dict[str, NodeClock]:
     clocks = {}
     for node, clock in source.known_keys(item, nodes, "node"):
         ahead, behind = clock.get("ahead"), clock.get("behind")

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from failsim.cluster.plan import ClusterPlan
 from failsim.history.expect import Expect, ExpectedResource, ExpectedRole, ExpectedValue, ExpectedWrite, Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
+from failsim.history.names import ResourceNames, RoleNames
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.registry import KeyPath
 from failsim.scenario.loading.sites import Sites
@@ -32,8 +33,8 @@ class LoadedSteps(Protocol):
 
     plan: ClusterPlan
     sites: Sites
-    groups: tuple[str, ...]
-    resources: tuple[str, ...]
+    groups: RoleNames
+    resources: ResourceNames
     labels: dict[str, YamlNode]
     scripts: bool
     has_checks: bool

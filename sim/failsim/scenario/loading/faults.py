@@ -12,6 +12,7 @@ from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.commands.arguments import find_name
 from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
+from failsim.history.names import ResourceNames
 from failsim.scenario.fault_hints import CANNOT_START, NETWORK_CABLE, SHARED_DISK
 from failsim.scenario.loading.sites import Sites, load_sides
 from failsim.scenario.loading.source import Source, as_item_list, get_value
@@ -34,7 +35,7 @@ LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 """The faults that may have `for:`."""
 
 
-def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: Sites, item: YamlNode) -> Fault:
+def fault(source: Source, plan: ClusterPlan, resources: ResourceNames, sites: Sites, item: YamlNode) -> Fault:
     """Load a fault. Reject missing parameters and those that do not apply to it."""
     kind, name = load_kind(source, plan, item), item.value["fault"].value
     if means_any_node(get_value(item, "node", ""), plan.nodes):
@@ -202,7 +203,7 @@ def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode,
     return replace(loaded, node=nodes[0]) if len(nodes) == 1 else replace(loaded, nodes=nodes)
 
 
-def _load_quorum_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: YamlNode) -> str:
+def _load_quorum_file(source: Source, plan: ClusterPlan, resources: ResourceNames, item: YamlNode) -> str:
     r"""Validate a file name: a cluster database file, or an image such as `Spooler\00000001.CPT`.
 
     The folder is the resource's name or GUID. It is optional if only one resource has checkpoints.

@@ -16,6 +16,7 @@ from failsim.declarations.defaults import NEVER
 from failsim.declarations.properties import find_property
 from failsim.declarations.replica_modes import CLUSTERED_REPLICAS, MODES, mode_property, spell_mode
 from failsim.declarations.settings import SETTINGS, ObjectKind
+from failsim.history.names import NodeNames
 from failsim.registry import Value
 from failsim.scenario.loading.source import NO_SETTINGS, Source, alike, describe_duplicate, get_mapping_items, get_value
 from failsim.scenario.property_spelling import KEYS, SIMULATED, describe_misplaced, list_names
@@ -102,7 +103,7 @@ def load_resource_properties(source: Source, resource: str, item: YamlNode) -> d
     return combined
 
 
-def spell_replica_modes(properties: dict[str, Value], item: YamlNode, nodes: tuple[str, ...]) -> None:
+def spell_replica_modes(properties: dict[str, Value], item: YamlNode, nodes: NodeNames) -> None:
     """Respell an availability group's modes as failsim reads them. Warn about those that it cannot read."""
     nodes += names_in(properties, CLUSTERED_REPLICAS)
     for typed, value in get_mapping_items(item.get("parameters")):

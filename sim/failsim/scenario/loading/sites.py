@@ -2,6 +2,7 @@
 
 from failsim.cluster.network import WITNESS
 from failsim.commands.arguments import find_name
+from failsim.history.names import NodeNames
 from failsim.scenario.loading.source import Source, alike, as_item_list, describe_duplicate, get_mapping_items
 from failsim.scenario.schema import MAX_NODES
 from failsim.syntax.yaml_document import YamlNode, merge_nodes, quoted, to_yaml_node
@@ -25,7 +26,7 @@ def with_site_nodes(source: Source, cluster: YamlNode) -> YamlNode:
     return merge_nodes(to_yaml_node({"nodes": nodes}, cluster.keys["sites"]), cluster)
 
 
-def load_sites(source: Source, cluster: YamlNode, nodes: tuple[str, ...]) -> Sites:
+def load_sites(source: Source, cluster: YamlNode, nodes: NodeNames) -> Sites:
     sites: Sites = {}
     for name, site in get_mapping_items(cluster.get("sites")):
         if find_name(name, (*sites, *nodes)) is not None:
@@ -53,7 +54,7 @@ def check_preferred_sites(source: Source, cluster: YamlNode, sites: Sites) -> No
             source.known(site, tuple(sites), "site")
 
 
-def load_sides(source: Source, nodes: tuple[str, ...], sites: Sites, item: YamlNode) -> tuple[tuple[str, ...], ...]:
+def load_sides(source: Source, nodes: NodeNames, sites: Sites, item: YamlNode) -> tuple[tuple[str, ...], ...]:
     """Load the sides of a partition. There must be at least two, and they must be disjoint."""
     if len(item.value) < 2:
         raise source.fail(item, "a partition needs at least two sides; write them as [[NODE1], [NODE2]]")

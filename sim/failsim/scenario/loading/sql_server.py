@@ -13,6 +13,7 @@ from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
 from failsim.declarations.replica_modes import CLUSTERED_REPLICAS, COMMIT_MODE, FAILOVER_MODE, mode_property
 from failsim.declarations.resource_types import ResourceType
+from failsim.history.names import NodeNames
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, KeyTree
 from failsim.scenario.loading.role_builder import RoleBuilder, get_section
@@ -242,12 +243,12 @@ def without_absent(
     return trees
 
 
-def _names_instance(item: YamlNode, nodes: tuple[str, ...]) -> bool:
+def _names_instance(item: YamlNode, nodes: NodeNames) -> bool:
     """Whether a replica of this entry is not a node."""
     return not all(find_name(name, nodes) for name in get_section(item, "replicas").value)
 
 
-def _name_places(declared: list[Declared], nodes: tuple[str, ...]) -> dict[str, str]:
+def _name_places(declared: list[Declared], nodes: NodeNames) -> dict[str, str]:
     """Return each node, and the resource of each failover cluster instance, by all of its names."""
     places = {node: node for node in nodes}
     for sql, _, engine, *_ in declared:
@@ -256,7 +257,7 @@ def _name_places(declared: list[Declared], nodes: tuple[str, ...]) -> dict[str, 
     return places
 
 
-def _add_replicas(role: RoleBuilder, declared: list[Declared], nodes: tuple[str, ...]) -> dict[str, YamlNode]:
+def _add_replicas(role: RoleBuilder, declared: list[Declared], nodes: NodeNames) -> dict[str, YamlNode]:
     """Give the last entry, an availability group, the properties of its replicas. Return its role's `owner`, if any."""
     source, item = role.source, role.place
     places = _name_places(declared, nodes)

@@ -25,6 +25,7 @@ from failsim.commands.cluster_names import collect_cluster_names
 from failsim.commands.hints import PROMPT
 from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
 from failsim.commands.requests import FOREVER, Command, NodeVerb, OnNode, Shell, Shutdown
+from failsim.history.names import ResourceNames, RoleNames
 from failsim.registry import HiveError, KeyTree, read_hive, upcase
 from failsim.registry.reg_text import RegFile
 from failsim.scenario import script_loader as scripts
@@ -99,8 +100,8 @@ class StepLoader:
         self._stored = stored
         self.sites = sites or {}
         self.plan = plan
-        self.groups: tuple[str, ...] = tuple(plan.groups)
-        self.resources: tuple[str, ...] = tuple(plan.resources)
+        self.groups: RoleNames = tuple(plan.groups)
+        self.resources: ResourceNames = tuple(plan.resources)
         self.labels: dict[str, YamlNode] = {}
         self._written_files: set[PureWindowsPath] = set()
         self._script_texts: list[str] = []

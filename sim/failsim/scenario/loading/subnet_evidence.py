@@ -10,16 +10,15 @@ from itertools import chain
 from typing import NamedTuple
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType
+from failsim.history.names import NodeNames
 from failsim.history.notes import summarize_names
 from failsim.syntax.sequences import distinct
-
-Nodes = tuple[str, ...]
 
 
 class Split(NamedTuple):
     """The nodes of each address. `is_clear`: no other split fits. `is_ordered`: neither do swapped addresses."""
 
-    nodes: dict[str, Nodes]
+    nodes: dict[str, NodeNames]
     is_clear: bool
     is_ordered: bool = True
 
@@ -77,9 +76,9 @@ def _split_by_state(plan: ClusterPlan, online: dict[str, bool], owner: str) -> S
     return Split({name: near if is_online else far for name, is_online in online.items()}, is_clear)
 
 
-def infer_nodes(plan: ClusterPlan, splits: list[Split]) -> dict[str, Nodes]:
+def infer_nodes(plan: ClusterPlan, splits: list[Split]) -> dict[str, NodeNames]:
     """Return the nodes of the subnets that a split assigns each node to exactly one of. The splits must agree."""
-    inferred: dict[str, Nodes] = {}
+    inferred: dict[str, NodeNames] = {}
     for split in splits:
         found = {plan.resources[name].subnet: nodes for name, nodes in split.nodes.items()}
         is_partition = len(found) > 1 and sorted(chain(*found.values())) == sorted(plan.nodes)
@@ -91,7 +90,7 @@ def infer_nodes(plan: ClusterPlan, splits: list[Split]) -> dict[str, Nodes]:
     return inferred
 
 
-def _list_sides(plan: ClusterPlan, splits: list[Split]) -> Iterator[Nodes]:
+def _list_sides(plan: ClusterPlan, splits: list[Split]) -> Iterator[NodeNames]:
     """Yield the sets of nodes that may be a subnet. Possible owners alone show none."""
     yield from map(plan.nodes_on, plan.client_networks)
     for split in splits:
@@ -118,7 +117,7 @@ def list_doubts(plan: ClusterPlan, splits: list[Split]) -> Iterator[tuple[str, .
     sides = [*_list_sides(plan, splits), *map(plan.nodes_at, plan.sites.values() if has_ranges else ())]
 
     placed = {name: nodes for split in splits for name, nodes in split.nodes.items()}
-    doubts: dict[tuple[str, Nodes], list[str]] = {}
+    doubts: dict[tuple[str, NodeNames], list[str]] = {}
     for name, address in plan.resources.items():
         is_address = address.type is ResourceType.IP_ADDRESS or (
             has_partial and address.type is ResourceType.IPV6_ADDRESS
@@ -140,7 +139,7 @@ def list_doubts(plan: ClusterPlan, splits: list[Split]) -> Iterator[tuple[str, .
     return (_describe_doubt(plan, *place, names) for place, names in doubts.items())
 
 
-def _describe_doubt(plan: ClusterPlan, subnet: str, near: Nodes, names: list[str]) -> tuple[str, ...]:
+def _describe_doubt(plan: ClusterPlan, subnet: str, near: NodeNames, names: list[str]) -> tuple[str, ...]:
     """Return the problem, the fix, and then the roles."""
     key = f"nodes: [{', '.join(near)}]"
     if subnet in plan.declared_networks:

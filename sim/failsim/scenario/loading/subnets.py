@@ -22,10 +22,10 @@ from failsim.cluster.addresses import (
 )
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, Subnet
 from failsim.declarations.properties import Situation, Unsimulated
+from failsim.history.names import NodeNames
 from failsim.registry import Value
 from failsim.scenario.loading.source import NO_SETTINGS, Source, entries, get_mapping_items, get_value
 from failsim.scenario.loading.subnet_evidence import (
-    Nodes,
     Split,
     has_several_ranges,
     infer_nodes,
@@ -149,7 +149,7 @@ def _place(plan: ClusterPlan, splits: list[Split], unplaced: Collection[str]) ->
     return replace(plan, resources=resources, network_nodes=partial, unsimulated=tuple(guesses))
 
 
-def _describe_guess(plan: ClusterPlan, address: ResourcePlan, valid: Nodes, scope: Collection[str]) -> Unsimulated:
+def _describe_guess(plan: ClusterPlan, address: ResourcePlan, valid: NodeNames, scope: Collection[str]) -> Unsimulated:
     """Return the assumption that is shown when an address in `scope`, or any in the same subnet, moves."""
     text = f"{{}} can come online on {', '.join(valid)}. If not, list each subnet's 'nodes' under 'networks'"
     peers = (each.name for each in plan.resources.values() if address.subnet and each.subnet == address.subnet)

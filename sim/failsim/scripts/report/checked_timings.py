@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from failsim.history.account import Entry
+from failsim.history.account import Entries
 from failsim.json_types import JsonObject
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.loss_windows.loss_window import LossWindow
@@ -42,9 +42,9 @@ class CheckedTimings:
     uniform: bool = True
     bounds: JsonObject = field(default_factory=lambda: {"windows": {}, "may": []})
     unfinished: tuple[str, ...] = ()
-    unresolved: tuple[Entry, ...]
-    not_reached: tuple[Entry, ...]
-    assumptions: tuple[Entry, ...]
+    unresolved: Entries
+    not_reached: Entries
+    assumptions: Entries
     uncertainty: Uncertainty = CERTAIN
     windows: tuple[LossWindow, ...] = ()
     others: Sequence[Verdict] = ()

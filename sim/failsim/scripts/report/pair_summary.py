@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from failsim.history.names import RoleNames
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count, summarize_names
 
@@ -20,7 +21,7 @@ class PairSummary:
     checked: tuple[str, ...] = ()
     unchecked: tuple[str, ...] = ()
     reported: tuple[str, ...] = ()
-    idle_roles: tuple[str, ...] = ()
+    idle_roles: RoleNames = ()
     refusal: str = ""
 
     def describe(self, *, verbose: bool) -> Iterator[str]:

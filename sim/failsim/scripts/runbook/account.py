@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from failsim.explore.runs.nothing_checked import find_nothing_checked
 from failsim.history import account
-from failsim.history.account import Entry, Location, Statement, Status
+from failsim.history.account import Entries, Entry, Location, Statement, Status
 from failsim.history.questions import QuestionKind
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
@@ -27,7 +27,7 @@ from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
 from failsim.syntax.sequences import distinct
 
 
-def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> tuple[Entry, ...]:
+def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> Entries:
     """Return the entries of all cases. Where several cases explain one command, `main` comes first."""
     cases = [main, *(case for case in searched.cases if case is not main)]
     unknown = [entry for case in cases for entry in list_unknown(case) if not _is_cut_off(entry, case, cases)]

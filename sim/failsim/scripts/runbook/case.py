@@ -11,7 +11,7 @@ from failsim.explore.check import Check
 from failsim.explore.runs.nothing_checked import Progress, measure_progress
 from failsim.explore.runs.rerun import RunResult, replay_recipe
 from failsim.explore.runs.token import decode_token
-from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entry, Location, Statement
+from failsim.history.account import NO_ELEMENTS, REPORTED, STOPPED, Entries, Entry, Location, Statement
 from failsim.history.events import ResourceState, Write
 from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question, QuestionKind
@@ -122,7 +122,7 @@ class CheckedCase:
         return tuple(entry for entry in self.outcome.unresolved if not entry.is_about_cluster)
 
     @property
-    def idle_entries(self) -> tuple[Entry, ...]:
+    def idle_entries(self) -> Entries:
         """The commands that it leaves unresolved, and then those that it does not reach."""
         return *self.unresolved, *self.outcome.not_reached
 

@@ -30,6 +30,7 @@ from failsim.history.account import (
     IN_BACKOUT,
     STOPPED,
     UNCHECKED_BACKOUT,
+    Entries,
     Entry,
     Location,
     Statement,
@@ -231,7 +232,7 @@ def separate_backouts(searched: Searched) -> Searched:
     return searched._replace(cases=cases)
 
 
-def account_for_backouts(entries: Iterable[Entry], searched: Searched) -> tuple[Entry, ...]:
+def account_for_backouts(entries: Iterable[Entry], searched: Searched) -> Entries:
     """Return the account of all cases, in which a step of a backout that is not analyzed is only a warning."""
     running = list(filter(_runs_backout, searched.tried))
     obstacles = [entry for case in running for entry in _list_obstacles(case, searched)]
@@ -250,7 +251,7 @@ def _runs_backout(case: CheckedCase) -> bool:
     return any(mark == IN_BACKOUT for verdict in case.verdicts for _, mark in verdict.monitor.facts.handlers)
 
 
-def _list_obstacles(case: CheckedCase, searched: Searched) -> tuple[Entry, ...]:
+def _list_obstacles(case: CheckedCase, searched: Searched) -> Entries:
     """The unresolved commands of a case with a backout, apart from those that the change has anyway."""
     usual = {entry for other in searched.cases if not _runs_backout(other) for entry in other.unresolved}
     return merge_sites(entry for entry in list_unknown(case) if entry not in usual)

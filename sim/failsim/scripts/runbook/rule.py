@@ -23,6 +23,7 @@ from failsim.history.account import Entry, Statement
 from failsim.history.events import NodeState, Power, list_before_fault
 from failsim.history.notes import (
     ScenarioNote,
+    ScenarioNotes,
     make_assumption,
 )
 from failsim.judge.failures.uncertainty import AllCases, Uncertainty, get_failure_subject
@@ -301,7 +302,7 @@ def _rank(case: CheckedCase, new: int) -> tuple[bool, bool, bool, int, bool]:
     return bool(new), not case.stopped, not case.forced_failures, new, case.changes
 
 
-def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> tuple[ScenarioNote, ...]:
+def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> ScenarioNotes:
     """The notes of all cases. An assumption that decides the result replaces the recorded one.
 
     Other settings are tried in the cases that the report shows, each in its default timing.

@@ -13,9 +13,9 @@ from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import find_script_error
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits
-from failsim.history.account import Entry
+from failsim.history.account import Entries
 from failsim.history.expect import PROCEDURE
-from failsim.history.notes import SCRIPT_ERROR, ScenarioNote, select_warnings
+from failsim.history.notes import SCRIPT_ERROR, ScenarioNote, ScenarioNotes, select_warnings
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.findings.warnings import list_unreached
 from failsim.judge.outages.estimate import Estimate
@@ -91,7 +91,7 @@ def check_all_cases(
     )
 
 
-def _collect_warnings(decision: Decision) -> tuple[ScenarioNote, ...]:
+def _collect_warnings(decision: Decision) -> ScenarioNotes:
     """Return the warnings of the cases that assume no failure. A script's error counts only if every case has one."""
     always_stops = all(case.stopped for case in decision.cases)
     notes: list[ScenarioNote] = []
@@ -102,7 +102,7 @@ def _collect_warnings(decision: Decision) -> tuple[ScenarioNote, ...]:
     return tuple(note for note in distinct(notes) if always_stops or note.code != SCRIPT_ERROR)
 
 
-def _list_script_errors(decision: Decision, warnings: tuple[ScenarioNote, ...]) -> tuple[Entry, ...]:
+def _list_script_errors(decision: Decision, warnings: ScenarioNotes) -> Entries:
     """Return why a script's error prevents a pass. A scenario as `runbook` writes it keeps the rules for guards."""
     scenario = decision.scenario
     is_from_runbook = scenario.expect == PROCEDURE and PROCEDURE_TITLE.search(scenario.title)

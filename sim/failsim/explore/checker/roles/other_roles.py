@@ -39,6 +39,7 @@ from failsim.driver.quiescence import is_quiescent
 from failsim.explore.checker.slicing import SliceState, T, group_of
 from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.checker.symbolic_clock import SymbolicClock
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.scenario.model import Fault
 from failsim.scenario.script_protocol import Execute, Note, Pause, Print, Query, ScriptEnd, ShellRequest
@@ -161,7 +162,7 @@ class OtherRoles(Frozen):
     reply_time: int = 0
     has_checkpoints: bool = False
     always_drains: bool = False
-    first_owners: tuple[str, ...] = ()
+    first_owners: NodeNames = ()
 
     def with_first_owner(self, plan: ClusterPlan, owner: str) -> ClusterPlan:
         (name,) = self.watched
@@ -248,7 +249,7 @@ class OtherRoles(Frozen):
             return with_preferred_owners(cluster, self.watched[0], (world.choices.pick_node(NEXT_HOST, nodes),))
         return cluster
 
-    def _list_hosts(self, cluster: ClusterState, condition: Condition | None) -> tuple[str, ...]:
+    def _list_hosts(self, cluster: ClusterState, condition: Condition | None) -> NodeNames:
         """Return where a stand-in that waits on a paused node can go now.
 
         A role waits for the one node that it prefers. So this raises NotSeparable if only some are within reach.
@@ -348,7 +349,7 @@ def _conclude_command(world: World, running: RunningOperation, effect: ConcludeC
         raise NotSeparable
 
 
-def with_preferred_owners(cluster: ClusterState, group: str, nodes: tuple[str, ...]) -> ClusterState:
+def with_preferred_owners(cluster: ClusterState, group: str, nodes: NodeNames) -> ClusterState:
     groups = cluster.plan.groups
     plan = replace(cluster.plan, groups={**groups, group: replace(groups[group], preferred_owners=nodes)})
     return replace(cluster, plan=plan)

@@ -42,6 +42,7 @@ from failsim.explore.parts.influence import depends_on_registry, find_parts, sav
 from failsim.explore.parts.own import project
 from failsim.history.events import Begin
 from failsim.history.expect import ExpectedRole
+from failsim.history.names import RoleNames
 from failsim.registry import physical
 from failsim.scenario.model import Fault, Scenario
 from failsim.syntax.sequences import distinct, has_instance
@@ -59,7 +60,7 @@ class StandIn(RolePart):
     """The part in which one role stands for these `roles` of the `whole` cluster. It has the name of the first."""
 
     whole: ClusterPlan
-    roles: tuple[str, ...]
+    roles: RoleNames
 
     @property
     def resource(self) -> str:
@@ -228,7 +229,7 @@ def _measure(plan: ClusterPlan, role: str, timer: str) -> int:
     return max(map(finish, plan.groups[role].resources))
 
 
-def _make_stand_in(scenario: Scenario, part: RolePart, roles: tuple[str, ...]) -> StandIn:
+def _make_stand_in(scenario: Scenario, part: RolePart, roles: RoleNames) -> StandIn:
     whole, name = scenario.cluster, roles[0]
     group = replace(whole.groups[name], resources=whole.groups[name].resources[:1], owner=whole.first_owner(name))
     if not _has_sites(whole, name):

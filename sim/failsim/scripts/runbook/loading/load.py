@@ -17,6 +17,7 @@ from failsim.commands.arguments import CommandError, find_name
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.commands.transcript import decode_transcript
 from failsim.history.account import Entry
+from failsim.history.names import NodeNames
 from failsim.registry import KeyTree
 from failsim.scenario.loading.source import RunbookSource
 from failsim.scenario.model import At, Scenario, Script, Step
@@ -49,7 +50,7 @@ _RUN_ON = re.compile(
 )
 
 
-def find_header_node(text: str, nodes: tuple[str, ...]) -> str | None:
+def find_header_node(text: str, nodes: NodeNames) -> str | None:
     """Return the node that the script's header comment names (`# Run this on DB2`)."""
     head = _HEAD.match(text)
     instruction = None if head is None else _RUN_ON.search(head[0])
