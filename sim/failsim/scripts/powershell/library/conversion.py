@@ -11,7 +11,6 @@ from typing import Any
 
 from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.library.providers import files
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.operators import regex_search
@@ -20,10 +19,17 @@ from failsim.scripts.powershell.runtime.statics import to_dotnet_match
 from failsim.scripts.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
+    Array,
+    Hashtable,
+    Int64,
     PSObject,
     PSValue,
+    ScriptError,
     Unknown,
+    UnknownValueError,
     first_unknown,
+    nothing_to_null,
+    to_int,
     to_ps_string,
     unroll,
 )
@@ -63,7 +69,7 @@ def _join_input(shell: PSState, stage: PipelineStage) -> str | None:
 
 def _import_csv(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Csv` on a file in the script's folder."""
-    path = stage.get_path(values.nothing_to_null(item))
+    path = stage.get_path(nothing_to_null(item))
     for name in unroll(path):
         text = files.read(shell, stage, to_ps_string(name))
         if isinstance(text, str):
@@ -95,7 +101,7 @@ def _end_json(shell: PSState, stage: PipelineStage) -> None:
     try:
         data = json.loads(text)
     except (ValueError, RecursionError):
-        raise values.ScriptError("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
+        raise ScriptError("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
     shell.emit(stage, _from_json(data))
 
 
@@ -109,10 +115,10 @@ def _end_to_json(shell: PSState, stage: PipelineStage) -> None:
         shell.emit(stage, unknown or depth)
         return
 
-    depth = values.to_int(depth)
+    depth = to_int(depth)
     try:
         items = [_to_json(item, depth) for item in stage.scratch]
-    except values.UnknownValueError as error:
+    except UnknownValueError as error:
         shell.emit(stage, error.value)
         return
     data = items[0] if len(items) == 1 and not stage.get("AsArray") else items
@@ -126,7 +132,7 @@ def _to_json(value: PSValue, depth: int) -> object:
             return value
         case list() if depth >= 0:
             return [_to_json(item, depth - 1) for item in value]
-        case values.Hashtable() if depth >= 0:
+        case Hashtable() if depth >= 0:
             return {to_ps_string(key): _to_json(member, depth - 1) for key, member in value.pairs()}
         case PSObject() if depth >= 0:
             return {name: _to_json(member, depth - 1) for name, member in value.pairs()}
@@ -137,9 +143,9 @@ def _from_json(data: dict[str, Any] | list[Any] | str | float | None) -> PSValue
     if isinstance(data, dict):
         return PSObject(CUSTOM, ((name, _from_json(value)) for name, value in data.items()))
     if isinstance(data, list):
-        return values.Array(map(_from_json, data))
+        return Array(map(_from_json, data))
     if type(data) is int and not -(2**31) <= data < 2**31:
-        return values.Int64(data)
+        return Int64(data)
     return data
 
 
@@ -148,7 +154,7 @@ def _end_string_data(shell: PSState, stage: PipelineStage) -> None:
     if _join_input(shell, stage) is None:
         return
     for text in stage.scratch:
-        table = values.Hashtable()
+        table = Hashtable()
         for line in map(str.strip, text.splitlines()):
             if line and not line.startswith("#"):
                 name, _, value = line.partition("=")
@@ -179,7 +185,7 @@ def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         is_selected = bool(match) != stage.is_set("NotMatch")
         if is_selected and not (stage.get("Quiet") and stage.scratch):  # -Quiet outputs `$true` only once
             stage.scratch.append(True)
-            matches = values.Array([to_dotnet_match(match)])
+            matches = Array([to_dotnet_match(match)])
             info = PSObject(
                 "Microsoft.PowerShell.Commands.MatchInfo",
                 text=to_ps_string(line),

@@ -50,12 +50,15 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage
 from failsim.scripts.powershell.library.providers.registry_values import to_ps_data
 from failsim.scripts.powershell.library.requests import format_command, format_label, make_method_stage
-from failsim.scripts.powershell.runtime import members, operators, values
+from failsim.scripts.powershell.runtime import members, operators
 from failsim.scripts.powershell.runtime.binding import cmdlet, missing_parameter
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    Array,
+    Assumed,
+    Hashtable,
     PSObject,
     PSValue,
     ScriptError,
@@ -152,7 +155,7 @@ def _convert_property(kind: str, name: str, value: object) -> PSValue | protocol
             else enumerations.member(types, value)
         )
     if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
-        return values.Assumed(str(value), f"depends on the {name} property of a {kind} object, which is unknown")
+        return Assumed(str(value), f"depends on the {name} property of a {kind} object, which is unknown")
     return to_ps_value(value)
 
 
@@ -168,7 +171,7 @@ def to_ps_value(value: object) -> PSValue:
     if isinstance(value, Value):
         return to_ps_data(value)
     if isinstance(value, tuple):
-        return values.Array(map(to_ps_value, value))
+        return Array(map(to_ps_value, value))
     assert value is None or isinstance(value, int | float | str), value
     return value
 
@@ -380,7 +383,7 @@ def _to_word_text(value: PSValue) -> str:
 def _change_each(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Make one change per name in a list, or per entry of `Set-ClusterParameter -Multiple`."""
     table = given.get("Multiple", given.get("Name"))
-    if stage.command_name == "Set-ClusterParameter" and isinstance(table, values.Hashtable):
+    if stage.command_name == "Set-ClusterParameter" and isinstance(table, Hashtable):
         others = without_key(given, "Multiple")
         changes = [{**others, "Name": to_ps_string(key), "Value": value} for key, value in table.pairs()]
     else:

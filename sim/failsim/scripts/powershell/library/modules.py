@@ -13,7 +13,6 @@ from failsim.files.supplied import ALL_SCRIPTS
 from failsim.scripts.environment import is_same_path
 from failsim.scripts.powershell.library.external import report_skipped
 from failsim.scripts.powershell.library.providers.files import read_file_text
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.automatic import get_script_path
 from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.scripts.powershell.runtime.frames import PipelineStage
@@ -24,7 +23,9 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptBlock,
     ScriptError,
     Unknown,
+    expect,
     to_lower_string,
+    unroll,
 )
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
@@ -50,7 +51,7 @@ def list_files(shell: PSState, name: str, seen: tuple[str, ...] = ()) -> list[st
 
     unsupported = ScriptError("NotFollowed", f"the manifest {path} is invalid, or its list of files is computed")
     try:
-        manifest = parse_script(values.expect(read_file_text(shell, path), str))
+        manifest = parse_script(expect(read_file_text(shell, path), str))
     except ParseError:
         raise unsupported from None
 
@@ -79,7 +80,7 @@ def list_scripts(shell: PSState, stage: PipelineStage) -> bool:
     r"""Run `Get-ChildItem FOLDER\*.ps1` if all scripts in the folder are supplied. Return whether they are."""
     given = stage.arguments
     complete = [name.removesuffix(ALL_SCRIPTS) for name in shell.surroundings.files if name.endswith(ALL_SCRIPTS)]
-    paths = values.unroll(stage.get_path())
+    paths = unroll(stage.get_path())
     if not (complete and paths and given.keys() <= _LISTING) or ("Include" in given and not given.get("Recurse")):
         return False
 

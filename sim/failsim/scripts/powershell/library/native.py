@@ -47,7 +47,6 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import is_confirmed, may_change_state, report_skipped, report_stage
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.library.requests import format_label
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import bind, cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.identities import describe, identify
@@ -57,7 +56,13 @@ from failsim.scripts.powershell.runtime.values import (
     PSObject,
     PSValue,
     Unknown,
+    UnknownValueError,
+    first_unknown,
+    not_modelled_error,
+    nothing_to_null,
+    to_int,
     to_ps_string,
+    truth,
     unroll,
 )
 from failsim.syntax.reason import Reason
@@ -75,7 +80,7 @@ _DELEGATED = (requests.Nothing, requests.QueryKey, requests.CompareKeys, request
 def begin(shell: PSState, stage: PipelineStage, name: str, piped: bool) -> None:
     """Build the program's command line."""
     line = CommandLine(shell, stage, name)
-    unknown = values.first_unknown(reversed(line.known))
+    unknown = first_unknown(reversed(line.known))
     stage.arguments = {
         "Words": [*line.words],
         "Known": line.known,
@@ -259,11 +264,11 @@ def _start_process(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Run `Start-Process FILE ARGUMENTS`. Output is discarded; `-PassThru` provides the exit code."""
     given = stage.arguments
     if stage.get_text("Verb", "open").lower() not in ("open", "runas", "runasuser"):
-        raise values.not_modelled_error("the -Verb value passed to Start-Process")
+        raise not_modelled_error("the -Verb value passed to Start-Process")
 
     # Windows PowerShell has no -WhatIf here, so it rejects the parameter but ignores the preference.
-    if stage.what_if and not values.truth(shell.variable("whatifpreference")):
-        raise values.not_modelled_error("the -WhatIf parameter of Start-Process")
+    if stage.what_if and not truth(shell.variable("whatifpreference")):
+        raise not_modelled_error("the -WhatIf parameter of Start-Process")
 
     # The arguments are joined with spaces, and no quotes are added.
     program = stage.get_text("FilePath")
@@ -385,18 +390,18 @@ def get_content(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Get-Content`, for example on a file in the script's folder."""
     given, unmodelled, _ = bind(shell, stage.call, _GET_CONTENT)
     if unmodelled:
-        raise values.UnknownValueError(unmodelled)
+        raise UnknownValueError(unmodelled)
 
-    paths = given.get("Path", given.get("LiteralPath", values.nothing_to_null(item)))
+    paths = given.get("Path", given.get("LiteralPath", nothing_to_null(item)))
     for name in unroll(paths):
         text = files.read(shell, stage, to_ps_string(name))
         lines: list[PSValue] = [] if text is None else [text]
         if isinstance(text, str) and not given.get("Raw"):
             lines = [*text.splitlines()]
-        tail = values.to_int(given.get("Tail", -1))
+        tail = to_int(given.get("Tail", -1))
         if tail >= 0:  # assumed: in 5.1, a negative count means all lines
             lines = lines[max(0, len(lines) - tail) :]
-        head = values.to_int(given.get("TotalCount", -1))
+        head = to_int(given.get("TotalCount", -1))
         if head >= 0:
             lines = lines[:head]
         stage.scratch += lines

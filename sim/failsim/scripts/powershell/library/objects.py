@@ -12,7 +12,7 @@ from typing import Any
 from failsim.commands.arguments import has_wildcards
 from failsim.scripts.powershell.library import conditions, jobs, methods
 from failsim.scripts.powershell.library.declared import Phase, Take, declare
-from failsim.scripts.powershell.runtime import builtin_methods, members, operators, values
+from failsim.scripts.powershell.runtime import builtin_methods, members, operators
 from failsim.scripts.powershell.runtime.binding import (
     COMMON,
     COMMON_SWITCHES,
@@ -24,16 +24,26 @@ from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, 
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import GuardBlock, StopSignal
 from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
     NOTHING,
+    Array,
     Hashtable,
     PSObject,
     PSValue,
     ScriptBlock,
     ScriptError,
+    Unknown,
+    UnknownValueError,
+    as_number,
+    collected,
     not_modelled_error,
+    nothing_to_null,
+    parse_number,
     to_int,
     to_lower_string,
     to_ps_string,
+    truth,
+    type_name,
     unroll,
     unsupported_error,
 )
@@ -50,9 +60,9 @@ def _begin_for_each(shell: PSState, stage: PipelineStage) -> None:
     # Further positional values are the arguments of a method, or else more script blocks.
     more = unroll(given.pop("ArgumentList", [])) + unroll(given.pop("RemainingScripts", []))
     if more and "MemberName" in given:
-        given["ArgumentList"] = values.Array(more)
+        given["ArgumentList"] = Array(more)
     elif more:
-        given["Process"] = values.Array([*unroll(given.get("Process")), *more])
+        given["Process"] = Array([*unroll(given.get("Process")), *more])
 
     blocks = stage.get_list("Process")
     # Of several blocks, the first is `-Begin` and the last is `-End`, unless these are named.
@@ -70,7 +80,7 @@ def _begin_for_each(shell: PSState, stage: PipelineStage) -> None:
 def _for_each(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     process = stage.arguments["Process"]
     if isinstance(process, ScriptBlock):
-        shell.call_block(process, values.nothing_to_null(item), stage.out)
+        shell.call_block(process, nothing_to_null(item), stage.out)
     elif process is None or stage.what_if:
         return
     elif item is None:
@@ -90,13 +100,13 @@ def _use_member(shell: PSState, stage: PipelineStage, item: PSValue, name: str) 
     if has_wildcards(name):
         raise unsupported_error("a wildcard in a member name")
     if isinstance(item, PSObject) and not item.has(name):
-        only_reads = item.kind == values.CUSTOM or not builtin_methods.may_be_changing_method(name)
+        only_reads = item.kind == CUSTOM or not builtin_methods.may_be_changing_method(name)
         is_property = only_reads and not _is_method(name)
     else:
         is_entry = isinstance(item, Hashtable) and not _is_method(name)
         is_property = value is not None or isinstance(item, PSObject) or is_entry
 
-    is_uncertain = type(value) is values.Unknown and not isinstance(item, PSObject | Hashtable)
+    is_uncertain = type(value) is Unknown and not isinstance(item, PSObject | Hashtable)
     if is_property and stage.get("ArgumentList") is None and not is_uncertain:
         shell.write(unroll(value), stage.out)
         return
@@ -165,14 +175,14 @@ def _where(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     value = members.get(item, name)
     test = stage.get_text("Test")
     if test.endswith(("like", "match")) and members.get_member_or_key(item, name) is NOTHING:
-        value = values.Array()  # these operators enumerate empty output
+        value = Array()  # these operators enumerate empty output
     try:
         result = operators.binary(test, value, stage.arguments["Value"]) if test else value
-    except values.UnknownValueError as error:
+    except UnknownValueError as error:
         result = error.value
-    if test in ("eq", "ne", "in", "notin") and isinstance(value, values.Unknown):
-        with suppress(values.UnknownValueError, values.ScriptError):  # the result is known if all candidates agree
-            results = {values.truth(operators.binary(test, each, stage.arguments["Value"])) for each in value.among}
+    if test in ("eq", "ne", "in", "notin") and isinstance(value, Unknown):
+        with suppress(UnknownValueError, ScriptError):  # the result is known if all candidates agree
+            results = {truth(operators.binary(test, each, stage.arguments["Value"])) for each in value.among}
             result = results.pop() if len(results) == 1 and not value.is_mistake else result
     _where_then(shell, stage, item, [result])
 
@@ -308,7 +318,7 @@ def _write_selection(shell: PSState, stage: PipelineStage, items: list[PSValue])
 
 def _select_properties(shell: PSState, item: PSValue, wanted: list[PSValue]) -> PSObject:
     """Return a new object with the wanted properties: names, wildcard patterns or calculated properties."""
-    selection = PSObject(values.CUSTOM)
+    selection = PSObject(CUSTOM)
     for spec in wanted:
         if isinstance(spec, Hashtable | ScriptBlock):
             _add_calculated_property(shell, selection, item, spec)
@@ -322,9 +332,9 @@ def _select_properties(shell: PSState, item: PSValue, wanted: list[PSValue]) -> 
                 if operators.wildcard(name).fullmatch(known):
                     selection.put(known, value)
             if not members.is_property_absent(item, name):  # the pattern may match properties that are not modelled
-                selection.put(members.MORE, item.get(members.MORE) or values.type_name(item))
+                selection.put(members.MORE, item.get(members.MORE) or type_name(item))
         else:
-            selection.put(members.MORE, values.type_name(item))
+            selection.put(members.MORE, type_name(item))
     return selection
 
 
@@ -348,14 +358,14 @@ def _add_calculated_property(shell: PSState, selection: PSObject, item: PSValue,
 
 
 def _property_then(_: PSState, selection: PSObject, name: str, output: list[PSValue]) -> None:
-    selection.put(name, values.collected(output))
+    selection.put(name, collected(output))
 
 
 def _end_measure(shell: PSState, stage: PipelineStage) -> None:
     try:
         measures = _measure(stage.scratch, stage.arguments)
         result: PSValue = PSObject("Microsoft.PowerShell.Commands.GenericMeasureInfo", measures)
-    except values.UnknownValueError as error:
+    except UnknownValueError as error:
         result = error.value
     shell.emit(stage, result)
 
@@ -370,9 +380,9 @@ def _measure(items: list[PSValue], given: dict[str, PSValue]) -> list[tuple[str,
 
     result: list[tuple[str, PSValue]] = [("Count", len(items))]
     if any(given.get(switch) for switch in ("Sum", "Average", "Maximum", "Minimum")):
-        if any(type(item) is str and values.parse_number(item) is None for item in items):
+        if any(type(item) is str and parse_number(item) is None for item in items):
             raise not_modelled_error("Measure-Object with text input")
-        numbers = [number for number in map(values.as_number, items) if number is not None]
+        numbers = [number for number in map(as_number, items) if number is not None]
         if len(numbers) < len(items):
             raise ScriptError("NotFollowed", "Measure-Object is supported only for numbers")
         total = sum(map(float, numbers), 0.0)  # Python cannot add a Decimal to a float

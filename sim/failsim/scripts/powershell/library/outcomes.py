@@ -20,13 +20,21 @@ from failsim.scripts import questions
 from failsim.scripts.powershell.library import external, jobs
 from failsim.scripts.powershell.library.analysis import isolation
 from failsim.scripts.powershell.library.analysis.traits import QUIET, Trait, get_traits, walk_all
-from failsim.scripts.powershell.runtime import builtin_methods, values
+from failsim.scripts.powershell.runtime import builtin_methods
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import SiteInventory, get_constant_name
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import SILENT_ACTIONS, STOP_ACTIONS, UNKNOWN_ERROR, PSState, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock, RemoteBlock
-from failsim.scripts.powershell.runtime.values import ScriptError, Unknown, comparable_text, has_member
+from failsim.scripts.powershell.runtime.values import (
+    OPAQUE,
+    PSValue,
+    ScriptError,
+    TypeLiteral,
+    Unknown,
+    comparable_text,
+    has_member,
+)
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_strings
 from failsim.syntax.powershell import nodes as ast
@@ -440,17 +448,17 @@ def _find_argument(shell: PSState, stage: PipelineStage, name: str, alias: str =
     return ""
 
 
-def decide_method(shell: PSState, of: values.PSValue, name: str, text: str) -> bool:
+def decide_method(shell: PSState, of: PSValue, name: str, text: str) -> bool:
     """Return whether a call such as `$connection.Open()` fails. The caller must then call `throw`."""
     low = name.lower()
     if low == "openremotebasekey":
         if fails := ask(shell, text, is_caught=False, is_trial=True):
             _report_silent_skip(shell, text)
         return fails
-    if isinstance(of, values.TypeLiteral):
+    if isinstance(of, TypeLiteral):
         is_external = not _is_infallible_type(of.name)
     else:
-        is_external = type(of) is Unknown or has_member(of, values.OPAQUE)
+        is_external = type(of) is Unknown or has_member(of, OPAQUE)
 
     is_pure = low in builtin_methods.PURE and low != "translate"  # which asks a domain controller
     is_log = low.startswith(("append", "write")) and _LOG.search(text) and not reaches_rollback(shell)

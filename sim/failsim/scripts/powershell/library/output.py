@@ -5,17 +5,23 @@ Table columns and widths are not modelled, so a script that branches on such tex
 
 from failsim.scripts.powershell.library.declared import Phase
 from failsim.scripts.powershell.library.providers import files
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import Argument, expand_arguments
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
     UNKNOWN_DETAILS,
+    Assumed,
+    Hashtable,
     PSObject,
     PSValue,
     Unknown,
+    collected,
+    find_assumed,
     has_member,
+    mark_assumed,
     to_ps_string,
+    unroll,
 )
 from failsim.syntax.reason import Reason
 
@@ -28,7 +34,7 @@ _LAYOUT = Reason(
 def format_for_console(item: PSValue) -> str | Unknown:
     """Return the text that the console would show for an object, or Unknown."""
     is_table = isinstance(item, PSObject) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))
-    if is_table or isinstance(item, values.Hashtable):
+    if is_table or isinstance(item, Hashtable):
         return Unknown(_LAYOUT)
     if has_member(item, UNKNOWN_DETAILS):
         item = item.get(UNKNOWN_DETAILS)
@@ -51,8 +57,8 @@ def has_switch(shell: PSState, stage: PipelineStage, prefix: str) -> bool:
 
 def _buffer_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     items = [item]
-    if item is values.NOTHING:
-        items = [element for given in find_argument(shell, stage, "inputobject") for element in values.unroll(given)]
+    if item is NOTHING:
+        items = [element for given in find_argument(shell, stage, "inputobject") for element in unroll(given)]
     stage.scratch += items
     shell.write(items if stage.command_name == "Tee-Object" else [], stage.out)
 
@@ -68,19 +74,19 @@ def _out_string(shell: PSState, stage: PipelineStage) -> None:
     has_stream_switch = has_switch(shell, stage, "s")
     if not (unknown or has_stream_switch):
         lines = ["".join(f"{line}\r\n" for line in lines)]
-    assumed = values.find_assumed(stage.scratch)
-    shell.write(unknown[:1] or [values.mark_assumed(line, assumed) if assumed else line for line in lines], stage.out)
+    assumed = find_assumed(stage.scratch)
+    shell.write(unknown[:1] or [mark_assumed(line, assumed) if assumed else line for line in lines], stage.out)
 
 
 def _format(shell: PSState, stage: PipelineStage) -> None:
     """Even for text, the output is formatting objects, which a test does not see as that text."""
     lines = (format_for_console(item) for item in stage.scratch if item is not None)
-    shell.write([values.Assumed(line, _LAYOUT) if isinstance(line, str) else line for line in lines], stage.out)
+    shell.write([Assumed(line, _LAYOUT) if isinstance(line, str) else line for line in lines], stage.out)
 
 
 def _tee(shell: PSState, stage: PipelineStage) -> None:
     for name in find_argument(shell, stage, "variable"):
-        shell.assign(to_ps_string(name), values.collected(stage.scratch))
+        shell.assign(to_ps_string(name), collected(stage.scratch))
     for parameter in ("", "filepath", "literalpath"):
         for path in find_argument(shell, stage, parameter):
             if type(path) is not Unknown:

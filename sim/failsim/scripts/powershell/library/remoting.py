@@ -25,7 +25,7 @@ from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage, unknown_output
 from failsim.scripts.powershell.library.output import find_argument
 from failsim.scripts.powershell.library.validation import validate
-from failsim.scripts.powershell.runtime import parameter_sets, values
+from failsim.scripts.powershell.runtime import parameter_sets
 from failsim.scripts.powershell.runtime.binding import COMMON, Argument, cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.scripts.powershell.runtime.compiler import Code
@@ -46,12 +46,16 @@ from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.unwinding import RemoteBlock
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    Array,
     PSObject,
     PSValue,
     ScriptBlock,
     ScriptError,
+    Unknown,
     is_object,
+    to_int,
     to_ps_string,
+    unroll,
 )
 from failsim.scripts.questions import ask_access_failure, has_assumed_failure
 from failsim.syntax import lazy_re as re
@@ -74,7 +78,7 @@ def _list_machines(stage: PipelineStage) -> list[tuple[str, int | None]]:
 
 def _to_machine(value: PSValue) -> tuple[str, int | None]:
     if is_object(value, SESSION):
-        return value.get_text("ComputerName"), values.to_int(value.get("Id"))
+        return value.get_text("ComputerName"), to_int(value.get("Id"))
     return to_ps_string(value), None
 
 
@@ -118,7 +122,7 @@ def _remove_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None
         for before, argument in pairwise([Argument(""), *expand_arguments(shell, stage.call)])
         if argument.kind == "value" and not (before.kind == "parameter" and before.name.lower() in COMMON)
     ]
-    given = [session for value in (item, *arguments) for session in values.unroll(value) if session is not None]
+    given = [session for value in (item, *arguments) for session in unroll(value) if session is not None]
     sessions = [session for session in given if is_object(session, SESSION)]
     for session in sessions:
         session.put("State", "Closed" if stage.command_name == "Remove-PSSession" else "Disconnected")
@@ -126,7 +130,7 @@ def _remove_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None
     for number, process in shell.processes.items():
         process.closed = process.closed or (number in named if named else bool(given))
     for job in shell.jobs if stage.command_name == "Remove-PSSession" else ():
-        if any(shell.processes[values.to_int(number)].closed for number in values.unroll(job.get("*sessions") or [])):
+        if any(shell.processes[to_int(number)].closed for number in unroll(job.get("*sessions") or [])):
             jobs.record_stop(stage, job)
 
 
@@ -180,12 +184,12 @@ def invoke_command(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if _is_other_endpoint(shell, stage):
         return
     for named in find_argument(shell, stage, "computername"):
-        if any(is_object(value, SESSION) for value in values.unroll(named)):
+        if any(is_object(value, SESSION) for value in unroll(named)):
             raise binding_error("-ComputerName does not accept a session; use -Session")
 
     if stage.get("AsJob"):
         stage.out = jobs.start_job(shell, stage)
-        shell.jobs[-1].put("*sessions", values.Array(number for _, number in machines if number))
+        shell.jobs[-1].put("*sessions", Array(number for _, number in machines if number))
         stage.error_action = "job"
     writer = _find_writer_to_buffer(stage)
     buffer: list[PSValue] = []
@@ -274,7 +278,7 @@ def find_parallel_copy(shell: PSState, *, is_command: bool) -> ParallelCopy | No
     if not number:
         if not is_command:
             return None
-        shell.root.variables[_PARALLEL_CALLS] = values.to_int(shell.root.variables[_PARALLEL_CALLS]) + 1
+        shell.root.variables[_PARALLEL_CALLS] = to_int(shell.root.variables[_PARALLEL_CALLS]) + 1
         number.append(shell.root.variables[_PARALLEL_CALLS])
     copies_left = sum(frame.function is _remote_then for frame in waiting)
     return ParallelCopy(number[0], copies_left)
@@ -308,7 +312,7 @@ def test_connection(shell: PSState, stage: PipelineStage, item: PSValue) -> None
             note_lookup("port test", name)
         node = shell.disks.probed(name, shell.here)
         if node is None:
-            shell.emit(stage, values.Unknown(f"depends on whether {name} is reachable, which is unknown"))
+            shell.emit(stage, Unknown(f"depends on whether {name} is reachable, which is unknown"))
         else:
             shell.then(_tested_then, stage, node, ask=_reach(node))
 
@@ -324,7 +328,7 @@ def _tested_then(shell: PSState, stage: PipelineStage, node: str) -> None:
         outcomes.report_if_seen(shell)
     if is_reachable and stage.get_text("Port") not in _OPEN_PORTS:
         why = f"depends on whether port {stage.get_text('Port')} is open on {node}, which is unknown"
-        shell.emit(stage, values.Unknown(why))
+        shell.emit(stage, Unknown(why))
     elif stage.get("Quiet") or stage.get_text("InformationLevel").lower().startswith("q"):
         shell.emit(stage, is_reachable)
     elif is_reachable or stage.command_name == "Test-NetConnection":

@@ -7,14 +7,21 @@ from failsim.commands.reasons import SUPPLY_FILE
 from failsim.scripts.powershell.library import jobs, modules, remoting
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_skipped, report_stage
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage, ShellProcess
 from failsim.scripts.powershell.runtime.parameters import binding_error
 from failsim.scripts.powershell.runtime.serialization import copy_argument
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import RemoteBlock
-from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSValue,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    to_ps_string,
+    unroll,
+)
 from failsim.syntax.reason import Reason, unsupported
 from failsim.windows.windows_defaults import UNSUPPORTED_32_BIT
 
@@ -42,7 +49,7 @@ def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
     Assumed: loading an installed module changes nothing.
     """
-    names = values.unroll(stage.get("Name") if item is NOTHING else item)
+    names = unroll(stage.get("Name") if item is NOTHING else item)
     for name in map(to_ps_string, reversed(names)):
         module = "" if name.lower().endswith(".ps1") else name
         for path in reversed(modules.list_files(shell, name)):

@@ -32,20 +32,25 @@ from failsim.scripts.powershell.library import failover, native, outcomes
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.requests import format_label, send_query
 from failsim.scripts.powershell.library.service_filters import NameFilter, find_piped_filter
-from failsim.scripts.powershell.runtime import operators, values
+from failsim.scripts.powershell.runtime import operators
 from failsim.scripts.powershell.runtime.binding import cmdlet, invalid_argument
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState, Then
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    OPAQUE,
     PSObject,
     PSValue,
     ScriptError,
+    TimeSpan,
     Unknown,
+    convert,
+    expect,
     has_member,
     is_object,
     to_lower_string,
     to_ps_string,
+    unroll,
 )
 from failsim.sql_server.instance import INSTANCE_NAMES, SqlInstance
 from failsim.sql_server.services import find_display_name, matches_only_instances
@@ -83,7 +88,7 @@ def _select_services(shell: PSState, stage: PipelineStage, item: PSValue) -> lis
     if given is NOTHING and default and (piped := find_piped_filter(stage)):
         given, display = piped
 
-    named = values.unroll(default if given is NOTHING else given)
+    named = unroll(default if given is NOTHING else given)
     if not named or not all(map(to_ps_string, named)):
         raise invalid_argument(f"{stage.command_name} requires a service name.")
     return [_resolve_service(shell, service, display=display) for service in named]
@@ -164,7 +169,7 @@ def _set_service(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def _get_service(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    for machine in reversed(values.unroll(stage.get("ComputerName") or "")):
+    for machine in reversed(unroll(stage.get("ComputerName") or "")):
         for selected in reversed(_select_services(shell, stage, item)):
             _write_services(shell, stage, selected, to_ps_string(machine) or selected.machine or ".")
 
@@ -277,7 +282,7 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
         shell.pass_over(line, text, prefix_reason(f"{why}:", selected.doubt, "") if selected.doubt else why)
     elif resource is not None and method in ("refresh", "waitforstatus"):
         awaited = to_lower_string(given[0]) if given else ""
-        timeout = values.expect(values.convert("timespan", given[1]), values.TimeSpan).length if given[1:] else None
+        timeout = expect(convert("timespan", given[1]), TimeSpan).length if given[1:] else None
         # Whether a service runs in time is the driver's question.
         if timeout is not None and awaited == "stopped" and outcomes.ask(shell, text, is_caught=False, is_trial=True):
             raise _make_timeout(awaited)
@@ -362,7 +367,7 @@ def _wmi_service_then(shell: PSState, stage: PipelineStage, name: str, node: str
     service = PSObject("Win32_Service", Name=name, State="Running" if runs else "Stopped", Started=runs)
     if shown := find_display_name(name.lower()):
         service.put("DisplayName", shown)
-    service.put(values.OPAQUE, "")
+    service.put(OPAQUE, "")
     shell.emit(stage, service)
 
 

@@ -5,13 +5,20 @@ Assumed:  unknown values pass validation.
 """
 
 from failsim.scripts.powershell.library import modules
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import invalid_argument
 from failsim.scripts.powershell.runtime.compiler import Parameter
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.parameters import binding_error
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSValue, Unknown, first_unknown
+from failsim.scripts.powershell.runtime.values import (
+    Assumed,
+    PSValue,
+    Unknown,
+    UnknownValueError,
+    first_unknown,
+    truth,
+    unroll,
+)
 from failsim.syntax import lazy_re as re
 
 _CHECKS = {
@@ -34,7 +41,7 @@ _ATTRIBUTE = re.compile_nocase(
 def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) -> None:
     """Validate a value before the frames already on the stack run. Raises ScriptError."""
     attributes = "".join(parameter.attributes).lower()
-    items = values.unroll(value)
+    items = unroll(value)
     is_empty = value is None or (parameter.kind and (not items or any(element == "" for element in items)))
     if parameter.mandatory and is_empty and "[allow" not in attributes:
         raise binding_error(f"the argument for mandatory parameter -{parameter.name} is empty")
@@ -51,7 +58,7 @@ def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) ->
             test = test.replace("-in", "-cin").replace("-match", "-cmatch")
         block = modules.compile_block(test.replace("GIVEN", attribute[2].strip()), line)
         for item in items:
-            if type(item) not in (Unknown, values.Assumed):
+            if type(item) not in (Unknown, Assumed):
                 results: list[PSValue] = []
                 shell.then(_validated_then, parameter.name, results, attribute[1].lower() == "pattern")
                 shell.call_block(block, item, results, own=True)
@@ -60,8 +67,8 @@ def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) ->
 def _validated_then(_: PSState, name: str, results: list[PSValue], is_pattern: bool) -> None:
     unknown = first_unknown(results)
     if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
-        raise values.UnknownValueError(unknown)
-    if unknown is None and not (results and values.truth(results[-1])):
+        raise UnknownValueError(unknown)
+    if unknown is None and not (results and truth(results[-1])):
         text = f"Cannot validate argument on parameter '{name}'."
         raise invalid_argument(text)
 

@@ -9,19 +9,24 @@ from failsim.registry import EMPTY
 from failsim.scripts.powershell.library.declared import CMDLETS as ALL_CMDLETS
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.sql_server import smo
-from failsim.scripts.powershell.runtime import operators, statics, values
+from failsim.scripts.powershell.runtime import operators, statics
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import resolve_alias
 from failsim.scripts.powershell.runtime.frames import PipelineStage, Scope
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    OPAQUE,
     Hashtable,
     PSObject,
     PSValue,
     ScriptError,
     Unknown,
+    UnknownValueError,
+    collected,
     to_lower_string,
     to_ps_string,
+    unroll,
     unsupported_error,
 )
 from failsim.sql_server.instance import INSTANCE_NAMES
@@ -45,7 +50,7 @@ def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
         instance = Unknown("depends on New-Object arguments that are unknown or not supported")
     elif isinstance(properties, Hashtable) and isinstance(instance, PSObject):
         for key, _ in properties.pairs():
-            if to_lower_string(key) != "pstypename" and not instance.has(values.OPAQUE):
+            if to_lower_string(key) != "pstypename" and not instance.has(OPAQUE):
                 instance.put(to_ps_string(key), properties.held(key))
     elif properties is not None:
         raise unsupported_error("New-Object -Property", " for this type")
@@ -53,7 +58,7 @@ def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 
 def _add_member(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    target = stage.get("InputObject") if item is values.NOTHING else item
+    target = stage.get("InputObject") if item is NOTHING else item
     name = stage.get_first("NotePropertyName", "Name")
     value = stage.get_first("NotePropertyValue", "Value")
 
@@ -90,9 +95,9 @@ def _list_names(stage: PipelineStage) -> list[str]:
     """Return the variables that a cmdlet changes. Raises ScriptError if the names or options are uncertain."""
     given = stage.arguments
     try:
-        names = [to_lower_string(name) for name in values.unroll(given.get("Name"))]
+        names = [to_lower_string(name) for name in unroll(given.get("Name"))]
         options = " ".join(map(to_ps_string, (stage.unmodelled, given.get("Option"), given.get("Scope")))).lower()
-    except values.UnknownValueError as error:
+    except UnknownValueError as error:
         raise ScriptError("NotFollowed", prefix_reason("the name of the variable", error.value.why)) from None
     is_pattern = stage.command_name not in _REMOVING and any(map(has_wildcards, names))
     if "allscope" in options or "private" in options or is_pattern or "Name" not in given:
@@ -101,12 +106,12 @@ def _list_names(stage: PipelineStage) -> list[str]:
 
 
 def _set_variable(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    if item is not values.NOTHING:
+    if item is not NOTHING:
         stage.scratch.append(item)
     for name in _list_names(stage):
         scope = _select_scope(shell, stage)
         unchanged = scope.variables.get(name) if stage.command_name == "Set-Variable" else None
-        value = stage.get("Value", values.collected(stage.scratch) if stage.scratch else unchanged)
+        value = stage.get("Value", collected(stage.scratch) if stage.scratch else unchanged)
         _assign(shell, stage, scope, name, value)
         if stage.get("PassThru"):
             shell.emit(stage, PSObject("PSVariable", Name=name, Value=value))
@@ -173,7 +178,7 @@ def _remove_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
 def _find_installed(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Run `Get-Module` or `Get-Command`. Anything that comes with Windows or the cluster is present."""
     output: list[PSValue] = []
-    for name in map(to_ps_string, values.unroll(stage.get("Name", "*"))):
+    for name in map(to_ps_string, unroll(stage.get("Name", "*"))):
         low = name.lower()
         if stage.command_name == "Get-Command":
             kind = "CommandInfo"

@@ -11,9 +11,8 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.opaque_types import opaque_object
-from failsim.scripts.powershell.runtime.values import Assumed, Hashtable, PSObject, PSValue, Unknown
+from failsim.scripts.powershell.runtime.values import Assumed, Hashtable, PSObject, PSValue, Unknown, version
 from failsim.syntax.powershell.parser import required_version
 from failsim.windows.windows_defaults import (
     ENVIRONMENT,
@@ -85,12 +84,12 @@ def _choose_by_edition(shell: Any, name: str, desktop: tuple[PSValue, ...], core
 
 def _get_version(shell: Any, of_windows: str) -> PSValue:
     desktop = [of_windows, "4.0"] if not _requires(shell, r"Version\s+5") else [of_windows]
-    core = tuple(values.version(f"7.{minor}.0") for minor in range(7))
-    return _choose_by_edition(shell, "$PSVersionTable.PSVersion", tuple(map(values.version, desktop)), core)
+    core = tuple(version(f"7.{minor}.0") for minor in range(7))
+    return _choose_by_edition(shell, "$PSVersionTable.PSVersion", tuple(map(version, desktop)), core)
 
 
 def _make_version_table(shell: Any) -> Hashtable:
-    runtime = None if _is_core(shell) else values.version("4.0.30319.42000")
+    runtime = None if _is_core(shell) else version("4.0.30319.42000")
     known = ("PSVersion", _get_version(shell, "5.1.17763.1")), ("CLRVersion", runtime)
     hidden = (
         (name, Unknown(f"depends on $PSVersionTable.{name}, which is unknown"))

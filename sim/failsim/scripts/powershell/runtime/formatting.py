@@ -7,9 +7,17 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.dates import format_date
-from failsim.scripts.powershell.runtime.values import Date, PSValue, ScriptError, TimeSpan, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    Date,
+    Number,
+    PSValue,
+    ScriptError,
+    TimeSpan,
+    get_full_type_name,
+    not_modelled_error,
+    to_ps_string,
+)
 from failsim.syntax import lazy_re as re
 
 # An escaped brace, {index,alignment:format} as in {1,-8:N0}, or a stray brace.
@@ -50,7 +58,7 @@ def _format_error(text: str) -> ScriptError:
 def _format_value(value: PSValue, form: str) -> str:
     match value:
         case list():
-            return values.get_full_type_name(value)
+            return get_full_type_name(value)
         case Date() if form:
             return format_date(value, form)
         case TimeSpan() if form:
@@ -71,7 +79,7 @@ def _format_timespan(value: TimeSpan, form: str) -> str:
     return written.replace("\\", "")
 
 
-def format_number(value: values.Number, form: str) -> str:
+def format_number(value: Number, form: str) -> str:
     """Apply a .NET numeric format: `N0`, `D4`, `X8`, `0.00`, `#,##0`."""
     standard = re.fullmatch(r"([A-Za-z])(\d{0,2})", form)
     if standard is None:
@@ -102,14 +110,14 @@ def format_number(value: values.Number, form: str) -> str:
     raise _format_error("Format specifier was invalid.")
 
 
-def _sign(value: values.Number) -> str:
+def _sign(value: Number) -> str:
     return "-" if value < 0 else ""
 
 
-def _format_custom(value: values.Number, form: str) -> str:
+def _format_custom(value: Number, form: str) -> str:
     """Apply a custom numeric format such as `0.00`, `#,##0` or `000`, keeping any literal text around it."""
     if re.search("[;%]|[0#][Ee]", form):
-        raise values.not_modelled_error(f"the number format {form}")
+        raise not_modelled_error(f"the number format {form}")
     picture = re.search(r"[0#][0#,]*(?:\.[0#]+)?", form)
     if picture is None:
         return form

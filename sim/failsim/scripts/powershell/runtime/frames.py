@@ -31,11 +31,23 @@ from msgspec import Struct
 from failsim.history.account import Location
 from failsim.json_types import Frozen
 from failsim.scenario.script_protocol import ShellRequest
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.instructions import Op
 from failsim.scripts.powershell.runtime.unwinding import Block, JumpBlock, LoopBlock, SavedVariable
-from failsim.scripts.powershell.runtime.values import Date, Hashtable, Nothing, PSValue, ScriptBlock, TimeSpan, Unknown
+from failsim.scripts.powershell.runtime.values import (
+    ArrayList,
+    Date,
+    Hashtable,
+    Nothing,
+    PSObject,
+    PSValue,
+    ScriptBlock,
+    TimeSpan,
+    Unknown,
+    nothing_to_null,
+    to_ps_string,
+    unroll,
+)
 from failsim.syntax.powershell.nodes import Redirection
 from failsim.windows.windows_defaults import SCRIPT_FOLDER
 
@@ -237,7 +249,7 @@ class PipelineStage:
 
     def get_text(self, name: str, default: PSValue = None) -> str:
         """Return an argument as a string. Raises UnknownValueError."""
-        return values.to_ps_string(self.get(name, default))
+        return to_ps_string(self.get(name, default))
 
     def get_path(self, default: PSValue = None) -> PSValue:
         """Return the argument of `-Path` or `-LiteralPath`."""
@@ -245,7 +257,7 @@ class PipelineStage:
 
     def get_list(self, name: str) -> list[PSValue]:
         """Return the elements of an argument; none if it is absent or `$null`."""
-        return [] if self.arguments.get(name) is None else values.unroll(self.arguments[name])
+        return [] if self.arguments.get(name) is None else unroll(self.arguments[name])
 
 
 _keep_released_names(
@@ -288,10 +300,10 @@ class ShellProcess:
     """Its `$LASTEXITCODE`."""
     closed: bool = False
     """Its session has been removed, so it runs no more blocks."""
-    errors: values.ArrayList = field(default_factory=values.ArrayList)
+    errors: ArrayList = field(default_factory=ArrayList)
     """Its `$Error`, newest first."""
 
-    def remember(self, record: values.PSObject) -> None:
+    def remember(self, record: PSObject) -> None:
         """Add an error to `$Error`."""
         if record not in self.errors[:1]:
             self.errors.insert(0, record)
@@ -368,7 +380,7 @@ class CallFrame:
 
     def pop_or_null(self) -> PSValue:
         """Pop a value. The output of an empty pipeline becomes `$null`."""
-        return values.nothing_to_null(self.pop())
+        return nothing_to_null(self.pop())
 
     def pop_values(self, count: int) -> list[Any]:
         """Remove the top `count` values from the stack, and return them with the topmost last."""

@@ -11,9 +11,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from failsim.scripts.powershell.runtime import identities, instructions, operators, values
+from failsim.scripts.powershell.runtime import identities, instructions, operators
 from failsim.scripts.powershell.runtime.identities import MAX_EXPRESSION, derive, describe
-from failsim.scripts.powershell.runtime.values import Array, PSValue, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    OUTSIDE_REGISTRY,
+    Array,
+    PSValue,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    nothing_to_null,
+    to_ps_string,
+)
 from failsim.syntax import lazy_re as re
 
 _LIVE = re.compile(
@@ -53,7 +62,7 @@ def _make_text(
     try:
         begins = to_ps_string(build(fill(operands, lambda part: part.begins + _GAP))).partition(_GAP)[0]
         template = to_ps_string(build(fill(operands, identities.get_template))) if digest else ""
-    except (values.ScriptError, values.UnknownValueError):
+    except (ScriptError, UnknownValueError):
         begins = template = ""
 
     is_query = "'" in template and len(template) <= _MAX_TEMPLATE  # only a query with a literal needs its template
@@ -62,7 +71,7 @@ def _make_text(
 
 def evaluate(step: instructions.Op, operands: Sequence[PSValue], unknown: Unknown, refreshes: int) -> PSValue:
     """Return the result of an instruction. `refreshes`: how often the script may have changed an unknown object."""
-    given = list(map(values.nothing_to_null, operands))
+    given = list(map(nothing_to_null, operands))
     first = given[0]
     match step:
         case instructions.TextOp():
@@ -82,7 +91,7 @@ def evaluate(step: instructions.Op, operands: Sequence[PSValue], unknown: Unknow
             # With `refreshes` in the identity, two readings are the same value only if no change came between them.
             identity = "" if _LIVE.fullmatch(name) else derive(f".{name}", [first, refreshes])
             # The path of a file or certificate keeps its drive, so that it is not taken for a registry key.
-            drive = values.OUTSIDE_REGISTRY.match(unknown.begins) if name in ("fullname", "pspath") else None
+            drive = OUTSIDE_REGISTRY.match(unknown.begins) if name in ("fullname", "pspath") else None
             text = f"{describe(first)}.{given[1]}"
             result = _make_result(
                 unknown, identity, text, drive[0] if drive else "", single=name in ("count", "length")

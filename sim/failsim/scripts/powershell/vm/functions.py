@@ -9,7 +9,7 @@ Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; re
 import re
 
 from failsim.scripts.powershell.library.validation import validate
-from failsim.scripts.powershell.runtime import binding, parameter_sets, parameters, values
+from failsim.scripts.powershell.runtime import binding, parameter_sets, parameters
 from failsim.scripts.powershell.runtime.compiler import Code, Parameter
 from failsim.scripts.powershell.runtime.frames import Invocation, PipelineStage, Scope
 from failsim.scripts.powershell.runtime.parameters import Argument, ExtraArgument, NumberArgument, binding_error
@@ -20,9 +20,14 @@ from failsim.scripts.powershell.runtime.values import (
     NOTHING,
     Array,
     Dashed,
+    Hashtable,
+    PSObject,
     PSValue,
     ScriptError,
+    Switch,
+    expect,
     to_lower_string,
+    truth,
 )
 from failsim.syntax.powershell.enumerations import KNOWN_ENUMS
 
@@ -81,13 +86,13 @@ def bind(
     scope.variables |= {
         _PREFERENCES[name]: _expand_preference(value) for name, value in common.items() if name in _PREFERENCES
     }
-    if values.truth(common.get("Verbose")):
+    if truth(common.get("Verbose")):
         scope.variables["verbosepreference"] = "Continue"
 
     # `$PSBoundParameters` lists the named arguments in the order of the call, then the positional ones.
     own = {parameter.key: (parameter.name, scope.variables[parameter.key]) for parameter in bound}
     in_order = [own.get(name, (name, common.get(name))) for name in [*named, *own] if name in own or name in common]
-    scope.variables["psboundparameters"] = values.Hashtable(in_order, generic=True)
+    scope.variables["psboundparameters"] = Hashtable(in_order, generic=True)
 
     given = [parameter.key for parameter in bound]
     filled = [parameter.key for parameter in code.parameters if piped and (parameter.piped or parameter.piped_by_name)]
@@ -95,7 +100,7 @@ def bind(
     if selected is None:
         raise binding_error("the arguments do not match exactly one parameter set")
     if code.bound:
-        scope.variables["pscmdlet"] = values.PSObject(CMDLET, text=CMDLET, ParameterSetName=selected)
+        scope.variables["pscmdlet"] = PSObject(CMDLET, text=CMDLET, ParameterSetName=selected)
     return bound, parameter_sets.find_missing_mandatory(code, selected, (*given, *filled))
 
 
@@ -160,7 +165,7 @@ def _get_value(argument: binding.Argument) -> Argument:
 def _take_value(code: Code, parameter: Parameter, rest: list[binding.Argument]) -> Argument:
     """Return the value for `-Name`. Unless it is a switch, remove it from the remaining arguments."""
     if parameter.kind.lower() in ("switch", "switchparameter"):
-        return values.Switch(True)
+        return Switch(True)
     if rest:
         following = rest.pop(0)
         if following.kind == "value":
@@ -200,20 +205,20 @@ def _find_parameter(code: Code, name: str) -> Parameter | None:
 
 def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Process one pipeline object, or run without input if `item` is NOTHING. Raises ScriptError."""
-    code, scope = values.expect(stage.code, Code), values.expect(stage.scope, Scope)
+    code, scope = expect(stage.code, Code), expect(stage.scope, Scope)
     bound = []
     if item is not NOTHING:
         scope.variables |= {**stage.arguments, "_": item}  # reset the parameters that the previous object bound
         for parameter in code.parameters:
             offered: list[PSValue] = [item] if parameter.piped else []
-            if parameter.piped_by_name and isinstance(item, values.PSObject):
+            if parameter.piped_by_name and isinstance(item, PSObject):
                 names = [name for name in (parameter.name, *parameter.aliases) if item.has(name)]
                 offered = [item.get(names[0])] if names else offered
             if offered:
                 stage.arguments.setdefault(parameter.key, scope.variables.get(parameter.key))
                 scope.variables[parameter.key] = parameters.convert_argument(parameter, offered[0])
                 bound.append(parameter)
-        if isinstance(table := scope.variables.get("psboundparameters"), values.Hashtable):
+        if isinstance(table := scope.variables.get("psboundparameters"), Hashtable):
             for parameter in bound:
                 table.put(parameter.name, scope.variables[parameter.key])
 
@@ -230,7 +235,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def run_end_block(shell: PSState, stage: PipelineStage) -> None:
-    code, scope = values.expect(stage.code, Code), values.expect(stage.scope, Scope)
+    code, scope = expect(stage.code, Code), expect(stage.scope, Scope)
     if stage.scratch and "process" not in code.named:
         scope.variables["input"] = Array(stage.scratch[0], INPUT)
     if "end" in code.named:

@@ -27,7 +27,6 @@ from failsim.scripts.powershell.runtime import (
     process,
     statics,
     unknown_results,
-    values,
 )
 from failsim.scripts.powershell.runtime import instructions as ops
 from failsim.scripts.powershell.runtime.automatic import is_builtin_variable
@@ -37,20 +36,39 @@ from failsim.scripts.powershell.runtime.frames import CallFrame, Scope
 from failsim.scripts.powershell.runtime.parameters import convert_argument, convert_lenient
 from failsim.scripts.powershell.runtime.state import TYPES_WITH_EMPTY_OUTPUT, PSState, holds_assumed_error
 from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
+    INPUT,
     NOTHING,
+    UNKNOWN_DETAILS,
+    UNKNOWN_MESSAGE,
     Array,
+    Assumed,
+    Date,
     Hashtable,
     PSObject,
     PSValue,
+    Reference,
+    ScriptBlock,
     ScriptError,
+    TimeSpan,
     TypeLiteral,
     Unknown,
     UnknownValueError,
+    as_list,
+    collected,
+    comparable_text,
+    find_assumed,
     first_unknown,
+    format_nested_value,
     has_member,
     is_object,
+    mark_assumed,
+    mark_like,
+    not_modelled_error,
     nothing_to_null,
     to_ps_string,
+    truth,
+    unroll,
 )
 from failsim.scripts.powershell.vm import timed
 from failsim.scripts.questions import (
@@ -92,7 +110,7 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
     if (low == "?" and value is False) or (low.endswith("lastexitcode") and type(value) is int and value):
         report_handled()  # the script looks at the failure of its last command
         report_handler(at=shell.location())
-    if low == "_" and has_member(value, values.UNKNOWN_DETAILS):
+    if low == "_" and has_member(value, UNKNOWN_DETAILS):
         report_logged(value.text or "")  # a handler keeps the error, as for a table of results
 
     # Version 1 of strict mode tolerates an unset variable inside a string.
@@ -101,7 +119,7 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
         text = f"The variable '${op.name}' cannot be retrieved because it has not been set."
         raise ScriptError("VariableIsUndefined", text)
 
-    if low == "input" and type(value) is Array and value.of == values.INPUT and (holder := frame.scope.holder(low)):
+    if low == "input" and type(value) is Array and value.of == INPUT and (holder := frame.scope.holder(low)):
         value, holder.variables[low] = Array(value), Unknown("depends on $input, which can be read only once")
     frame.push(value)
 
@@ -138,7 +156,7 @@ def _get_own_variable(shell: PSState, frame: CallFrame, op: ops.GetOwnOp) -> Non
 def _make_reference(_: PSState, frame: CallFrame, op: ops.ReferenceOp) -> None:
     low = strip_scope_prefix(op.name)
     scope = _get_named_scope(frame, op.name)
-    frame.push(values.Reference((scope.holder(low) or scope).variables, low))
+    frame.push(Reference((scope.holder(low) or scope).variables, low))
 
 
 def _has_fixed_type(code: Code, op: ops.SetOp) -> bool:
@@ -238,13 +256,13 @@ def _set_member(shell: PSState, frame: CallFrame, _op: ops.SetMemberOp) -> None:
             shell.pass_over_line(side_effects.assignment_text(frame), why)
     elif failover.is_cluster_property(of, name):
         shown: PSValue = "..." if type(value) is Unknown else value
-        shown = shown if isinstance(shown, str | int | None) else values.format_nested_value(shown)
+        shown = shown if isinstance(shown, str | int | None) else format_nested_value(shown)
         text = f"({of.kind.rpartition('.')[2]} {to_ps_string(of)}).{name} = {shown}"
         failover.set_property(shell, of, name, value, text)
     elif smo_objects.is_smo(of):
         smo.assign_property(shell, of, name, value, side_effects.assignment_text(frame))
     elif wmi.is_wmi(of):
-        raise values.not_modelled_error(f"an assignment to the {name} property of a WMI object")
+        raise not_modelled_error(f"an assignment to the {name} property of a WMI object")
     else:
         members.put(of, name, value)
 
@@ -271,8 +289,8 @@ def _unpack(_: PSState, frame: CallFrame, op: ops.UnpackOp) -> None:
         frame.push(Unknown(value.why))
         return
 
-    rest = values.unroll(value)[op.position :] or [None]
-    frame.push(values.collected(rest) if op.last else rest[0])
+    rest = unroll(value)[op.position :] or [None]
+    frame.push(collected(rest) if op.last else rest[0])
 
 
 def _join_text(shell: PSState, frame: CallFrame, op: ops.TextOp) -> None:
@@ -304,7 +322,7 @@ def _make_table(_: PSState, frame: CallFrame, op: ops.TableOp) -> None:
 
 def _make_block(shell: PSState, frame: CallFrame, op: ops.BlockOp) -> None:
     shell.evidence_of(op.code.source).create(op.code.body, op.code.whole.points)
-    frame.push(values.ScriptBlock(op.code, op.text))
+    frame.push(ScriptBlock(op.code, op.text))
 
 
 def _apply_unary(_: PSState, frame: CallFrame, op: ops.UnaryOp) -> None:
@@ -315,9 +333,9 @@ def _require_number(_: PSState, frame: CallFrame, _op: ops.RequireNumberOp) -> N
     value = nothing_to_null(frame.top)
     if value is None:
         frame.top = 0
-    elif type(value) is values.Assumed and value.isdecimal():  # it may stand for a number, as in `$PID`
+    elif type(value) is Assumed and value.isdecimal():  # it may stand for a number, as in `$PID`
         frame.top = Unknown(value.why, single=True)
-    elif isinstance(value, str | bool | list | values.Date) and not isinstance(value, EnumMember):
+    elif isinstance(value, str | bool | list | Date) and not isinstance(value, EnumMember):
         raise ScriptError("OperatorRequiresNumber", "The '++' and '--' operators work only on numbers.")
 
 
@@ -335,7 +353,7 @@ def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: 
 
 def _apply_binary(shell: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
     right, left = frame.pop(), frame.pop()
-    if isinstance(left, values.Date) and dates.is_time_of_day(right):
+    if isinstance(left, Date) and dates.is_time_of_day(right):
         shell.reads_time()
     if op.operator.endswith(("replace", "split")):
         pipeline_coverage.record_callbacks(shell, right)
@@ -376,12 +394,12 @@ def truth_or_unknown(shell: PSState, value: PSValue) -> bool | Unknown:
     shell.notice_error(value)
     try:
         if type(value) is not Unknown:
-            return values.truth(value)
+            return truth(value)
         if value.identity and (holds := identities.recall(value.identity)) is not None:
             return holds
         if not value.among:
             return value
-        merged = merge_possible_values(shell, [values.truth(candidate) for candidate in value.among], value)
+        merged = merge_possible_values(shell, [truth(candidate) for candidate in value.among], value)
         return merged.named(value.identity, value.expression) if type(merged) is Unknown else bool(merged)
     except UnknownValueError as error:
         return error.value
@@ -471,7 +489,7 @@ def _get_member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
         return
 
     is_time_part = name.lower() in ("hour", "minute", "timeofday", "date")
-    if is_time_part and isinstance(of, values.Date) and dates.is_relative_to_run(of):
+    if is_time_part and isinstance(of, Date) and dates.is_relative_to_run(of):
         shell.reads_time()
     jobs.refresh(shell, of, name)
     if failover.fetch_property(shell, frame, of, name) or smo.read_property(shell, frame, of, name):
@@ -480,15 +498,15 @@ def _get_member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
     value = members.get_member_or_key(of, key)
     is_missing = shell.strict > 1 and _lacks_property(of, key, value)
     is_implicit_count = name.lower() == "count" and (
-        isinstance(of, str | int | float | values.Date) or (isinstance(of, PSObject) and not of.has(name))
+        isinstance(of, str | int | float | Date) or (isinstance(of, PSObject) and not of.has(name))
     )
     is_implicit_length = name.lower() == "length" and (
-        isinstance(of, int | float | values.Date) or (isinstance(of, Hashtable) and not (of.has(name) or of.unknown))
+        isinstance(of, int | float | Date) or (isinstance(of, Hashtable) and not (of.has(name) or of.unknown))
     )
     if (of is None or is_missing or is_implicit_count or is_implicit_length) and shell.strict > 1:
         raise ScriptError("PropertyNotFoundStrict", f"The property '{name}' cannot be found on this object.")
 
-    if type(value) is Unknown and is_object(of, values.CUSTOM):
+    if type(value) is Unknown and is_object(of, CUSTOM):
         value = _keep_unknown_property(of, name, value)
     frame.push(value)
 
@@ -536,10 +554,10 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
     source = frame.source
     evidence = shell.evidence_of(source)
     point = source.inventory.point(METHOD, frame.offset)
-    shown = values.comparable_text(name)
+    shown = comparable_text(name)
     low = shown.lower()
 
-    record_invocation(f".{shown}", shell.node, lambda: map(values.comparable_text, given))
+    record_invocation(f".{shown}", shell.node, lambda: map(comparable_text, given))
     # A call whose outcome is unknown may fail in this case. `throw` raises Unwind.
     if (given or low != "new") and outcomes.decide_method(shell, of, shown, cut_expression(op.text)):
         evidence.execute(point)
@@ -563,7 +581,7 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
         evidence.miss(point, stopped_reason(why) if of is None else why)
         raise
 
-    if low in ("compareto", "equals") and isinstance(of, values.Date | values.TimeSpan):
+    if low in ("compareto", "equals") and isinstance(of, Date | TimeSpan):
         timed.mark_statement(shell)
     # A call that has scheduled no step and returned `$null` gives no proof that it was modelled.
     if len(shell.frames) == frame_count and frame.values[depth:] == [None]:
@@ -572,7 +590,7 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
         evidence.execute(point)
 
     for block in given:
-        if isinstance(block, values.ScriptBlock) and of in ([], None):
+        if isinstance(block, ScriptBlock) and of in ([], None):
             reason = "the collection is empty, so the script block never runs"
             shell.miss_branch(block.code.whole, reason)
 
@@ -639,11 +657,11 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
     if unknown is None or keeps_unknown or (type(step) is ops.CastOp and step.type_name.lower() == "void"):
         # A property or an element has a mark of its own.
         assumed = _find_stand_in(operands) if type(step) in (ops.TextOp, ops.BinaryOp, ops.CastOp) else None
-        assumed = assumed or next((value for value in operands if type(value) is values.Assumed), None)
+        assumed = assumed or next((value for value in operands if type(value) is Assumed), None)
         try:
             STEPS[type(step)](shell, frame, step)
             if assumed is not None:
-                frame.top = values.mark_assumed(frame.top, assumed)
+                frame.top = mark_assumed(frame.top, assumed)
             if _joins_elements(step) and type(frame.top) is str:
                 _mark_joined_text(frame, operands)
             if frame.values and timed.is_duration(operands, frame.top):
@@ -667,9 +685,9 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
 
 def _mark_joined_text(frame: CallFrame, operands: list[PSValue]) -> None:
     """Give the text on top of the stack the marks of the elements that it was joined from."""
-    parts = [item for operand in operands for item in values.as_list(operand)]
+    parts = [item for operand in operands for item in as_list(operand)]
     for part in (_find_stand_in(parts), *parts):  # a timestamp does not mark a message, but `$HOME` does
-        frame.top = values.mark_like(part, frame.top)
+        frame.top = mark_like(part, frame.top)
 
 
 def _joins_elements(step: ops.Op) -> bool:
@@ -677,15 +695,15 @@ def _joins_elements(step: ops.Op) -> bool:
     return type(step) in (ops.TextOp, ops.UnaryOp, ops.BinaryOp, ops.CastOp)
 
 
-def _find_stand_in(operands: list[PSValue]) -> values.Assumed | None:
+def _find_stand_in(operands: list[PSValue]) -> Assumed | None:
     """Return the placeholder that a text made from these operands contains. The current time is one too."""
     for operand in operands:  # a timestamp before an unknown message must not hide it
-        if (assumed := values.find_assumed([operand])) and values.UNKNOWN_MESSAGE in assumed:
+        if (assumed := find_assumed([operand])) and UNKNOWN_MESSAGE in assumed:
             return assumed
     for operand in operands:
-        if type(operand) is values.Date and dates.is_relative_to_run(operand):
-            return values.Assumed("now", dates.UNKNOWN_DATE, marks=True)
-    return values.find_assumed(operands)
+        if type(operand) is Date and dates.is_relative_to_run(operand):
+            return Assumed("now", dates.UNKNOWN_DATE, marks=True)
+    return find_assumed(operands)
 
 
 def _compute_unknown(

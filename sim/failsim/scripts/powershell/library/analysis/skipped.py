@@ -25,7 +25,7 @@ from failsim.scripts.powershell.library import conditions, external, jobs
 from failsim.scripts.powershell.library.analysis import pipeline_coverage, side_effects, traits
 from failsim.scripts.powershell.library.providers.paths import forget_location, resolve_key
 from failsim.scripts.powershell.library.sql_server import smo, smo_objects
-from failsim.scripts.powershell.runtime import builtin_methods, opaque_types, values
+from failsim.scripts.powershell.runtime import builtin_methods, opaque_types
 from failsim.scripts.powershell.runtime.command_sites import get_constant_name
 from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage, Scope, end_parallel
@@ -34,6 +34,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import GuardBlock, LoopBlock, RemoteBlock, SavedVariable
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    OUTSIDE_REGISTRY,
     PSValue,
     ScriptBlock,
     Unknown,
@@ -41,6 +42,7 @@ from failsim.scripts.powershell.runtime.values import (
     has_member,
     to_lower_string,
     to_ps_string,
+    unroll,
 )
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
@@ -311,7 +313,7 @@ def text_or_unknown(value: PSValue) -> str | Unknown:
 
 def find_unknown(value: PSValue) -> Unknown | None:
     """Return the value if it is unknown, or else the first unknown element of a list."""
-    return first_unknown(values.unroll(value))
+    return first_unknown(unroll(value))
 
 
 # --- skipping statements ---
@@ -476,7 +478,7 @@ def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: P
         forget_location(shell, unknown.why)
 
     # A cmdlet that only selects among files still outputs files, so its output keeps their drive.
-    drive = values.OUTSIDE_REGISTRY.match(item.begins) if type(item) is Unknown else None
+    drive = OUTSIDE_REGISTRY.match(item.begins) if type(item) is Unknown else None
     selects = (
         stage.command_name in ("Where-Object", "Sort-Object", "Select-Object")
         and "ExpandProperty" not in stage.arguments
@@ -532,7 +534,7 @@ def _may_change(shell: PSState, stage: PipelineStage, item: PSValue, blocks: Seq
     """Return whether a cmdlet with an unknown argument could change something."""
     if stage.command_name in side_effects.RUNS_BLOCKS and blocks:
         return any(shell.has_suspects(code.whole) for code in blocks)
-    given = [(name, element) for name, value in stage.arguments.items() for element in values.unroll(value)]
+    given = [(name, element) for name, value in stage.arguments.items() for element in unroll(value)]
     piped = [] if item is NOTHING else [("", item)]
     return side_effects.command_may_change(shell, stage.command_name, [*piped, *given], piped=False)
 

@@ -25,18 +25,23 @@ from failsim.scripts.powershell.library.providers.unknown_registry import (
     to_placeholder,
 )
 from failsim.scripts.powershell.library.requests import make_method_stage, report_result, send_change, send_query
-from failsim.scripts.powershell.runtime import builtin_methods, members, values
+from failsim.scripts.powershell.runtime import builtin_methods, members
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    Hashtable,
     PSObject,
     PSValue,
     ScriptError,
+    TypeLiteral,
     Unknown,
+    UnknownValueError,
+    expect,
     is_object,
     to_lower_string,
     to_ps_string,
+    truth,
 )
 from failsim.scripts.questions import new_identity
 from failsim.syntax.reason import unsupported
@@ -44,7 +49,7 @@ from failsim.syntax.reason import unsupported
 
 def accepts_unknown(of: PSValue, method: str) -> bool:
     """Whether a method, named in lower case, takes unknown arguments. It raises UnknownValueError if it cannot."""
-    if isinstance(of, values.TypeLiteral):
+    if isinstance(of, TypeLiteral):
         return to_lower_string(of).endswith("win32.registry") and method == "setvalue"
     return isinstance(of, PSObject) and method not in _READS and needs_registry(of, method)
 
@@ -58,7 +63,7 @@ def _to_path(path: PSValue) -> str:
 def call_registry_static(shell: PSState, frame: CallFrame, name: str, given: list[PSValue], text: str) -> None:
     """Call `[Microsoft.Win32.Registry]::SetValue(KEY, NAME, DATA, KIND)` or `GetValue`. Raises ScriptError."""
     if given and type(given[0]) is Unknown and not given[0].begins.lower().startswith("hkey_local_machine\\"):
-        raise values.UnknownValueError(given[0])
+        raise UnknownValueError(given[0])
     key = _to_path(given[0]) if given else ""
     if not key.lower().startswith("hkey_"):
         text = "Registry key name must start with a valid base key name."
@@ -146,8 +151,8 @@ def call_key_method(
     to_text = _to_path if "subkey" in method else to_placeholder
     name = to_text(given[0]) if given else ""
     if method != "setvalue" and len(given) > 1 and type(given[1]) is Unknown:
-        raise values.UnknownValueError(given[1])
-    view = values.expect(of.get(members.VIEW) or NATIVE, int)
+        raise UnknownValueError(given[1])
+    view = expect(of.get(members.VIEW) or NATIVE, int)
     subkey = physical(key.descend(normalize_key(name).names), view)
 
     if method in _READS:
@@ -177,7 +182,7 @@ def call_key_method(
     request: DeleteValue | DeleteKey = DeleteValue(paths.target(key, node), name)
     if method != "deletevalue":
         request = DeleteKey(paths.target(subkey, node), recurse=method == "deletesubkeytree")
-    if len(given) > 1 and not values.truth(given[1]):
+    if len(given) > 1 and not truth(given[1]):
         paths.peek_key(shell, request.target, _delete_if_there_then, text, request)
     else:
         _send_change(shell, text, request)
@@ -226,7 +231,7 @@ def _reread_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, gi
     current = make_key_object(things[0], get_node_environment(shell, _get_node(of))) if things else of
     if method == "getvaluekind" and given and current.has(members.MORE):
         name = to_ps_string(given[0])
-        if not values.expect(current.get(members.KINDS), values.Hashtable).has(name):
+        if not expect(current.get(members.KINDS), Hashtable).has(name):
             frame.top = members.unknown_property(current, name)
             return
 

@@ -15,11 +15,19 @@ from failsim.scripts.powershell.library.providers import files, paths
 from failsim.scripts.powershell.library.providers.wildcards import has_wildcards
 from failsim.scripts.powershell.library.sql_server.availability import read_path
 from failsim.scripts.powershell.library.sql_server.drive import find_item
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSObject, PSValue, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    OUTSIDE_REGISTRY,
+    Assumed,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    to_ps_string,
+)
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, with_arguments
 
@@ -54,8 +62,8 @@ def _full_path(shell: PSState, path: PSValue) -> str:
         return text
 
     here = shell.current_path
-    if type(here) is values.Assumed:
-        raise values.UnknownValueError(Unknown(here.why))
+    if type(here) is Assumed:
+        raise UnknownValueError(Unknown(here.why))
     return f"{here}\\{text}" if OTHER_PROVIDER.match(here) else text
 
 
@@ -197,7 +205,7 @@ def set_acl(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Set-Acl`. A checkpoint stores the permissions of its keys, which are not simulated."""
     for path in paths.get_cmdlet_paths(stage, stage.get("InputObject", item)):
         text = path.begins if type(path) is Unknown else _full_path(shell, path)
-        is_file = values.OUTSIDE_REGISTRY.match(text) or not (type(path) is Unknown or OTHER_PROVIDER.match(text))
+        is_file = OUTSIDE_REGISTRY.match(text) or not (type(path) is Unknown or OTHER_PROVIDER.match(text))
         if is_file or _USER_ROOT.match(text) or stage.what_if:
             stage.is_harmless = True
         elif paths.resolve_key(shell, path) is not None:

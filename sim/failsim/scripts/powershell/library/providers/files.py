@@ -17,6 +17,11 @@ from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import STOP_ACTIONS, PSState
 from failsim.scripts.powershell.runtime.values import (
     NOTHING,
+    OPAQUE,
+    UNKNOWN_DETAILS,
+    Array,
+    Assumed,
+    Date,
     Hashtable,
     PSObject,
     PSValue,
@@ -25,6 +30,7 @@ from failsim.scripts.powershell.runtime.values import (
     UnknownValueError,
     first_unknown,
     known_prefix,
+    nothing_to_null,
     to_ps_string,
     unroll,
 )
@@ -133,7 +139,7 @@ def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
     """Finish `Out-File`, `Set-Content` or `Add-Content`. One item whose text is unknown makes the file unknown."""
     unknown = first_unknown(stage.scratch)
     objects = [item for item in stage.scratch if isinstance(item, PSObject | Hashtable)]
-    is_opaque = any(item.has(values.OPAQUE) or item.has(values.UNKNOWN_DETAILS) for item in objects)
+    is_opaque = any(item.has(OPAQUE) or item.has(UNKNOWN_DETAILS) for item in objects)
     if unknown is None and (is_opaque or (objects and stage.command_name == "Out-File")):
         unknown = Unknown("depends on how PowerShell formats objects as text, which is not simulated")
 
@@ -151,7 +157,7 @@ def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
 
 def _varies(shell: PSState, items: list[PSValue]) -> bool:
     """Whether the text of these items may differ from run to run, as a timestamp does."""
-    return bool(shell.timed_depth) or has_instance(values.Assumed | values.Date, items)
+    return bool(shell.timed_depth) or has_instance(Assumed | Date, items)
 
 
 def _write(shell: PSState, path: str, written: WrittenFile, *, appends: bool) -> None:
@@ -176,7 +182,7 @@ def call_static(shell: PSState, name: str, given: list[PSValue]) -> PSValue:
         content = _read_data(shell, path)
         if content is None:
             raise missing
-        return values.Array(content.splitlines()) if name == "readalllines" and isinstance(content, str) else content
+        return Array(content.splitlines()) if name == "readalllines" and isinstance(content, str) else content
 
     if name == "delete":
         shell.disks = remove_files(path, shell.disks, shell.here)
@@ -271,7 +277,7 @@ def _serialize(value: PSValue) -> object:
             return "list", tuple(map(_serialize, value))
         case EnumMember():
             return "enum", str(value), value.of, value.number
-        case values.Assumed():
+        case Assumed():
             return "assumed", str(value), str(value.why), value.marks
         case str() | int() | float():
             base = next(kind for kind in (str, int, float) if isinstance(value, kind))
@@ -291,11 +297,11 @@ def _deserialize(data: Any) -> PSValue:
         case ("table", pairs):
             return Hashtable((_deserialize(key), _deserialize(held)) for key, held in pairs)
         case ("list", items):
-            return values.Array(map(_deserialize, items))
+            return Array(map(_deserialize, items))
         case ("enum", name, of, number):
             return EnumMember(name, of, number)
         case ("assumed", text, why, marks):
-            return values.Assumed(text, why, marks)
+            return Assumed(text, why, marks)
         case ("of", str(kind), plain):
             data = getattr(values, kind)(plain)
     assert data is None or isinstance(data, int | float | str)
@@ -304,7 +310,7 @@ def _deserialize(data: Any) -> PSValue:
 
 def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Clixml` on a file that was exported on this node."""
-    paths = stage.get_path(values.nothing_to_null(item))
+    paths = stage.get_path(nothing_to_null(item))
     for path in map(to_ps_string, unroll(paths)):
         file = shell.located.held(path, shell.disks, shell.here)
         if isinstance(file, WrittenFile) and file.objects:

@@ -11,18 +11,22 @@ from failsim.scenario import script_protocol as protocol
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.powershell.library.providers.unknown_registry import to_placeholder, to_unknown_data
 from failsim.scripts.powershell.library.requests import format_argument
-from failsim.scripts.powershell.runtime import members, operators, values
+from failsim.scripts.powershell.runtime import members, operators
 from failsim.scripts.powershell.runtime.binding import BINDING
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.identities import ENTRY
 from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
     Array,
+    Byte,
     Hashtable,
     Int64,
     PSObject,
     PSValue,
     ScriptError,
     Unknown,
+    as_number,
+    to_integer,
     to_lower_string,
     to_ps_string,
     unroll,
@@ -64,7 +68,7 @@ def to_ps_data(value: Value) -> PSValue:
             return text
         case Type.MULTI_SZ:
             return Array(plain if isinstance(plain, list) else [], "string")
-    return Array(map(values.Byte, value.data), "byte")
+    return Array(map(Byte, value.data), "byte")
 
 
 def make_key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: str | None = None) -> PSObject:
@@ -140,7 +144,7 @@ def make_properties_object(
         properties.append((members.MORE, Reason(to_ps_string(key), get_remedy(more))))
         entry = entry_identity(physical(path))
         properties.append((ENTRY, f"{around.node}:{entry}"))
-    return PSObject(values.CUSTOM, properties)
+    return PSObject(CUSTOM, properties)
 
 
 # --- PowerShell to registry ---
@@ -164,7 +168,7 @@ def to_registry_type(value: PSValue, written: str | None, kind: int) -> Value | 
                 return Value.multi_sz([] if value is None else list(map(to_ps_string, unroll(value))))
             case Type.DWORD | Type.QWORD:
                 make, limit = (Value.dword, 2**32) if kind == Type.DWORD else (Value.qword, 2**64)
-                number = values.as_number(value)
+                number = as_number(value)
                 if number is None or not -limit // 2 <= round(number) < limit:  # it may be signed or unsigned
                     return None
                 return make(round(number) % limit)
@@ -176,7 +180,7 @@ def to_registry_type(value: PSValue, written: str | None, kind: int) -> Value | 
 
 
 def _to_bytes(value: PSValue) -> bytes:
-    return bytes(values.to_integer(item, values.Byte, "System.Byte") for item in unroll(value))
+    return bytes(to_integer(item, Byte, "System.Byte") for item in unroll(value))
 
 
 def infer_value(value: PSValue) -> Value:

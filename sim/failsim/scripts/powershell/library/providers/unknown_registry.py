@@ -10,10 +10,9 @@ from failsim.registry.unlisted import entry_identity
 from failsim.scenario import script_protocol as protocol
 from failsim.scripts import questions
 from failsim.scripts.powershell.library.analysis import isolation
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.identities import drop_reading
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSValue, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import Assumed, Date, PSObject, PSValue, Unknown, to_ps_string, unroll
 
 MAX_PATH_SHOWN = 60
 
@@ -35,10 +34,10 @@ def to_unknown_data(value: PSValue, kind: int) -> Value | None:
         # Each reading of an unlisted value gives its original data, so writing that back restores it.
         identity = drop_reading(value.identity) or questions.new_identity()
         return unknown_value(kind, identity, value.expression or "(unknown)")
-    if isinstance(value, values.Assumed | values.Date):
+    if isinstance(value, Assumed | Date):
         return unknown_value(kind, f"example/{to_ps_string(value)}", "(set at run time)")
 
-    items = values.unroll(value)
+    items = unroll(value)
     if Unknown not in map(type, items):
         return None
     parts = [to_unknown_data(item, kind) or Value.sz(to_ps_string(item)) for item in items]
@@ -76,7 +75,7 @@ def make_empty_key(key: KeyPath) -> protocol.CmdletObject:
     return protocol.CmdletObject("RegistryKey", {"Path": str(physical(key)), "Values": {}, "Keys": ()})
 
 
-def make_optional(exists: bool | Unknown, key: values.PSObject) -> PSValue:
+def make_optional(exists: bool | Unknown, key: PSObject) -> PSValue:
     """Return a key object, `$null`, or an Unknown that is either. The case decides only if the script tests it."""
     if type(exists) is not Unknown:
         return key if exists else None

@@ -19,11 +19,11 @@ from failsim.scripts.powershell.library.external import unknown_output
 from failsim.scripts.powershell.library.sql_server import dbatools_common as common
 from failsim.scripts.powershell.library.sql_server.drive import find_server
 from failsim.scripts.powershell.library.sql_server.session import current_view, inspect, send_commands
-from failsim.scripts.powershell.runtime import members, values
+from failsim.scripts.powershell.runtime import members
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Array, PSObject, PSValue, not_modelled_error
+from failsim.scripts.powershell.runtime.values import NOTHING, Array, PSObject, PSValue, expect, not_modelled_error
 from failsim.scripts.sql_routes import ConnectError, Connection, connect_engine
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.enumerations import SMO
@@ -76,7 +76,7 @@ def read_path(shell: PSState, stage: PipelineStage, path: str) -> bool:
 
 def _list_targets(stage: PipelineStage, item: PSValue) -> list[tuple[str, list[str]]]:
     """Return each server that a command connects to, with the groups that it names. Raises ScriptError."""
-    if item is not values.NOTHING or "InputObject" in stage.arguments:
+    if item is not NOTHING or "InputObject" in stage.arguments:
         given = stage.get("InputObject", item)
         groups = common.list_objects(given, _GROUP, "input that is not an availability group")
         return [(group.get_text("SqlInstance"), [group.get_text("Name")]) for group in groups]
@@ -106,7 +106,7 @@ def _get_then(shell: PSState, stage: PipelineStage, server: str, names: list[str
     output = [_make_group(view, group) for group in groups]
     if stage.command_name in (_REPLICAS, "Get-ChildItem"):
         wanted = [name.lower() for name in common.list_names(stage, "Replica")]
-        replicas = (replica for group in output for replica in values.expect(group.get("AvailabilityReplicas"), list))
+        replicas = (replica for group in output for replica in expect(group.get("AvailabilityReplicas"), list))
         output = [replica for replica in replicas if not wanted or replica.get_text("Name").lower() in wanted]
     shell.write(output, stage.out)
 
@@ -122,7 +122,7 @@ def _fail_over(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 def _list_members(stage: PipelineStage, item: PSValue) -> list[tuple[str, str, str]]:
     """Return the server, group and name of each replica or database that a command changes. Raises ScriptError."""
-    if item is not values.NOTHING or "InputObject" in stage.arguments:
+    if item is not NOTHING or "InputObject" in stage.arguments:
         kind = "AvailabilityReplica" if stage.command_name.startswith("Set-") else "AvailabilityDatabase"
         given = common.list_objects(stage.get("InputObject", item), f"{SMO}.{kind}", f"input that is no {kind}")
         return [

@@ -25,11 +25,10 @@ from failsim.scripts.powershell.library.sql_server import wmi_provider as provid
 from failsim.scripts.powershell.library.sql_server.session import current_view, inspect
 from failsim.scripts.powershell.library.sql_server.smo_server import make_server
 from failsim.scripts.powershell.library.sql_server.unknown_data import from_data, require_known_options, to_data
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet, invalid_argument
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Array, PSObject, PSValue, Unknown
+from failsim.scripts.powershell.runtime.values import NOTHING, Array, PSObject, PSValue, Unknown, convert
 from failsim.scripts.sql_routes import ConnectError, Connection, connect_engine
 from failsim.sql_server import unknown_parameters
 from failsim.sql_server.instance import split_server_name
@@ -80,7 +79,7 @@ def _read_startup(connection: Connection) -> Properties:
         for name, option in edits.STARTUP_SWITCHES.items():
             properties[name] = bool(edits.find_parameters(parameters, option))
         flags = edits.find_parameters(parameters, "-T")
-        properties["TraceFlags"] = Array(values.convert("int", flag) for flag in flags) if flags else "None"
+        properties["TraceFlags"] = Array(convert("int", flag) for flag in flags) if flags else "None"
 
     return properties | {"ParameterString": provider.read_field(connection, provider.STARTUP)}
 
@@ -124,7 +123,7 @@ def list_configurations(stage: PipelineStage, item: PSValue) -> list[tuple[str, 
     if stage.arguments.keys() & {"SqlInstance", *edits.NETWORK_ACTIONS}:
         problem = f"{stage.command_name} takes either an input object, or -SqlInstance and an action"
         raise invalid_argument(problem)
-    given = stage.arguments["InputObject"] if item is values.NOTHING else item
+    given = stage.arguments["InputObject"] if item is NOTHING else item
     other_input = f"input that does not come from {_CONFIGURATION}"
     configurations = dbatools_common.list_objects(given, _KIND + _CONFIGURATION, other_input)
     return [

@@ -17,11 +17,10 @@ from failsim.scripts.powershell.library.services import is_piped_only_to
 from failsim.scripts.powershell.library.sql_server import dbatools_common
 from failsim.scripts.powershell.library.sql_server.dbatools_common import choose, list_servers, report_failure
 from failsim.scripts.powershell.library.sql_server.session import current_view, inspect
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, unroll
+from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, Unknown, unroll
 from failsim.scripts.sql_routes import ConnectError, find_computer, list_instances, suggest_instance
 from failsim.sql_server.instance import DEFAULT_INSTANCE, SqlInstance, split_server_name
 from failsim.sql_server.services import OTHER_PRODUCTS, find_display_name
@@ -132,7 +131,7 @@ def _get_then(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         return
     if not {*_list_types(stage)} <= {*_MODELLED} and not (services and is_piped_only_to(stage, _VERBS)):
         problem = "depends on services other than the engine and the Agent, which are unknown"
-        services.append(values.Unknown(Reason(problem, "add -Type Engine, Agent")))
+        services.append(Unknown(Reason(problem, "add -Type Engine, Agent")))
     shell.write(services, stage.out)
 
 

@@ -31,11 +31,22 @@ from failsim.scripts.powershell.library.sql_server.smo_objects import (
     root_of,
 )
 from failsim.scripts.powershell.library.sql_server.wmi_provider import Field, refusal
-from failsim.scripts.powershell.runtime import members, values
+from failsim.scripts.powershell.runtime import members
 from failsim.scripts.powershell.runtime.frames import CallFrame, Invocation, PipelineStage
 from failsim.scripts.powershell.runtime.opaque_types import opaque_object
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSObject, PSValue, Unknown, convert, to_ps_string, type_name
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    Unknown,
+    convert,
+    expect,
+    not_modelled_error,
+    to_ps_string,
+    type_name,
+    unroll,
+)
 from failsim.scripts.sql_routes import ConnectError, Connection, connect_computer, connect_engine
 from failsim.syntax.powershell.enumerations import SMO
 from failsim.syntax.reason import Reason, depends_on_unsupported, unsupported
@@ -183,7 +194,7 @@ def assign_property(shell: PSState, of: PSObject, name: str, value: PSValue, tex
         return
     field, owner = objects.find_field(of, name), owner_of(of)
     if field is None or owner is None:
-        raise values.not_modelled_error(f"the {name} property of [{kind_of(of)}]")
+        raise not_modelled_error(f"the {name} property of [{kind_of(of)}]")
     _check_session(shell, of)
 
     if type(value) is not Unknown:
@@ -233,7 +244,7 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
     if method in _SERVICE_CHANGES:
         remedy = "make this change separately, and check the rest of the script without it"
         shell.pass_over_line(text, needs_edit_reason(Reason.of("not-simulated.service-change"), remedy))
-        frame.push(values.NOTHING)
+        frame.push(NOTHING)
         return
 
     takes_one = method in ("getsmoobject", *_QUERIES) or method.startswith("set_")
@@ -248,7 +259,7 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
         assign_property(shell, of, method.removeprefix("set_"), given[0], text)
     elif method not in _NO_EFFECT:
         inspect(shell, _call_then, frame, of, method, to_ps_string(given[0]) if takes_one else "", text)
-    frame.push(values.NOTHING)
+    frame.push(NOTHING)
 
 
 def _run_query(shell: PSState, connection: PSObject, method: str, query: PSValue, text: str) -> None:
@@ -275,7 +286,7 @@ def _call_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, urn:
         elif method == "connect":
             _connect(view, of)
         else:
-            service = values.expect(of.get(SERVICE), provider.Service)
+            service = expect(of.get(SERVICE), provider.Service)
             node = _connect(view, of).node
             provider.control_service(shell, node, service, text, start=method == "start", waits=False)
     except ConnectError as error:
@@ -300,7 +311,7 @@ def _alter(shell: PSState, view: ClusterView, of: PSObject, text: str) -> None:
 
 def _refresh(shell: PSState, view: ClusterView, of: PSObject) -> None:
     """Forget an object's own properties. A protocol keeps those of its addresses. Raises ConnectError."""
-    properties = values.unroll(of.get("ProtocolProperties") or of.get("AdvancedProperties"))
+    properties = unroll(of.get("ProtocolProperties") or of.get("AdvancedProperties"))
     stale = (of, *(part for part in properties if isinstance(part, PSObject)))
     fields = [field for part in stale for _, field in fields_of(part)]
     for assignment in objects.assignments(shell):

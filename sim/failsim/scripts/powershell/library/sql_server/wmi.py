@@ -16,16 +16,20 @@ from failsim.scripts.powershell.library.sql_server.session import current_view, 
 from failsim.scripts.powershell.library.sql_server.unknown_data import require_known_options
 from failsim.scripts.powershell.library.sql_server.wmi_classes import NAMESPACE, TARGET, Method, Target
 from failsim.scripts.powershell.library.sql_server.wmi_provider import refusal
-from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import Cmdlet, bind, cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    Hashtable,
     PSObject,
     PSValue,
     ScriptError,
+    UInt32,
     Unknown,
     UnknownValueError,
+    convert,
+    expect,
     has_member,
     not_modelled_error,
     to_lower_string,
@@ -165,11 +169,11 @@ def is_wmi(value: PSValue) -> TypeGuard[PSObject]:
 
 
 def _make_result(code: int) -> PSObject:
-    return PSObject("__PARAMETERS", ReturnValue=values.UInt32(code))
+    return PSObject("__PARAMETERS", ReturnValue=UInt32(code))
 
 
 def _find_method(of: PSObject, name: str) -> Method | None:
-    target = values.expect(of.get(TARGET), Target)
+    target = expect(of.get(TARGET), Target)
     return next((method for method in target.methods if method.name.lower() == name.lower()), None)
 
 
@@ -185,7 +189,7 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, name: str, given
     """Call a method for which `has_method` is true. Raises ScriptError and UnknownValueError."""
     if name == "invokemethod" and len(given) == 2:
         _call(shell, of, to_ps_string(given[0]), [] if given[1] is None else unroll(given[1]), text, cim=False)
-        frame.push(values.UInt32(0))
+        frame.push(UInt32(0))
     else:
         frame.push(_call(shell, of, name, given, text, cim=False))
 
@@ -200,7 +204,7 @@ def _invoke(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     elif stage.arguments.keys() & {"ComputerName", "CimSession", "Namespace"}:
         raise not_modelled_error(f"{stage.command_name} with both an object and a computer or namespace")
     else:
-        _invoke_each(shell, stage, unroll(stage.get("InputObject") if item is values.NOTHING else item))
+        _invoke_each(shell, stage, unroll(stage.get("InputObject") if item is NOTHING else item))
 
 
 def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> None:
@@ -212,10 +216,10 @@ def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> 
             what = f"{stage.command_name} for an object that is not a setting or service of SQL Server"
             raise not_modelled_error(what)
 
-        arguments = unroll(stage.get("ArgumentList", values.NOTHING))
+        arguments = unroll(stage.get("ArgumentList", NOTHING))
         if type(table := stage.get("Arguments")) is Unknown:
             raise UnknownValueError(table)
-        if isinstance(table, values.Hashtable) and (method := _find_method(of, name)):
+        if isinstance(table, Hashtable) and (method := _find_method(of, name)):
             names = sorted(to_lower_string(key) for key, _ in table.pairs())
             if names != sorted(map(str.lower, method.parameters)):
                 raise _arguments_error(method)
@@ -234,7 +238,7 @@ def _arguments_error(method: Method) -> ScriptError:
 
 def _call(shell: PSState, of: PSObject, name: str, given: list[PSValue], text: str, *, cim: bool) -> PSObject:
     """Check a method call, schedule its effect, and return its result object. `cim`: it is called in the CIM way."""
-    target = values.expect(of.get(TARGET), Target)
+    target = expect(of.get(TARGET), Target)
     method = _find_method(of, name)
     if method is None:
         raise refusal(unsupported(f"method {name} of this {of.kind} object"))
@@ -249,7 +253,7 @@ def _call(shell: PSState, of: PSObject, name: str, given: list[PSValue], text: s
 
     instance = to_ps_string(given[-1]) if "SQLInstance" in method.parameters else target.instance
     passed = [
-        value if type(value) is Unknown else values.convert(field.type, value)
+        value if type(value) is Unknown else convert(field.type, value)
         for field, value in zip(method.fields, given or method.given, strict=False)
     ]
     # A WMI method may fail by returning an error code instead of throwing.

@@ -6,8 +6,15 @@ Sources:  about_WQL, and "WQL operators" and "LIKE operator" in the WMI document
 import operator
 
 from failsim.commands.arguments import show
-from failsim.scripts.powershell.runtime import members, operators, values
-from failsim.scripts.powershell.runtime.values import PSObject, Unknown, not_modelled_error
+from failsim.scripts.powershell.runtime import members, operators
+from failsim.scripts.powershell.runtime.values import (
+    Number,
+    PSObject,
+    Unknown,
+    first_unknown,
+    not_modelled_error,
+    to_ps_string,
+)
 from failsim.syntax import lazy_re as re
 
 _SELECT = re.compile_nocase(r"\s*select\s+[\w\s,*]+?\s*from\s+(\w+)(?:\s+where\b(.+?))?\s*", re.DOTALL)
@@ -67,7 +74,7 @@ class _Condition:
         deciding = word == "or"
         if deciding in operands:
             return deciding
-        return values.first_unknown(operands) or not deciding
+        return first_unknown(operands) or not deciding
 
     def _term(self) -> bool | Unknown:
         if self._takes("not"):
@@ -86,12 +93,12 @@ class _Condition:
             return value
 
         if test == "like" and "[" not in str(wanted):
-            return operators.like(values.to_ps_string(value), str(wanted).translate(_WILDCARDS), False)
+            return operators.like(to_ps_string(value), str(wanted).translate(_WILDCARDS), False)
         if isinstance(value, int) and isinstance(wanted, str):
             wanted = self._literal(wanted)
         if test in _COMPARISONS and isinstance(value, str) and isinstance(wanted, str):
             return bool(_COMPARISONS[test](value.lower(), wanted))
-        if test in _COMPARISONS and isinstance(value, values.Number) and isinstance(wanted, int):
+        if test in _COMPARISONS and isinstance(value, Number) and isinstance(wanted, int):
             return bool(_COMPARISONS[test](value, wanted))
         raise self.unsupported
 
