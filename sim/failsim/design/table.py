@@ -25,7 +25,7 @@ from failsim.history.notes import (
 from failsim.json_types import without_empty
 from failsim.judge.outages.estimate_wording import advise_measuring, describe_coverage
 from failsim.judge.outages.parts import Phrase, list_kinds
-from failsim.judge.wording import format_duration, join_with_and, summarize_names
+from failsim.judge.wording import capitalize, format_duration, join_with_and, summarize_names
 from failsim.report.result_summary import Summary
 from failsim.report.survival.table import (
     BEST_CHANGE,
@@ -36,7 +36,6 @@ from failsim.report.survival.table import (
     WHY_NOT,
     Entry,
     SurvivalTable,
-    capitalize,
 )
 from failsim.scenario.left_out import list_undeclared
 from failsim.scenario.starter import list_default_design

@@ -23,7 +23,6 @@ from zlib import crc32
 from failsim.json_types import Frozen
 from failsim.registry.names import KeyPath, upcase
 from failsim.registry.values import NamedValues, Value, encode_utf16
-from failsim.syntax.sequences import without_key
 
 T = TypeVar("T")
 
@@ -121,7 +120,7 @@ class NameMap(Generic[T]):
         if not self._branches:
             if folded not in self._leaf:
                 return self
-            return NameMap(without_key(self._leaf, folded), self._level)
+            return NameMap({other: entry for other, entry in self._leaf.items() if other != folded}, self._level)
         slot = _slot(folded, self._level)
         branch = self._branches[slot]
         changed = None if branch is None else branch._without(folded)

@@ -7,8 +7,6 @@ import tomllib
 from pathlib import Path
 from typing import Literal, NamedTuple
 
-from failsim.syntax.sequences import distinct
-
 Level = Literal["error", "inconclusive", "warning"]
 
 LEVELS: dict[Level, tuple[str, str]] = {
@@ -84,7 +82,7 @@ class Rule(NamedTuple):
             code = ("sh", example.command) if example.command else (self.language, example.text)
             blocks += [("", f"{example.heading}{where}:"), code]
 
-        for name in distinct(example.cluster for example in self.examples if example.cluster):
+        for name in dict.fromkeys(example.cluster for example in self.examples if example.cluster):
             label = "Example cluster" if self.right else f"{name}.yaml"
             blocks.append(("", f"{label}: {CLUSTERS[name].summary}"))
         return blocks

@@ -53,7 +53,7 @@ def expand_matrix(source: Source, document: YamlNode) -> dict[str, YamlNode]:
                 entry = cluster.value[key] = copy(cluster.value[key])
                 problem = f"the matrix replaces the cluster's whole '{key}', which discards {discarded}"
                 entry.warn(f"matrix.{key}", f"{problem}; move each setting to the entries of the matrix that need it")
-        variant.value = without_key(document, "matrix") | {"cluster": cluster}
+        variant.value = without_key(document.value, "matrix") | {"cluster": cluster}
         variants["-".join(names)] = variant
     return variants
 

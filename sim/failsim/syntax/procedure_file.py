@@ -17,7 +17,7 @@ from failsim.syntax.yaml_document import ScenarioError
 _POWERSHELL_END = re.compile(r"(\r\n|\n|\r)")
 """PowerShell ends a line at CR, LF or CR LF (language specification, 2.2.2), so CR CR LF is two line endings."""
 _END = re.compile(r"((?<!\r)\r++\n|\n|\r)")
-_BATCH_START = re.compile_nocase(rb"\s*@(?:echo\s+off|chcp)\b")
+_BATCH_START = re.compile(rb"\s*@(?:echo\s+off|chcp)\b", re.IGNORECASE)
 
 
 class ProcedureFile(Frozen):

@@ -21,6 +21,7 @@ from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.slow_edits import SlowRun, expects_edits
 from failsim.history.fates import LOSSES, Fate
+from failsim.history.names import ResourceNames
 from failsim.judge.loss_picture import DOWN, PASSIVE, LossPicture, PictureRow
 from failsim.judge.wording import name_change, summarize_names
 from failsim.syntax.sequences import distinct
@@ -81,7 +82,7 @@ def _draw(search: PhaseSearch, change: str) -> Drawn | None:
     return Drawn(picture.with_words(rows[worst.row].label, window, fix), search, example)
 
 
-def _draw_apart(search: PhaseSearch, resources: list[str], change: str) -> Drawn | None:
+def _draw_apart(search: PhaseSearch, resources: ResourceNames, change: str) -> Drawn | None:
     """Resources that stop independently have no common order of phases. Draw the first, and describe the others."""
     searches = (PhaseSearch(search.job, search.axes, only=resource) for resource in resources[:MAX_RESOURCES])
     first, *others = (_draw(each, change) for each in searches)

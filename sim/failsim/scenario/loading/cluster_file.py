@@ -130,7 +130,7 @@ def _load_alone(source: Source, load: Load, parents: tuple[str, ...], document: 
     included = copy(include_cluster(source, document, load, parents))
     if unused := [key for key in included.value if key not in (*INCLUDED_KEYS, "scenario", "about")]:
         source.remark([f"{source.file}: not included: {', '.join(unused)}; copy what the scenario needs into it"])
-    included.value = select_keys(included, INCLUDED_KEYS)
+    included.value = select_keys(included.value, INCLUDED_KEYS)
     first, *_ = (load(source, variant) for variant in expand_matrix(source, included).values())
     return included, first
 

@@ -112,7 +112,7 @@ def _with_volume_as_resource(plan: ClusterPlan, item: YamlNode) -> YamlNode:
     name = find_by_path(stated.value, (*plan.all_storage, *volumes)) or stated.value
     key = "resource" if find_name(name, volumes) and not find_name(name, plan.all_storage) else "storage"
     item = copy(item)
-    item.value = without_key(item, "storage")
+    item.value = without_key(item.value, "storage")
     item.value[key] = stated.stand_in(name)
     return item
 

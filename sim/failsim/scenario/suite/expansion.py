@@ -144,7 +144,7 @@ class Expansion:
             return Unfit(role, name, unmet)
 
         own = copy(self._document)  # the cluster's sections are the same for every subject, and have no placeholders
-        own.value = without_keys(own, (*INCLUDED_KEYS, TABLE, FOR_EACH))
+        own.value = without_keys(own.value, (*INCLUDED_KEYS, TABLE, FOR_EACH))
         added: JsonObject = {"role": names["role"]} if "role" in names else {}
         if self._warnings:
             added["accept_warnings"] = list(distinct(each.code for each in self._warnings))

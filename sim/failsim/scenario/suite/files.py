@@ -29,7 +29,7 @@ def expand_file(
     `table` replaces the one that the file names. `load`: see `include_cluster`. `is_new`: see `Expansion`.
     """
     shared = copy(document)
-    shared.value = select_keys(document, INCLUDED_KEYS)
+    shared.value = select_keys(document.value, INCLUDED_KEYS)
     shared.keys = select_keys(document.keys, INCLUDED_KEYS)
     clusters = _share_clusters(source, shared, load)
     table = table or _load_table(source, document)

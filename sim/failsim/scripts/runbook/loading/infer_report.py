@@ -69,7 +69,7 @@ def _keys(keys: Iterable[KeyPath]) -> str:
 
 def _join(names: Iterable[str], limit: int = LISTED) -> str:
     """`A, B and C`, or `A, B, C and 2 more`. It never says "1 more", for which the name itself has room."""
-    listed = distinct(names)
+    listed = list(distinct(names))
     if len(listed) > limit + 1:
         listed[limit:] = [f"{len(listed) - limit} more"]
     *others, last = listed
