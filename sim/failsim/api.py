@@ -38,6 +38,7 @@ from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
 from failsim.explore.sweep import sweep as run_sweep
+from failsim.files.folders import make_folder
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import list_yaml_files
 from failsim.history.account import GUESSED_OWNER
@@ -126,7 +127,7 @@ def write_imported(found: ImportedScenario, path: Path) -> None:
             raise ClusterError(f"{quoted(name)} would be written outside the scenario's folder; correct the name")
     for name, data in found.files.items():
         file = path.parent / name
-        file.parent.mkdir(parents=True, exist_ok=True)
+        make_folder(file.parent)
         file.write_bytes(data)
     path.write_bytes(yaml_writer.write(found.document).encode("utf-8", "surrogatepass"))
 

@@ -9,6 +9,7 @@ import click
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
+from failsim.files.folders import make_folder
 from failsim.files.text import collapse_spaces
 from failsim.judge.wording import format_count
 from failsim.report.console.terminal import console, make_printable, print_paragraph
@@ -137,7 +138,7 @@ def _copy(files: dict[str, bytes], folder: Path) -> None:
             if name not in new and not (path.is_file() and path.read_bytes() == data):
                 fail(f"{path}: differs from the example, so nothing was copied; rename it or choose another folder")
         for name in new:
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            make_folder((folder / name).parent)
             with (folder / name).open("xb") as file:
                 file.write(files[name])
     except OSError as error:

@@ -50,6 +50,7 @@ from failsim.driver.core.budget import Budget
 from failsim.explore.checker.search import INTERRUPTED, StopSearch
 from failsim.explore.runs.executors import DaskError, cpu_count
 from failsim.files.csv_text import to_csv
+from failsim.files.folders import make_folder
 from failsim.history.names import RoleNames
 from failsim.inventory.model import ClusterError
 from failsim.judge.outages.estimate_wording import describe_coverage
@@ -546,7 +547,7 @@ def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:
     for file, data in files.items():
         if not file.is_file():
             with exit_on(OSError, prefix=f"{file}: cannot be written: "):
-                file.parent.mkdir(parents=True, exist_ok=True)
+                make_folder(file.parent)
             write(str(file), data)
 
 

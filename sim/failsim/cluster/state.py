@@ -810,19 +810,20 @@ def _is_cut(topology: Topology, cuts: frozenset[NetworkLink], networks: NetworkN
 @per_plan
 def initial_cluster(plan: ClusterPlan) -> ClusterState:
     """Return the initial state: a formed cluster whose first node owns the quorum disk."""
+    first = plan.nodes[0]
     configured = configured_votes(plan.quorum, plan.nodes)
     is_stopped = plan.stopped_witness is not None
     votes = adjust_votes(plan.quorum, plan.nodes, configured, plan.nodes, plan.quorum.has_witness and not is_stopped)
-    view = MembershipView(1, plan.nodes, plan.nodes[0], votes)
+    view = MembershipView(1, plan.nodes, first, votes)
     return ClusterState(
         plan=plan,
         nodes={node: NodeRecord(view=view) for node in plan.nodes},
         groups={name: _initial_group(plan, name) for name in plan.groups},
         resources={name: _initial_resource(plan, name) for name in plan.resources},
-        quorum_owner=plan.nodes[0],
+        quorum_owner=first,
         view=view,
-        reserved_by=plan.nodes[0],
-        reservation=DiskReservation(frozenset({plan.nodes[0]}), plan.nodes[0]),
+        reserved_by=first,
+        reservation=DiskReservation(frozenset({first}), first),
         witness=votes,
         witness_online=not is_stopped,
         witness_stopped=is_stopped,

@@ -113,7 +113,12 @@ def _without_output(words: Sequence[Word]) -> list[Word]:
 
 def normalize_program_name(word: Word) -> str:
     r"""Return the program's name in lowercase: `reg` for `C:\Windows\System32\REG.EXE`."""
-    return word.text.lower().replace("/", "\\").rpartition("\\")[2].removesuffix(".exe")
+    return name_program(word.text)
+
+
+def name_program(path: str) -> str:
+    """Like `normalize_program_name`, for plain text."""
+    return path.lower().replace("/", "\\").rpartition("\\")[2].removesuffix(".exe")
 
 
 def _with_nodes(text: str, request: Request, names: ClusterNames) -> Request:

@@ -17,6 +17,7 @@ from failsim.declarations.assumptions import WITNESS_SERVER
 from failsim.declarations.type_specs import Check
 from failsim.design.targets import list_standby_instances
 from failsim.explore.shrink import read_document
+from failsim.files.folders import make_folder
 from failsim.history.names import RoleNames
 from failsim.history.notes import DEFAULT_RELEASE, ScenarioNote
 from failsim.inventory.model import Cluster
@@ -82,7 +83,7 @@ class Design(Frozen, dict=True):
         with TemporaryDirectory(prefix="failsim-") as folder:
             for file, data in self.files.items():
                 path = Path(folder, file.replace("\\", "/"))
-                path.parent.mkdir(parents=True, exist_ok=True)
+                make_folder(path.parent)
                 path.write_bytes(data)
             return of_document(to_yaml_node({**self.document, **sections}), Path(folder))
 

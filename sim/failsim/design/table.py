@@ -254,14 +254,14 @@ def _make_entry(result: Survival, group: _Group) -> Entry:
     if not cells:
         return Entry("", "absent or not tried")
     if down := [answer for answer in answers if answer.can_fail and answer.is_complete]:
+        is_certain = all(cell.survives is Survives.NO for cell in cells)
         if all(_needs_operator(result, each) for each in group if result.find_cell(each)):
-            is_certain = all(cell.survives is Survives.NO for cell in cells)
             return (
                 Entry("no", "needs a manual failover") if is_certain else Entry("chance", "can need a manual failover")
             )
         is_open = result.untried and group[0].order is not Order.SINGLE
         why = " without quorum" if all(Phrase.LOST_QUORUM in list_kinds(each.effects[-1:]) for each in down) else ""
-        if not is_open and all(cell.survives is Survives.NO for cell in cells):
+        if not is_open and is_certain:
             return Entry("no", f"stays down{why}")
         return Entry("chance", f"{CAN_STAY_DOWN}{why}")
     if any(answer.survives is not Survives.YES for answer in answers):

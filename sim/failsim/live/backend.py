@@ -14,6 +14,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.backend import Machine
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.handlers.node_registries import Flush
+from failsim.files.folders import make_folder
 from failsim.live.clock import LiveClock
 from failsim.live.disk import LiveDisk
 from failsim.live.machine import LiveMachine, run_remotely
@@ -31,7 +32,7 @@ class LiveBackend:
         self.sockets = self._template.folder
         atexit.register(self.close)
         quorum = folder / "quorum"
-        quorum.mkdir(parents=True, exist_ok=True)
+        make_folder(quorum)
         self._nodes: dict[str, LiveMachine] = {}
         for number, node in enumerate(plan.nodes, 1):
             address, place = str(self.sockets / f"{number}.registry"), folder / file_safe(node)

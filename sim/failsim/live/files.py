@@ -15,6 +15,7 @@ from pathlib import Path
 from failsim.checkpoint import files
 from failsim.checkpoint.effects import Op, T
 from failsim.checkpoint.image import decode, encode
+from failsim.files.folders import make_folder
 from failsim.live.hive_file import flush_to_disk
 from failsim.registry import Win32
 
@@ -27,7 +28,7 @@ class RealFiles:
 
     def __init__(self, disk: Path) -> None:
         self.root = disk / "MSCS"
-        self.root.mkdir(parents=True, exist_ok=True)
+        make_folder(self.root)
 
     def carry_out(self, operation: Op[T], *, refuses: bool = False) -> T:
         """Execute a store operation. With `refuses`, all changes fail, as on a write-protected disk."""

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from failsim.driver.core.backend import NodeRegistry
+from failsim.files.folders import make_folder
 from failsim.live.hive_file import HiveFile
 from failsim.live.processes import WorkerGoneError, serve_request
 from failsim.live.wine import WineError, WinePrefix
@@ -122,5 +123,5 @@ def connect(address: str) -> Connection:
 
 def create_node_folder(folder: Path, registry: KeyTree) -> None:
     """Create a node's folder with its initial hive file."""
-    folder.mkdir(parents=True, exist_ok=True)
+    make_folder(folder)
     HiveFile(folder).write(registry)

@@ -9,6 +9,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.faults import FAULT_SPECS
 from failsim.driver.run import ActiveRun, RunError
+from failsim.files.folders import make_folder
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.ledger import Ledger
 from failsim.json_types import Frozen
@@ -65,7 +66,7 @@ def run(
         raise RunError(reason)
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
         raise RunError(f"{folder} is not an empty folder; choose an empty or new folder")
-    folder.mkdir(parents=True, exist_ok=True)
+    make_folder(folder)
 
     # The run creates the backend. Keep it here, so that its processes end even if the run fails to start.
     backends: list[LiveBackend] = []

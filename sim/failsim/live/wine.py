@@ -34,6 +34,7 @@ from pathlib import Path
 from typing import Self
 from weakref import WeakSet
 
+from failsim.files.folders import make_folder
 from failsim.json_types import Frozen
 from failsim.registry import Filter, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error
 from failsim.registry.values import NamedValues, encode_utf16
@@ -107,7 +108,7 @@ def build_agent(cache: Path | None = None) -> Path:
     if program.exists():
         return program
 
-    folder.mkdir(parents=True, exist_ok=True)
+    make_folder(folder)
     with tempfile.TemporaryDirectory(dir=folder) as temporary:
         output = Path(temporary) / "agent.exe"
         # The agent recurses over keys, and Wine lets them be deeper than the 512 levels of Windows.
@@ -430,7 +431,7 @@ class WinePrefix:
         _require_tools()
         version = subprocess.run(["wine", "--version"], capture_output=True, check=False).stdout
         folder = cache_folder() / f"prefix-1-{sha256(version).hexdigest()[:16]}"
-        folder.parent.mkdir(parents=True, exist_ok=True)
+        make_folder(folder.parent)
         with folder.with_suffix(".lock").open("w", encoding="ascii") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not folder.exists():

@@ -75,7 +75,8 @@ def pytest_collect_file(
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Report scenarios with unchecked schedules, notes, and the golden verdicts that were written."""
     passed, failed = (terminalreporter.stats.get(how, []) for how in ("passed", "failed"))
-    _show_suite(terminalreporter, config, [*passed, *failed, *terminalreporter.stats.get("xfailed", [])])
+    xfailed = terminalreporter.stats.get("xfailed", [])
+    _show_suite(terminalreporter, config, [*passed, *failed, *xfailed])
     properties = [each for report in (*passed, *failed) for each in getattr(report, "user_properties", ())]
     if once := sum(name == ONCE for name, _ in properties):
         terminalreporter.line(
@@ -86,9 +87,9 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     verbose = config.option.verbose > 0
     noted = [each for report in passed for each in getattr(report, "user_properties", ())]
     lines = list(summarize_notes(noted, verbose=verbose)) if verbose or not failed else []
-    for report in terminalreporter.stats.get("xfailed", []):
+    for report in xfailed:
         lines += [value for name, value in report.user_properties if name == EXPECTED]
-    lines += _describe_proofs([*passed, *terminalreporter.stats.get("xfailed", [])])
+    lines += _describe_proofs([*passed, *xfailed])
     # In a project without scenarios, all YAML files belong to other tools.
     if any(is_yaml(Path(report.fspath)) and "failsim" in report.keywords for report in (*passed, *failed)):
         lines += config.stash[SELECTION].describe_skipped()

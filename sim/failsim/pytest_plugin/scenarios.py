@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from failsim.files.folders import make_folder
 from failsim.files.scenario_files import locate_golden
 from failsim.pytest_plugin.items import NOTED, FailsimItem, OutcomeError, is_enabled, near, readable
 from failsim.pytest_plugin.notes import list_properties
@@ -172,7 +173,7 @@ class ScenarioItem(FailsimItem):
         path = self.golden
         if _read(path) == actual:
             return
-        path.parent.mkdir(parents=True, exist_ok=True)
+        make_folder(path.parent)
         aside = path.with_name(f"{path.name}.{os.getpid()}.part")
         aside.write_text(actual, encoding="utf-8", newline="\n")
         aside.replace(path)

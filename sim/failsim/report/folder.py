@@ -18,6 +18,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, NamedTuple
 
+from failsim.files.folders import make_folder
 from failsim.judge.verdict import Verdict
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.last_line import mark_run
@@ -161,7 +162,7 @@ def join_reports(
 
 def write_reports(folder: Path, reports: Mapping[str, bytes]) -> list[Path]:
     """Write the files, creating the folder if necessary. On OSError, no partial file remains."""
-    folder.mkdir(parents=True, exist_ok=True)
+    make_folder(folder)
     for path in (folder / name for name in reports):
         if path.is_dir():
             raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), str(path))

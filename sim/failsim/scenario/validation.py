@@ -203,14 +203,15 @@ def _check_array(item: YamlNode, file: str, described: Schema, where: str) -> It
 def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> None:
     value = item.value
     if "enum" in described and value not in described["enum"]:
-        cause = _find_cause(value) if described["enum"] == FATE["enum"] else None
+        allowed = described["enum"]
+        cause = _find_cause(value) if allowed == FATE["enum"] else None
         if cause is not None:
             hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
         elif described is FAULT_KEYS["fault"]:
-            hint = suggest_fault(value, described["enum"]) or did_you_mean(value, described["enum"])
+            hint = suggest_fault(value, allowed) or did_you_mean(value, allowed)
         elif isinstance(value, str):
-            hint = did_you_mean(value, described["enum"])
-            if described["enum"] in _EXPLAINED:
+            hint = did_you_mean(value, allowed)
+            if allowed in _EXPLAINED:
                 hint += f" ({described['description']})"
         else:
             hint = f"; expected {join_with_or(described['enum'])}"

@@ -29,13 +29,14 @@ def find_groups(view: ClusterView, connection: Connection, name: str = "") -> li
     sql, instance_of_group = connection.instance, view.plan.availability_groups
     connections = []
     for group, instance in instance_of_group.items():
-        is_clustered = sql.resource in view.plan.clustered_replicas.get(view.plan.resources[group].group, ())
+        role = view.plan.resources[group].group
+        is_clustered = sql.resource in view.plan.clustered_replicas.get(role, ())
         is_hosted = is_clustered or instance == instance_of_group.get(sql.availability_group)
         if is_hosted and name.lower() in ("", group.lower()):
-            if is_clustered and view.plan.is_standalone(connection.node, view.plan.resources[group].group):
+            if is_clustered and view.plan.is_standalone(connection.node, role):
                 why = f"the instance has lost its replica of {group}, because {connection.node} hosts another one"
                 raise ConnectError(why, "move the instance to a node of its own", REJECTED)  # fact 274
-            replica = replace(sql, group=view.plan.resources[group].group, availability_group=group)
+            replica = replace(sql, group=role, availability_group=group)
             connections.append(replace(connection, instance=replica))
 
     if not connections:

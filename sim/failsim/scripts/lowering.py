@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from failsim.commands.arguments import LOCALHOST_NAMES, ClusterNames, CommandError, FileReaders, Word, resolve_name
 from failsim.commands.cmdlets import OUTPUT_CMDLETS
 from failsim.commands.hints import CONSOLE_COMMANDS
-from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_command
+from failsim.commands.parse import PROGRAMS, name_program, parse_command
 from failsim.commands.reasons import (
     DROPPED_ARGUMENT,
     FILE_NOT_FOUND,
@@ -148,7 +148,7 @@ def _loaded_earlier(skipped: Skipped) -> bool:
 def _parse_program(line: str) -> str:
     """Return the program that a line starts. Quotes in the rest of the line are left to its shell."""
     first = re.match(r'\s*((?:"[^"]*"|\S)*)', line)
-    return normalize_program_name(Word(first[1].replace('"', "") if first else "", 0))
+    return name_program(first[1].replace('"', "") if first else "")
 
 
 def _dry_run_both_ways(shell: str, text: str, around: ScriptEnvironment) -> list[tuple[ShellRequest, ...] | None]:

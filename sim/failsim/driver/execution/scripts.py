@@ -169,11 +169,9 @@ def _check_direct_reads(world: World, key: KeyPath) -> None:
 
 def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> object:
     """Run the script up to its next request that takes time or records an event, and return that request."""
-    script = world.scripts[effect.index]
-    if (
-        world.progress.issuers.get(effect.index) not in world.cluster.nodes
-        or not world.cluster.nodes[script.node].frozen
-    ):
+    index = effect.index
+    script = world.scripts[index]
+    if world.progress.issuers.get(index) not in world.cluster.nodes or not world.cluster.nodes[script.node].frozen:
         script.has_run = True
     elif script.has_run:  # otherwise it was started on a frozen node, which rejects its commands
         return world.park(running, effect, Thawed(script.node))
@@ -182,33 +180,33 @@ def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> ob
         if accepted := script.machine.continue_shutdowns():
             asked = accepted
         else:
-            note_failure(world, effect.index)
-            _interrupted(world, effect.index)
+            note_failure(world, index)
+            _interrupted(world, index)
     else:
         script.machine.disks = get_file_system(world)
-        rejections.track_result(world, effect.index)
+        rejections.track_result(world, index)
         previous, script.ask = script.ask, None  # its remote session does not apply to the next request
         shadow_scripts.follow_answer(world, script, previous, script.answer)
-        asked = _next_request(world, effect.index, script.answer, previous)
-    while (answer := _answer_at_once(world, effect.index, asked)) is not None:
+        asked = _next_request(world, index, script.answer, previous)
+    while (answer := _answer_at_once(world, index, asked)) is not None:
         shadow_scripts.follow_answer(world, script, asked, answer)
-        asked = _next_request(world, effect.index, answer)
+        asked = _next_request(world, index, answer)
     if not script.gone:
         world.progress.files = script.machine.disks.files
-    if isinstance(asked, protocol.Skipped) and isinstance(act := world.steps[effect.index].act, Script):
+    if isinstance(asked, protocol.Skipped) and isinstance(act := world.steps[index].act, Script):
         asked = advise_on_program(world, asked, act.code)
     script.ask, script.answer, script.awaits_move = asked, Answer(), False
     match asked:
         case protocol.Print(text=text, output=output, status=status):
-            _tell(world, running, effect.index, text, status, output)
+            _tell(world, running, index, text, status, output)
         case protocol.Skipped(line=line, text=text, why=why):
-            fields = {"step": effect.index + 1, "line": line, "text": text, "why": str(why)}
+            fields = {"step": index + 1, "line": line, "text": text, "why": str(why)}
             world.report(running, events.PassedOver, script.node, **fields)
-            _note(world, effect.index, asked.to_entry())
+            _note(world, index, asked.to_entry())
         case protocol.ScriptEnd(status=status, why=why) if why:
-            _tell(world, running, effect.index, _get_script(world, effect.index).name, status, str(why))
+            _tell(world, running, index, _get_script(world, index).name, status, str(why))
     if isinstance(asked, protocol.ScriptEnd) and not (asked.failed or script.gone):
-        _report_skipped_changes(world, running, effect.index)
+        _report_skipped_changes(world, running, index)
     return asked
 
 

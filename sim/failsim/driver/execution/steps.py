@@ -362,16 +362,17 @@ def _end_fault(world: World, _: RunningOperation, effect: EndFault) -> None:
 
 
 def _finish_step(world: World, _: RunningOperation, effect: FinishStep) -> None:
-    world.progress.issuers.pop(effect.index, None)
-    if world.steps[effect.index].fails:
-        check_failure(world, effect.index)
-    if effect.index in world.progress.repetitions:
-        repetition, _starts_at = world.progress.repetitions[effect.index]
-        world.start(RunStep(None, effect.index, repetition), ())
+    index = effect.index
+    world.progress.issuers.pop(index, None)
+    if world.steps[index].fails:
+        check_failure(world, index)
+    if index in world.progress.repetitions:
+        repetition, _starts_at = world.progress.repetitions[index]
+        world.start(RunStep(None, index, repetition), ())
         return
-    world.progress.done[effect.index] = world.now
-    track_step_end(world, effect.index)
-    after = effect.index + 1
+    world.progress.done[index] = world.now
+    track_step_end(world, index)
+    after = index + 1
     if after < len(world.steps) and not isinstance(world.steps[after].when, At):
         world.start(RunStep(None, after), ())
 

@@ -84,21 +84,22 @@ _SITUATIONS = {
 
 
 def _set_state(world: World, running: RunningOperation, effect: effects.SetState) -> None:
+    resource = effect.resource
     if effect.state in _SITUATIONS:
-        note_situation(world, _SITUATIONS[effect.state], effect.resource)
-    node = world.cluster.owner(effect.resource)
-    world.report(running, events.ResourceState, node, resource=effect.resource, state=effect.state)
-    if world.cluster.resources[effect.resource].state is State.ONLINE:
-        polls.stop_polls(world, effect.resource)
-    world.change_resource(effect.resource, state=effect.state, awaits=effect.awaits)
+        note_situation(world, _SITUATIONS[effect.state], resource)
+    node = world.cluster.owner(resource)
+    world.report(running, events.ResourceState, node, resource=resource, state=effect.state)
+    if world.cluster.resources[resource].state is State.ONLINE:
+        polls.stop_polls(world, resource)
+    world.change_resource(resource, state=effect.state, awaits=effect.awaits)
     if effect.state is State.ONLINE:
-        polls.start_polls(world, effect.resource, running.because)
-        group = world.plan.resources[effect.resource].group
+        polls.start_polls(world, resource, running.because)
+        group = world.plan.resources[resource].group
         note_client_waits(world, group, node)
         if world.cluster.groups[group].attended:  # its owner has returned, so the operator no longer stands by
             world.changed(with_group(world.cluster, group, attended=False))
     elif effect.state is State.ONLINE_PENDING:
-        _cancel_obsolete_stop(world, TakeOffline(node, effect.resource))
+        _cancel_obsolete_stop(world, TakeOffline(node, resource))
 
 
 def _cancel_obsolete_stop(world: World, stop: TakeOffline) -> None:
@@ -154,30 +155,32 @@ def _forget_failover(world: World, _: RunningOperation, effect: effects.ForgetFa
 
 
 def set_owner(world: World, running: RunningOperation, effect: effects.SetOwner, *, is_live: bool = False) -> None:
-    if effect.group.lower() == CORE_GROUP and world.cluster.groups[effect.group].moving:
-        move_witness(world, effect.owner, running.because)
-    isolation.end_unmonitored(world, running.because, group=effect.group)
-    change_primary(world, effect.owner, effect.group, running.because)
-    names = world.plan.groups[effect.group].resources
+    group = effect.group
+    owner = effect.owner
+    if group.lower() == CORE_GROUP and world.cluster.groups[group].moving:
+        move_witness(world, owner, running.because)
+    isolation.end_unmonitored(world, running.because, group=group)
+    change_primary(world, owner, group, running.because)
+    names = world.plan.groups[group].resources
     if effect.switches_storage:
-        force_storage(world, effect.owner, names)
+        force_storage(world, owner, names)
     cluster = with_group(
-        world.cluster, effect.group, owner=effect.owner, moving=False, attended=False, forced_to=None, bound_for=None
+        world.cluster, group, owner=owner, moving=False, attended=False, forced_to=None, bound_for=None
     )
-    if world.cluster.groups[effect.group].owner != effect.owner:
-        add_notes(world, *list_for_move(world, effect.group, effect.owner))
+    if world.cluster.groups[group].owner != owner:
+        add_notes(world, *list_for_move(world, group, owner))
         note_situation(world, Situation.MOVE, *names)
-        note_client_waits(world, effect.group, effect.owner)
-        note_move(effect.group, world.cluster.groups[effect.group].owner, effect.owner)
-        world.report(running, events.GroupOwner, effect.owner, group=effect.group, owner=effect.owner, live=is_live)
+        note_client_waits(world, group, owner)
+        note_move(group, world.cluster.groups[group].owner, owner)
+        world.report(running, events.GroupOwner, owner, group=group, owner=owner, live=is_live)
         failed = [name for name in names if cluster.resources[name].failures]
         cluster = with_resources(cluster, failed, failures=())
-        if world.cluster.goes_on_apart(world.cluster.groups[effect.group].owner):
+        if world.cluster.goes_on_apart(world.cluster.groups[group].owner):
             # The old owner has stopped nothing, so a resource that does not start here would keep its last state.
-            can_start = cluster.may_own(effect.owner, effect.group) and not cluster.is_paused(effect.owner)
+            can_start = cluster.may_own(owner, group) and not cluster.is_paused(owner)
             for name in names:
                 if not (can_start and cluster.resources[name].wanted):
-                    world.report(running, events.ResourceState, effect.owner, resource=name, state=State.OFFLINE)
+                    world.report(running, events.ResourceState, owner, resource=name, state=State.OFFLINE)
     world.changed(cluster)
 
 

@@ -334,24 +334,25 @@ def _keeps_stopped(active: ActiveFault, node: str) -> bool:
 
 
 def _set_node(world: World, running: RunningOperation, effect: effects.SetNode) -> None:
+    node = effect.node
     if effect.state is NodeStatus.JOINING:
-        others = tuple(active for active in world.faults.active if not _keeps_stopped(active, effect.node))
+        others = tuple(active for active in world.faults.active if not _keeps_stopped(active, node))
         at_boot = isinstance(running.operation, Boot)
         is_kept_stopped = at_boot and others != world.faults.active
-        if is_kept_stopped or failed_starts.refuse_start(world, effect.node, running.because, at_boot=at_boot):
+        if is_kept_stopped or failed_starts.refuse_start(world, node, running.because, at_boot=at_boot):
             world.kill(lambda operation: operation is running.operation)
-            failed_starts.wake_start_steps(world, effect.node)
-            cancel_restart(world, effect.node)
+            failed_starts.wake_start_steps(world, node)
+            cancel_restart(world, node)
             return
         world.faults.active = others  # a command that starts the service has repaired those faults
-        world.machines[effect.node].start_service()
-        cancel_restart(world, effect.node)
-    joined = world.cluster.nodes[effect.node].state is NodeStatus.JOINING and effect.state is not NodeStatus.DOWN
-    world.report(running, events.NodeState, effect.node, state=effect.state)
-    world.changed(with_node(world.cluster, effect.node, state=effect.state, waits=False))
+        world.machines[node].start_service()
+        cancel_restart(world, node)
+    joined = world.cluster.nodes[node].state is NodeStatus.JOINING and effect.state is not NodeStatus.DOWN
+    world.report(running, events.NodeState, node, state=effect.state)
+    world.changed(with_node(world.cluster, node, state=effect.state, waits=False))
     if joined:
-        world.change_progress((effect.node,), quarantine=0)  # it has formed a cluster with others
-        world.begin_beats("heartbeat", effect.node, effect.node)
+        world.change_progress((node,), quarantine=0)  # it has formed a cluster with others
+        world.begin_beats("heartbeat", node, node)
 
 
 PERFORMERS: EffectHandlers = {

@@ -444,18 +444,19 @@ def _await_reboot(world: World, running: RunningOperation, effect: AwaitReboot) 
 
 
 def _power_up(world: World, running: RunningOperation, effect: PowerUp) -> None:
-    world.machines[effect.node].power_up()
-    if world.cluster.nodes[effect.node].restarts:
-        world.report(running, events.Power, effect.node, on=True)
-    world.changed(with_node(world.cluster, effect.node, system=True, restarts=False))
+    node = effect.node
+    world.machines[node].power_up()
+    if world.cluster.nodes[node].restarts:
+        world.report(running, events.Power, node, on=True)
+    world.changed(with_node(world.cluster, node, system=True, restarts=False))
 
     # The services of a replica start with the computer, unless they are manual or disabled (fact 256).
-    for service in world.plan.list_own_services(effect.node):
-        if read_start_type(world.machines[effect.node].registry.root, service_key(service)):
-            world.processes.by_hand |= {(effect.node, service)}
+    for service in world.plan.list_own_services(node):
+        if read_start_type(world.machines[node].registry.root, service_key(service)):
+            world.processes.by_hand |= {(node, service)}
     for name in world.plan.availability_groups:
-        if replicas.is_instance_stopped(world, effect.node, name):
-            set_engine(world, effect.node, name, runs=False)
+        if replicas.is_instance_stopped(world, node, name):
+            set_engine(world, node, name, runs=False)
 
 
 def _take_over(world: World, node: str, owned: bool, because: EventIds) -> None:

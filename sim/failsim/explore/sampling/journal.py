@@ -18,6 +18,7 @@ import msgspec
 from msgspec.structs import replace
 
 from failsim.explore.runs.outcome import SeedBatch
+from failsim.files.folders import make_folder
 from failsim.json_types import Frozen, encode_text
 
 FORMAT = 1
@@ -71,7 +72,7 @@ class SweepJournal:
     ) -> None:
         self.path = folder / NAME
         try:
-            folder.mkdir(parents=True, exist_ok=True)
+            make_folder(folder)
             data = self.path.read_bytes() if self.path.exists() else b""
         except OSError as error:
             raise JournalError(f"{folder}: cannot use this folder: {error.strerror}; choose another one") from None

@@ -25,8 +25,8 @@ from subprocess import PIPE, STDOUT, CompletedProcess, Popen
 from types import SimpleNamespace
 from typing import Any, cast
 
-from failsim.commands.arguments import Word, split_arguments
-from failsim.commands.parse import normalize_program_name
+from failsim.commands.arguments import split_arguments
+from failsim.commands.parse import name_program
 from failsim.harness.node_process import NodeProcess, find_author, find_caller
 from failsim.harness.programs.patches import keep_real, replace
 from failsim.harness.programs.process import current, outside
@@ -48,10 +48,6 @@ _initialize: Any = Popen.__init__
 _system, _close = os.system, os._wrap_close.close
 
 
-def _get_name(program: str) -> str:
-    return normalize_program_name(Word(program, 0))
-
-
 def _route(command: Any, shell: bool, executable: Any = None) -> str | CompletedProcess[Any] | None:
     """Return the command line to simulate, the result of a stand-in, or None for a real process."""
     if isinstance(command, str | bytes):
@@ -64,7 +60,7 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
         words = [os.fsdecode(executable), *(["/c", line] if shell else words[1:])]
         line, shell = subprocess.list2cmdline(words), False
 
-    name, process = _get_name("".join(words[:1])), current()
+    name, process = name_program("".join(words[:1])), current()
     is_chain = shell and re.search(r"[&|;\n]", re.sub(r'"[^"]*"|>&', "", line))
     if process and not is_chain:
         process.check_alive()
@@ -72,7 +68,7 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
         given = given(words[1:]) if callable(given) else given
         if isinstance(given, str | bytes | int):
             return CompletedProcess(command, given) if isinstance(given, int) else CompletedProcess(command, 0, given)
-        if given is not None or name in map(_get_name, process.program.allow):
+        if given is not None or name in map(name_program, process.program.allow):
             return cast("CompletedProcess[Any] | None", given)
     if (shell or name == "hostname") and (STARTS_TOOL.search(line) or (process and (is_chain or name in BUILTINS))):
         return f'cmd /c "{line}"'

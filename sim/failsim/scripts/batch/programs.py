@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from failsim.cluster.generation import SECOND
 from failsim.commands import certutil_exe, reasons, requests
 from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, Word, find_name, split_arguments
-from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
+from failsim.commands.parse import PROGRAMS, name_program, normalize_program_name, parse_program
 from failsim.commands.reasons import effect_reason, needs_edit_reason
 from failsim.commands.requests import Shell as Tool
 from failsim.commands.side_effects import (
@@ -146,7 +146,7 @@ _LAUNCHERS = ("cmd", "start", "psexec", "psexec64", "winrs")
 def accepts_unknowns(shell: BatchState, text: str) -> bool:
     """Whether a program can be simulated although some of its arguments are unknown."""
     before = UNKNOWN.split(text)[0]
-    tool = normalize_program_name(Word(before.partition(" ")[0], 0))
+    tool = name_program(before.partition(" ")[0])
     if tool in _LAUNCHERS:
         if re.fullmatch(rf"(?i)cmd(?:\.exe)?\s+/c\s+exit\s+(?:/b\s+)?{UNKNOWN.pattern}\s*", text):
             return True  # it only sets the exit code

@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from failsim.commands import side_effects
-from failsim.commands.arguments import CommandError, Word
-from failsim.commands.parse import PROGRAMS, normalize_program_name
+from failsim.commands.arguments import CommandError
+from failsim.commands.parse import PROGRAMS, name_program
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, default_env_var
 from failsim.scripts.powershell.runtime.command_sites import resolve_alias, strip_scope_prefix
@@ -127,4 +127,4 @@ def _is_known(name: Node, functions: set[str], *, harmless: bool) -> bool:
     called = ast.constant_name(name)
     known = resolve_alias(called) in CMDLETS or called in functions
     known = known or (harmless and "-" in called and side_effects.find_rule(called) is not None)
-    return known or normalize_program_name(Word(called, 0)) in PROGRAMS
+    return known or name_program(called) in PROGRAMS

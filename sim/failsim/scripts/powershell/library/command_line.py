@@ -10,8 +10,8 @@ Assumed:  Windows PowerShell 5.1 behaves like the Legacy mode.
 from collections.abc import Sequence
 
 from failsim.commands import reg_exe
-from failsim.commands.arguments import CommandError, Word, split_arguments
-from failsim.commands.parse import PROGRAMS, normalize_program_name
+from failsim.commands.arguments import CommandError, split_arguments
+from failsim.commands.parse import PROGRAMS, name_program
 from failsim.commands.reasons import DROPPED_ARGUMENT, GARBLED_ARGUMENT, needs_edit_reason, rejected_reason
 from failsim.scripts.powershell.library.external import CMDLET
 from failsim.scripts.powershell.runtime.automatic import passes_arguments_intact
@@ -56,7 +56,7 @@ class CommandLine:
         self.known: list[PSValue] = [name]
         self.problem: str | None = None
         self._shell = shell
-        self._is_modelled = normalize_program_name(Word(name, 0)) in PROGRAMS
+        self._is_modelled = name_program(name) in PROGRAMS
 
         lists = {} if CMDLET.fullmatch(name) else _find_written_lists(shell, stage)
         for argument in expand_arguments(shell, stage.call):
@@ -167,7 +167,7 @@ def _find_start(node: ast.Node) -> int:
 
 def _expects_value(words: Sequence[str]) -> bool:
     """Whether the argument after these words may be a required one, or the value of a switch."""
-    tool, last = normalize_program_name(Word(words[0], 0)), words[-1].lower()
+    tool, last = name_program(words[0]), words[-1].lower()
     operands = [word.lower() for word in words[1:] if not word.startswith(("/", "-"))]
     if tool == "reg" and operands and (verb := operands[0]) in reg_exe.SWITCHES:
         return len(operands) <= reg_exe.ARGUMENTS[verb] or bool(reg_exe.SWITCHES[verb].get(last))

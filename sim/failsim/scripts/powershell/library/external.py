@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from failsim.commands import certutil_exe, side_effects
 from failsim.commands.arguments import CommandError, CommandErrorCode, Word
-from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
+from failsim.commands.parse import PROGRAMS, name_program, parse_program
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import Shell
 from failsim.history.account import DECLARED, Entry, Status
@@ -91,7 +91,7 @@ def is_harmless(shell: PSState, name: str, arguments: side_effects.Arguments, *,
 def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -> bool:
     """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
     texts = [known_prefix(word) for word in words]
-    tool = normalize_program_name(Word(texts[0], 0))
+    tool = name_program(texts[0])
     if tool in certutil_exe.CMDLET_VALUES:
         return True
     known = list_known_arguments(words)

@@ -26,7 +26,7 @@ from msgspec.structs import replace
 
 from failsim.commands import certutil_exe, requests, side_effects
 from failsim.commands.arguments import CommandError, Word, split_arguments
-from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
+from failsim.commands.parse import PROGRAMS, name_program, parse_program
 from failsim.commands.reasons import (
     effect_reason,
     needs_edit_reason,
@@ -184,7 +184,7 @@ def _parse_unknown_reg_add(shell: PSState, stage: PipelineStage, program: str) -
     """Return a `reg add` command if only its data or its value name is unknown."""
     known = [identify(word) for word in stage.get_list("Known")]
     unknown_by_flag = {str(flag).lower(): word for flag, word in pairwise(known) if type(word) is Unknown}
-    if normalize_program_name(Word(program, 0)) != "reg" or not unknown_by_flag.keys() <= {"/d", "/v"}:
+    if name_program(program) != "reg" or not unknown_by_flag.keys() <= {"/d", "/v"}:
         return None
 
     # Parse with "00" in place of each unknown argument, because it is valid data for every value type.
@@ -212,7 +212,7 @@ def run(shell: PSState, stage: PipelineStage, given: Sequence[str], line: str = 
     `given`: its name and its arguments. `line`: its command line, if the script has quoted the arguments itself.
     """
     line = line or " ".join(map(_quote, given))
-    tool = normalize_program_name(Word(given[0], 0))
+    tool = name_program(given[0])
 
     if tool in PROGRAMS:
         try:
