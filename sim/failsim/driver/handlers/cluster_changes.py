@@ -19,7 +19,6 @@ from failsim.cluster.state import OFFLINE, ClusterState, Group, NodeStatus
 from failsim.driver.core.component_state import update_components
 from failsim.driver.core.outcomes import Edit, plan_tree_deletions
 from failsim.driver.core.world import World
-from failsim.driver.handlers.membership import voting_nodes
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
 from failsim.history.events import EventIds
@@ -69,7 +68,7 @@ def apply_change(world: World, change: ConfigChange, here: str, because: EventId
     world.changed(after)
     update_components(world, because)
     if after.votes.held != before.votes.held:
-        voters = voting_nodes(after)
+        voters = tuple(node for node in after.plan.nodes if node in after.votes.nodes)
         world.emit(events.Votes, None, because, nodes=voters, witness=after.votes.witness)
     record_changes(world, before, because)
     retry_failed_witness(world, because)

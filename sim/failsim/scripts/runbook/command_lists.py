@@ -3,7 +3,6 @@
 Invariant: a script that does not parse, or that runs other code, is no plain list.
 """
 
-from failsim.scripts.powershell.runtime.command_sites import get_constant_name
 from failsim.syntax.code_text import blank_prose, split_commands
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
@@ -42,7 +41,7 @@ def _may_handle_errors(node: ast.Node) -> bool:
         case ast.Pipeline():
             return len(node.elements) > 1
         case ast.Command():
-            name = get_constant_name(node)
+            name = ast.constant_name(node.name)
             return not name or _runs_code(name)
         case ast.Constant():
             return ast.constant_name(node).endswith(_SCRIPT_SUFFIXES)
@@ -51,7 +50,7 @@ def _may_handle_errors(node: ast.Node) -> bool:
         case ast.Variable():
             return node.name.lower().rpartition(":")[2] in _ERROR_VARIABLES
         case ast.MethodCall():
-            return get_constant_name(node) in ("where", "foreach", "create")
+            return ast.constant_name(node.name) in ("where", "foreach", "create")
         case ast.Assignment() | ast.Empty() | ast.Exit() | ast.Function() | ast.Return():
             return False
     return isinstance(node, ast.Statement | ast.Chain | ast.Logical | ast.Ternary | ast.Coalesce | ast.Splat)

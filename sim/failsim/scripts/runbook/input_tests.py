@@ -13,7 +13,6 @@ from itertools import permutations
 from typing import NamedTuple
 
 from failsim.cluster.state import find_reachable
-from failsim.scripts.powershell.runtime.command_sites import get_constant_name
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.sequences import distinct
@@ -213,9 +212,9 @@ class PowerShellTests(InputTests):
     def _pass_arguments(self, command: ast.Command) -> None:
         """Copy the arguments to the parameters of a function of the script, or of a script block in the command."""
         blocks = (each.script for each in (command.name, *command.values) if isinstance(each, ast.ScriptBlock))
-        if (called := self._functions.get(get_constant_name(command)) or next(blocks, None)) is None:
+        if (called := self._functions.get(ast.constant_name(command.name)) or next(blocks, None)) is None:
             return
-        is_direct = bool(command.operator) or get_constant_name(command) in self._functions
+        is_direct = bool(command.operator) or ast.constant_name(command.name) in self._functions
         free = [each.name.lower() for each in called.parameters if "switch" not in each.type_name.lower()]
         positional: list[ast.Node] = []
         name = ""
@@ -239,7 +238,7 @@ class PowerShellTests(InputTests):
         match node:
             case ast.Binary(operators=(operator,)) if _COMPARES.fullmatch(operator):
                 self._add_comparison(*node.operands)
-            case ast.MethodCall() if get_constant_name(node) in _COMPARING_METHODS:
+            case ast.MethodCall() if ast.constant_name(node.name) in _COMPARING_METHODS:
                 self._add_comparison(node.receiver, *node.arguments)
             case ast.Switch():
                 for test in filter(None, (test for test, _ in node.clauses)):
@@ -269,8 +268,8 @@ class PowerShellTests(InputTests):
                     sources.append(ast.constant_name(name))
                 case ast.Command():  # a function of the script, or a command such as `Test-Path env:UNDO`
                     paths = (ast.constant_name(value).replace("\\", "") for value in part.values)
-                    sources += (get_constant_name(part), *(path for path in paths if path.startswith("env:")))
-                case ast.MethodCall() if get_constant_name(part) == "getenvironmentvariable":
+                    sources += (ast.constant_name(part.name), *(path for path in paths if path.startswith("env:")))
+                case ast.MethodCall() if ast.constant_name(part.name) == "getenvironmentvariable":
                     sources += (f"env:{ast.constant_name(argument)}" for argument in part.arguments[:1])
         return list(filter(None, sources))
 
@@ -287,7 +286,7 @@ def _list_parts(*values: ast.Node) -> Iterator[ast.Node]:
             case ast.Binary() if _COMPARES.fullmatch(node.operators[0]):
                 parts = ()
             case ast.Member():
-                parts = [node.receiver] if get_constant_name(node) in ("value", "ispresent") else []
+                parts = [node.receiver] if ast.constant_name(node.name) in ("value", "ispresent") else []
             case ast.MethodCall():
                 parts = node.arguments if node.static else [node.receiver]
             case ast.Index():

@@ -17,7 +17,6 @@ from msgspec.structs import replace
 
 from failsim.scenario.model import Script
 from failsim.scenario.script_protocol import Inputs
-from failsim.scripts.powershell.runtime.command_sites import get_constant_name
 from failsim.scripts.runbook.input_tests import (
     ARGUMENT_COUNT,
     OFF,
@@ -251,10 +250,10 @@ def _find_powershell_modes(tree: ast.Script, tests: InputTests, inputs: Inputs) 
     if inputs.call:  # then the function's parameters select the mode
         commands = select_instances(ast.Command, parse_script(inputs.call).walk())
         functions = {node.name.lower(): node.script for node in tree.walk() if isinstance(node, ast.Function)}
-        if (call := next((each for each in commands if get_constant_name(each) in functions), None)) is None:
+        if (call := next((each for each in commands if ast.constant_name(each.name) in functions), None)) is None:
             return
         starts = [*(argument.at for argument in call.arguments), call.end]
-        tree, words = functions[get_constant_name(call)], [inputs.call[a:b].strip() for a, b in pairwise(starts)]
+        tree, words = functions[ast.constant_name(call.name)], [inputs.call[a:b].strip() for a, b in pairwise(starts)]
         before, after = inputs.call[: starts[0]].rstrip(), inputs.call[call.end :]
         with_words = lambda words: replace(inputs, call=" ".join((before, *words)) + after)  # noqa: E731
 

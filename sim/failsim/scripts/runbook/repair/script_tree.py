@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, pairwise
 
 from failsim.commands.cmdlet_specs import ALIASES
-from failsim.scripts.powershell.runtime.command_sites import get_constant_name, list_statements, strip_scope_prefix
+from failsim.scripts.powershell.runtime.command_sites import list_statements, strip_scope_prefix
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import Parser, parse_script
 from failsim.syntax.sequences import group_by
@@ -93,7 +93,7 @@ def get_name(node: ast.Node) -> str:
     """The lowercase name of a command (`&` if it is computed), `.method`, `$variable` or jump; otherwise empty."""
     match node:
         case ast.Command():
-            typed = get_constant_name(node) or "&"
+            typed = ast.constant_name(node.name) or "&"
             return ALIASES.get(typed, typed).lower().removesuffix(".exe")
         case ast.MethodCall():
             return f".{ast.written_name(node.name) or '?'}"
