@@ -38,6 +38,7 @@ from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
 from failsim.explore.sweep import sweep as run_sweep
+from failsim.files.folders import make_folder
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import list_yaml_files
 from failsim.history.account import GUESSED_OWNER
@@ -61,6 +62,7 @@ from failsim.scenario.times import Time, to_microseconds
 from failsim.scripts.runbook.options import ProcedureOptions, with_settings
 from failsim.simulated.run import collect_final_images, start_run
 from failsim.syntax import yaml_writer
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import quoted
 
 if TYPE_CHECKING:
@@ -125,7 +127,7 @@ def write_imported(found: ImportedScenario, path: Path) -> None:
             raise ClusterError(f"{quoted(name)} would be written outside the scenario's folder; correct the name")
     for name, data in found.files.items():
         file = path.parent / name
-        file.parent.mkdir(parents=True, exist_ok=True)
+        make_folder(file.parent)
         file.write_bytes(data)
     path.write_bytes(yaml_writer.write(found.document).encode("utf-8", "surrogatepass"))
 
@@ -591,7 +593,7 @@ def load_designs(cluster: ScenarioOrPath | Design) -> list[Design]:
         return [cluster]
     if isinstance(cluster, str | PathLike) and is_collected(Path(cluster)):
         imported, scenario = read_collected(fspath(cluster))
-        document = {key: section for key, section in imported.document.items() if key in SECTIONS}
+        document = select_keys(imported.document, SECTIONS)
         return [Design(fspath(cluster), scenario, document, dict(imported.files), collected=imported.collected)]
     if isinstance(cluster, Mapping):
         return [Design.from_scenario(variant) for variant in variants(cluster)]

@@ -9,6 +9,8 @@ import click
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
+from failsim.files.folders import make_folder
+from failsim.files.text import collapse_spaces
 from failsim.judge.wording import format_count
 from failsim.report.console.terminal import console, make_printable, print_paragraph
 from failsim.syntax.sequences import distinct
@@ -83,7 +85,7 @@ def read_title(name: str, data: bytes) -> str:
     if name.endswith(".json"):
         return str(json.loads(data)["note"])
     if name.endswith(".yaml"):
-        return " ".join(compose(data, name).value["scenario"].value.split())
+        return collapse_spaces(compose(data, name).value["scenario"].value)
     return data.decode("utf-8").splitlines()[0].removeprefix("rem ").removeprefix("# ")
 
 
@@ -136,7 +138,7 @@ def _copy(files: dict[str, bytes], folder: Path) -> None:
             if name not in new and not (path.is_file() and path.read_bytes() == data):
                 fail(f"{path}: differs from the example, so nothing was copied; rename it or choose another folder")
         for name in new:
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            make_folder((folder / name).parent)
             with (folder / name).open("xb") as file:
                 file.write(files[name])
     except OSError as error:

@@ -24,7 +24,9 @@ from failsim.declarations.settings import (
     stored_default,
     stored_value,
 )
+from failsim.history.names import NodeNames
 from failsim.registry import Value
+from failsim.syntax.sequences import without_keys
 
 TIMING = {name: each.timer for name, each in SETTINGS.items() if each.timer and each.holder is CLUSTER}
 """The cluster properties that are also settings under `timing:`, each with that setting."""
@@ -58,7 +60,7 @@ def with_cluster_properties(plan: ClusterPlan, properties: dict[str, Value]) -> 
     if properties == plan.properties:
         return plan
     replaced = _effective_timing(plan, plan.properties)
-    stated = {name: span for name, span in plan.timing.stated.items() if name not in replaced}
+    stated = without_keys(plan.timing.stated, replaced)
     stated |= _effective_timing(plan, properties)
     return replace(plan, properties=properties, timing=plan.build_timing(stated))
 
@@ -89,7 +91,7 @@ def group_property(plan: ClusterPlan, group: str, name: str) -> int:
     return stored_value(plan, name, group)
 
 
-def failover_threshold(plan: ClusterPlan, group: str, nodes: tuple[str, ...] = ()) -> int:
+def failover_threshold(plan: ClusterPlan, group: str, nodes: NodeNames = ()) -> int:
     """Return how many failovers for failure the group may make within its period. `nodes`: those not evicted."""
     remaining = replace(plan, nodes=nodes) if nodes and nodes != plan.nodes else plan
     return effective_value(remaining, "FailoverThreshold", group)

@@ -29,9 +29,11 @@ from failsim.cluster.state import (
 from failsim.cluster.votes import Model, configured_votes
 from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.settings import SETTINGS, has_setting
+from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
 from failsim.registry.values import NamedValues
+from failsim.syntax.sequences import without_key
 
 T = TypeVar("T")
 
@@ -87,7 +89,7 @@ class SetPossibleOwners(ConfigChange):
     """`Set-ClusterOwnerNode -Resource`: replace the resource's possible owners."""
 
     resource: str
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
@@ -106,7 +108,7 @@ class SetPreferredOwners(ConfigChange):
     """`/setowners`, `Set-ClusterOwnerNode -Group`: replace the ordered list of preferred owners."""
 
     group: str
-    nodes: tuple[str, ...]
+    nodes: NodeNames
 
     def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.group not in cluster.plan.groups:
@@ -117,14 +119,14 @@ class SetPreferredOwners(ConfigChange):
         return with_group_plan(cluster, self.group, preferred_owners=self.nodes)
 
 
-def possible_owners(cluster: ClusterState, resource: str) -> tuple[str, ...]:
+def possible_owners(cluster: ClusterState, resource: str) -> NodeNames:
     """Return the nodes that may host the resource, in plan order; empty if the resource does not exist."""
     if resource not in cluster.plan.resources:
         return ()
     return tuple(node for node in list_unevicted_nodes(cluster) if cluster.may_host(node, resource))
 
 
-def list_unevicted_nodes(cluster: ClusterState) -> tuple[str, ...]:
+def list_unevicted_nodes(cluster: ClusterState) -> NodeNames:
     """Return the nodes that are not evicted, in plan order."""
     return cluster.belonging()
 
@@ -295,8 +297,8 @@ class DeleteResource(ConfigChange):
         group = cluster.plan.groups[planned.group]
         remaining = tuple(name for name in group.resources if name != self.resource)
         cluster = with_group_plan(cluster, group.name, resources=remaining)
-        plan = replace(cluster.plan, resources=_without(cluster.plan.resources, self.resource))
-        return replace(cluster, plan=plan, resources=_without(cluster.resources, self.resource))
+        plan = replace(cluster.plan, resources=without_key(cluster.plan.resources, self.resource))
+        return replace(cluster, plan=plan, resources=without_key(cluster.resources, self.resource))
 
 
 class ChangeGroup(ConfigChange):
@@ -324,7 +326,7 @@ class ChangeGroup(ConfigChange):
         pending = any(cluster.state_of(name) in PENDING for name in self._dependency_tree(cluster))
         return Win32.INVALID_STATE if pending else None
 
-    def _dependency_tree(self, cluster: ClusterState) -> tuple[str, ...]:
+    def _dependency_tree(self, cluster: ClusterState) -> ResourceNames:
         """Return the resource and all that are tied to it by dependencies, in plan order."""
         reached = find_reachable(self.resource, lambda name: (*cluster.dependents(name), *_needs(cluster, name)))
         return tuple(name for name in cluster.plan.resources if name in reached)
@@ -376,8 +378,8 @@ class DeleteGroup(ConfigChange):
     def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         if self.group not in cluster.plan.groups or cluster.plan.groups[self.group].resources:
             return cluster
-        plan = replace(cluster.plan, groups=_without(cluster.plan.groups, self.group))
-        return replace(cluster, plan=plan, groups=_without(cluster.groups, self.group))
+        plan = replace(cluster.plan, groups=without_key(cluster.plan.groups, self.group))
+        return replace(cluster, plan=plan, groups=without_key(cluster.groups, self.group))
 
 
 class SetGroupProperties(ConfigChange):
@@ -485,7 +487,7 @@ class SetNodeWeight(ConfigChange):
     def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_quorum(cluster, without_vote=self._nodes_without_vote(cluster))
 
-    def _nodes_without_vote(self, cluster: ClusterState) -> tuple[str, ...]:
+    def _nodes_without_vote(self, cluster: ClusterState) -> NodeNames:
         """Return the nodes that have no vote after this change, in plan order."""
         without = {*cluster.plan.stated_quorum.without_vote, self.node}
         if self.votes:
@@ -620,7 +622,3 @@ def with_group_plan(cluster: ClusterState, name: str, **changed: object) -> Clus
         return cluster
     groups = {**plan.groups, name: replace(plan.groups[name], **changed)}
     return replace(cluster, plan=replace(plan, groups=groups))
-
-
-def _without(by_name: dict[str, T], name: str) -> dict[str, T]:
-    return {key: value for key, value in by_name.items() if key != name}

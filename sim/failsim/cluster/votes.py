@@ -22,6 +22,7 @@ from enum import StrEnum
 
 from msgspec.structs import replace
 
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 
 
@@ -60,13 +61,17 @@ class QuorumConfiguration(Frozen, kw_only=True):
     dynamic: bool = False
     dynamic_witness: bool = False
     tie_breaker: bool = False
-    without_vote: tuple[str, ...] = ()
+    without_vote: NodeNames = ()
     lower_priority: str | None = None
-    favored: tuple[str, ...] = ()
+    favored: NodeNames = ()
 
     @property
     def has_witness(self) -> bool:
         return self.model in WITNESSED
+
+    @property
+    def is_disk_only(self) -> bool:
+        return self.model is Model.DISK_ONLY
 
     @property
     def has_disk(self) -> bool:
@@ -81,7 +86,7 @@ class QuorumConfiguration(Frozen, kw_only=True):
     @property
     def can_stop_witness(self) -> bool:
         """Whether there is a witness that the cluster can run without."""
-        return self.has_witness and self.model is not Model.DISK_ONLY
+        return self.has_witness and not self.is_disk_only
 
 
 class VoteAssignment(Frozen):
@@ -119,7 +124,7 @@ class VoteAssignment(Frozen):
 
 def configured_votes(quorum: QuorumConfiguration, nodes: Iterable[str]) -> VoteAssignment:
     """Return the static assignment: one vote for each node with a weight, and one for the witness."""
-    if quorum.model is Model.DISK_ONLY:
+    if quorum.is_disk_only:
         return VoteAssignment(frozenset(), witness=True)
     return VoteAssignment(frozenset(nodes) - set(quorum.without_vote), quorum.has_witness)
 
@@ -150,7 +155,7 @@ def _agreed(
     Each member with a weight votes. A dynamic witness votes only if that makes the total odd. If the total is still
     even, one node may lose its vote. An assignment that would be too small is not made, so `votes` remains.
     """
-    if not quorum.dynamic or quorum.model is Model.DISK_ONLY:
+    if not quorum.dynamic or quorum.is_disk_only:
         return configured_votes(quorum, nodes)
     voting = [node for node in nodes if node in members and node not in quorum.without_vote]
     witness_votes = quorum.has_witness and (not quorum.dynamic_witness or (witness and len(voting) % 2 == 0))

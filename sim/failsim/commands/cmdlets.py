@@ -44,6 +44,7 @@ from failsim.commands.cluster_exe import (
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.net_exe import build_service_request, parse_start_mode
 from failsim.commands.requests import GroupVerb, Listing, NodeVerb, OnResource, Reconfigure, Request, ResourceVerb
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.registry.values import Type
@@ -51,7 +52,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.reason import refused
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 _CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"
 UNMODELLED: dict[str, dict[str, str]] = {
@@ -192,7 +193,7 @@ def parse(line: str, names: ClusterNames, view: int, *, answered: bool = True) -
 def parse_cluster_parameter(line: str) -> str:
     """Return the cluster named in a line that `parse` accepted, or "". Raises NeedsShellError for several."""
     # Avoid a second parse if it can find nothing. Only Get-ClusterQuorum takes the name without -Cluster or its prefix.
-    if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
+    if "cluster" not in line.lower() or not re.search_nocase(r"\W-c|quorum", line):
         return ""
 
     property_access = _PROPERTY_OF.match(line)
@@ -250,7 +251,7 @@ def _parse_pipeline(line: str) -> list[_Call]:
         )
 
     elements = body[0].elements if isinstance(body[0], ast.Pipeline) else body
-    commands = [element for element in elements if isinstance(element, ast.Command)]
+    commands = select_instances(ast.Command, elements)
     if len(commands) < len(elements):
         raise _needs_script("this statement", body[0].at)
     return [
@@ -633,7 +634,7 @@ def _build_owners_request(verb: str, given: _Arguments, names: ClusterNames) -> 
     return Reconfigure(reconfiguration.SetPossibleOwners(resource, nodes))
 
 
-def _resolve_owners(given: _Arguments, names: ClusterNames) -> tuple[str, ...]:
+def _resolve_owners(given: _Arguments, names: ClusterNames) -> NodeNames:
     """Return the nodes of -Owners in order, without duplicates."""
     return distinct(map(names.resolve_node, arguments.split_list(given.require("Owners"))))
 

@@ -7,8 +7,10 @@ from enum import StrEnum
 from msgspec import json
 from msgspec.structs import replace
 
+from failsim.history.names import RoleNames
 from failsim.history.notes import RISKY_SETTING
 from failsim.json_types import Frozen, JsonObject
+from failsim.syntax.sequences import without_key
 
 _STATED = "the file or the collection states it"
 _UNSIMULATED = "its effect is not simulated"
@@ -79,7 +81,7 @@ class Risk(Frozen):
 
     rule: str
     urgency: Urgency
-    roles: tuple[str, ...]
+    roles: RoleNames
     subjects: tuple[str, ...]
     text: str
     advice: str = ""
@@ -89,7 +91,7 @@ class Risk(Frozen):
     brief: str = ""
 
     def to_json(self) -> JsonObject:
-        return {key: value for key, value in json.decode(json.encode(self)).items() if key != "brief"}
+        return without_key(json.decode(json.encode(self)), "brief")
 
     @property
     def fails_strict(self) -> bool:

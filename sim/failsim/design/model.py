@@ -13,11 +13,12 @@ from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Profile
 from failsim.declarations.assumptions import WITNESS_SERVER
 from failsim.declarations.type_specs import Check
 from failsim.design.targets import list_standby_instances
 from failsim.explore.shrink import read_document
+from failsim.files.folders import make_folder
+from failsim.history.names import RoleNames
 from failsim.history.notes import DEFAULT_RELEASE, ScenarioNote
 from failsim.inventory.model import Cluster
 from failsim.json_types import Frozen
@@ -27,6 +28,7 @@ from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.sql_server import expand_sql_server
 from failsim.scenario.model import Scenario
 from failsim.scenario.operator import UNUSED
+from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import ScenarioError, to_yaml_node
 
 SECTIONS: tuple[str, ...] = ("cluster", "registry")
@@ -48,7 +50,7 @@ class Design(Frozen, dict=True):
     document: dict[str, Any]
     files: dict[str, bytes] = {}
     redundant: frozenset[str] = frozenset()
-    excluded_roles: tuple[str, ...] = ()
+    excluded_roles: RoleNames = ()
     unplugs: bool = False
     collected: Cluster | None = None
     has_chosen_roles: bool = False
@@ -57,7 +59,7 @@ class Design(Frozen, dict=True):
     def from_scenario(cls, scenario: Scenario) -> Design:
         """Return the design of a scenario that has a file or a text. Its steps and expectations are ignored."""
         whole, folder = read_document(scenario)
-        document = {key: section for key, section in whole.items() if key in SECTIONS}
+        document = select_keys(whole, SECTIONS)
         source, files = Source(scenario.file, folder), {}
         for keys in (document.get("registry") or {}).values():
             for name in _list_strings((keys or {}).get("file")):
@@ -65,7 +67,7 @@ class Design(Frozen, dict=True):
                     files[name] = source.there(to_yaml_node(name), name)
 
         design = cls(scenario.file or scenario.title, scenario, document, files)
-        if design.witness_site is not None and scenario.cluster.profile is Profile.NT4:
+        if design.witness_site is not None and scenario.cluster.is_nt4:
             # No fault can name that site, and a review without it would pass on the other sites alone.
             problem = "a witness in a site needs Server 2008 or later; set 'release', or list only nodes in 'sites'"
             raise source.fail(to_yaml_node(document), problem)
@@ -81,7 +83,7 @@ class Design(Frozen, dict=True):
         with TemporaryDirectory(prefix="failsim-") as folder:
             for file, data in self.files.items():
                 path = Path(folder, file.replace("\\", "/"))
-                path.parent.mkdir(parents=True, exist_ok=True)
+                make_folder(path.parent)
                 path.write_bytes(data)
             return of_document(to_yaml_node({**self.document, **sections}), Path(folder))
 
@@ -149,7 +151,7 @@ class Design(Frozen, dict=True):
         return notes
 
     @cached_property
-    def roles(self) -> tuple[str, ...]:
+    def roles(self) -> RoleNames:
         """The roles to review."""
         return tuple(name for name in self.all_roles if name not in (*self.excluded_roles, *self.standby_roles))
 
@@ -165,7 +167,7 @@ class Design(Frozen, dict=True):
         return sorted(list_standby_instances(self.plan))
 
     @cached_property
-    def all_roles(self) -> tuple[str, ...]:
+    def all_roles(self) -> RoleNames:
         """The roles that are meant to run: those with a resource that is online or failed at the start."""
         plan = self.plan
         wanted = {resource.group for resource in plan.resources.values() if resource.online or resource.failed}

@@ -13,8 +13,6 @@ from itertools import count
 from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
-from failsim.cluster.profile import Profile
-from failsim.cluster.votes import Model
 from failsim.design.cell_errors import try_cell
 from failsim.design.components import explain_data_share, explain_unknown_site
 from failsim.design.cross_check import cross_check
@@ -259,11 +257,11 @@ class _Reviewer:
         variants = [
             (site, tuple(replace(each, site=site) if each is link else each for each in failures))
             for link in failures
-            if link.kind is Kind.LINK and plan.profile is not Profile.NT4  # its disk is never in a site
+            if link.kind is Kind.LINK and not plan.is_nt4  # its disk is never in a site
             for site in link.names
         ]
         if sites := [each.names[0] for each in failures if each.kind is Kind.SITE]:
-            if plan.quorum.model is Model.DISK_ONLY:
+            if plan.quorum.is_disk_only:
                 return Answer(Survives.NO)
             wider = (replace(one, stops=one.stops | {WITNESS}) if one.kind is Kind.SITE else one for one in failures)
             variants.insert(0, (" or ".join(sites), tuple(wider)))

@@ -92,12 +92,13 @@ from failsim.explore.samples import Samples
 from failsim.explore.search_result import SearchResult
 from failsim.explore.slow_edits import SlowRun, expects_edits
 from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict, needs_slow_end
-from failsim.history.account import RATES_NOT_COVERED, Entry
+from failsim.history.account import RATES_NOT_COVERED, Entries
 from failsim.history.expect import PROCEDURE, Expect
 from failsim.history.fates import Fate
 from failsim.history.notes import (
     INEFFECTIVE_FAULT,
     ScenarioNote,
+    ScenarioNotes,
     merge_notes,
     notes_to_json,
     select_assumptions,
@@ -131,7 +132,7 @@ from failsim.scenario.loading.expectations import add_default_labels
 from failsim.scenario.model import Fault, Scenario
 from failsim.simulated.run import start_run
 from failsim.syntax.reason import with_arguments
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 ALONE = 500
 """Up to this many schedules are explored without starting worker processes."""
@@ -221,9 +222,9 @@ class Check(SearchResult, kw_only=True):
     anomalies: dict[str, Shown]
     failing: dict[str, Shown]
     unfinished: tuple[str, ...] = ()
-    fault_notes: tuple[ScenarioNote, ...] = ()
-    not_reached: tuple[Entry, ...] = ()
-    assumptions: tuple[Entry, ...] = ()
+    fault_notes: ScenarioNotes = ()
+    not_reached: Entries = ()
+    assumptions: Entries = ()
     uncertainty: Uncertainty = CERTAIN
     temporary: tuple[TemporaryChange, ...] = ()
     warnings: tuple[LocatedWarning, ...] = ()
@@ -242,7 +243,7 @@ class Check(SearchResult, kw_only=True):
     is_probed: bool = False
 
     @property
-    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+    def scenario_notes(self) -> ScenarioNotes:
         """The notes about the scenario, and the assumptions that any timing uses."""
         windows = list_window_notes(self.loss_windows)
         return merge_notes(*self.scenario.search_notes, *self.fault_notes, *self.assumed_settings, *windows)
@@ -656,7 +657,7 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
 
 def show_run(work: CheckJob, result: RunResult) -> Shown:
     """Describe a run that the search did not count."""
-    deviations = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
+    deviations = without_keys(result.taken, work.scenario.choices)
     return Shown(schedules=0, replay=work.make_token(result), departures=describe_deviations(work.scenario, deviations))
 
 
@@ -700,7 +701,7 @@ def without_accepted(checked: Check, windows: list[LossWindow], losses: Losses) 
     """Remove the accepted failures. A failure may have hidden doubts, which then make the check inconclusive."""
     remaining = [window for window in windows if not window.accepted]
     accepted = list_accepted_failures(windows)
-    failing = {line: shown for line, shown in checked.failing.items() if line not in accepted}
+    failing = without_keys(checked.failing, accepted)
     if failing:
         return replace(checked, failing=failing)
 
@@ -1106,7 +1107,7 @@ class _Searcher(Frozen):
 def _count_run(tally: Tally, work: CheckJob, result: RunResult, paths: Mapping[Outcome, int]) -> None:
     """Add a run that no search has made. If its outcome is new, it stands for the `paths` that have it, or for one."""
     outcome = summarize_outcome(result.verdict())
-    choices = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
+    choices = without_keys(result.taken, work.scenario.choices)
     schedules = 0 if outcome in tally.found else paths.get(outcome, 1)
     tally.count(outcome, OutcomeCount(schedules, ExampleSchedule.of(choices, result.history), 0))
     tally.accounts.add(result.monitor)

@@ -67,12 +67,13 @@ from failsim.explore.sampling.uptime import (
 )
 from failsim.explore.search_result import SearchResult
 from failsim.explore.slow_end import estimate_slow_end, needs_slow_end
-from failsim.history.account import Entry, Status
+from failsim.history.account import Entries, Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.notes import (
     FEW_OUTAGES,
     ScenarioNote,
+    ScenarioNotes,
     make_assumption,
     make_warning,
     merge_notes,
@@ -100,6 +101,7 @@ from failsim.scenario.loader import list_digests
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import UNITS
 from failsim.simulated.run import default_end_time
+from failsim.syntax.sequences import distinct
 
 BATCH = 5_000
 """History events per batch: about 0.2 s of work, so an interruption loses little and waits are short."""
@@ -234,12 +236,12 @@ class Sweep(SearchResult, kw_only=True):
     availability: SweptAvailability = SweptAvailability(0, {}, {})
     folder_note: str = ""
     outdated: bool = False
-    assumptions: tuple[Entry, ...] = ()
+    assumptions: Entries = ()
     unlabeled: dict[str, Share] = {}
     loss_windows: tuple[LossWindow, ...] = ()
 
     @property
-    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+    def scenario_notes(self) -> ScenarioNotes:
         """The notes about the scenario, and the assumptions that any run uses."""
         windows = list_window_notes(self.loss_windows)
         return merge_notes(*self.scenario.search_notes, *self.assumed_settings, *windows, *self._note_fixed_holder())
@@ -533,7 +535,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         numbered = enumerate(batch.figures, batch.first)
         runs |= {seed: figures for seed, figures in numbered if figures is not None and seed < seeds}
 
-    labels = dict.fromkeys(label for outcome in outcomes for label, _, _ in outcome.writes)
+    labels = distinct(label for outcome in outcomes for label, _, _ in outcome.writes)
     entries = _collect_entries(work, batches, seeds)
     unresolved = {entry: seed for entry, seed in entries.items() if entry.status is Status.UNRESOLVED}
     failed = _by_record(count_by(lambda outcome: outcome.failures))
@@ -561,7 +563,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
     )
 
 
-def _collect_warnings(work: SweepJob, runs: Sequence[RunFigures]) -> tuple[ScenarioNote, ...]:
+def _collect_warnings(work: SweepJob, runs: Sequence[RunFigures]) -> ScenarioNotes:
     """Return the warnings of the default run and of these. A command is not reached only if none reaches it."""
     default = work.rerun().verdict()
     counts = Counter(note for figures in runs for note in figures.warnings)
@@ -649,7 +651,7 @@ def _summarize_availability(
         warning = warn_of_few_outages(role.causes, len(work.scenario.failure_rates), ranked)
         return replace(role, uptime=fraction_down.scaled(-1, 1), warning=warning)
 
-    names = dict.fromkeys(name for figures in measured for name in figures.downtime)
+    names = distinct(name for figures in measured for name in figures.downtime)
     lost = estimate_lost_changes(measured, run_length) if is_long else {}
     return SweptAvailability(len(runs), {name: summarize_role(name) for name in names}, count_problems(QUORUM), lost)
 

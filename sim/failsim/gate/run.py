@@ -12,13 +12,14 @@ from failsim.gate.check import Detail, check_target
 from failsim.gate.clusters import load_cluster
 from failsim.gate.config import Target
 from failsim.scripts.report.file_report import FileReport
+from failsim.syntax.sequences import group_by, select_instances
 
 _load_cluster = cache(load_cluster)
 
 
 def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generator[FileReport, None, None]:
     """Yield a report for each check. Without `--jobs`, workers start only if the checks so far show that they pay."""
-    targets = [check for check in checks if isinstance(check, Target)]
+    targets = select_instances(Target, checks)
     for target in targets:
         protect(Path(target.file))  # a worker cannot see where the output goes
     jobs = min((target.options.jobs for target in targets if target.options.jobs), default=None)
@@ -36,9 +37,7 @@ def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generat
 
 def _check_all(targets: Sequence[Target], detail: Detail, jobs: int | None) -> Generator[FileReport, None, None]:
     # A check needs only the targets in the same folder, so the others are not sent to a worker.
-    neighbors: dict[Path, list[Target]] = {}
-    for target in targets:
-        neighbors.setdefault(_get_folder(target), []).append(target)
+    neighbors = group_by(targets, _get_folder)
 
     _load_cluster.cache_clear()  # a file may have changed since an earlier call
     tasks = [partial(_work, target, neighbors[_get_folder(target)], detail) for target in targets]

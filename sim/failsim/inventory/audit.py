@@ -43,10 +43,12 @@ from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.result import Result, decide, exit_code, warn_of_truth_test
 from failsim.judge.wording import RESULT_WORDS
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Type, Value, as_typed, diff, upcase
+from failsim.registry.names import is_covered
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
 from failsim.sql_server.instance import INSTANCE_NAMES
 from failsim.sql_server.node_values import is_engine_state, is_replica_specific, manual_fix
 from failsim.syntax.quoting import TargetShell
+from failsim.syntax.sequences import distinct
 
 ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
 NO_CHECKPOINTS = "checkpoints of "
@@ -360,7 +362,7 @@ def _possible_owners(cluster: Cluster, resource: Resource | None) -> Iterable[st
 
 def _collected_on(cluster: Cluster, resource: Resource | None, key: KeyPath, nodes: Iterable[str] = ()) -> list[str]:
     """Return the `nodes` (default: the possible owners) on which the key was collected, with the owner node first."""
-    candidates = dict.fromkeys(nodes or _possible_owners(cluster, resource))
+    candidates = distinct(nodes or _possible_owners(cluster, resource))
     collected = [node for node in candidates if node in cluster.registry and cluster.registry[node].known(key)]
     return sorted(collected, key=lambda node: resource is None or node != cluster.host(resource))
 
@@ -612,7 +614,7 @@ def uncheckpointed_keys(cluster: Cluster) -> list[tuple[KeyPath, Resource | None
     tops: list[KeyPath] = []
     for top in sorted({top for local in cluster.registry.values() for top in local.tops}):
         is_nested = tops and tops[-1].covers(top)
-        if not is_nested and not any(key.covers(top) for key in covered):
+        if not is_nested and not is_covered(top, covered):
             tops.append(top)
     return [(top, _find_resource(cluster, top)) for top in tops]
 

@@ -21,6 +21,7 @@ from failsim.pytest_plugin.scenarios import EXPECTED, ONCE, TIMINGS, UPDATED, Sc
 from failsim.pytest_plugin.selection import SELECTION, Selection
 from failsim.pytest_plugin.simulations import UsedSimulations
 from failsim.report.result_observers import RESULT_OBSERVERS
+from failsim.syntax.sequences import without_key
 
 if TYPE_CHECKING:
     from failsim.results import Run
@@ -74,7 +75,8 @@ def pytest_collect_file(
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Report scenarios with unchecked schedules, notes, and the golden verdicts that were written."""
     passed, failed = (terminalreporter.stats.get(how, []) for how in ("passed", "failed"))
-    _show_suite(terminalreporter, config, [*passed, *failed, *terminalreporter.stats.get("xfailed", [])])
+    xfailed = terminalreporter.stats.get("xfailed", [])
+    _show_suite(terminalreporter, config, [*passed, *failed, *xfailed])
     properties = [each for report in (*passed, *failed) for each in getattr(report, "user_properties", ())]
     if once := sum(name == ONCE for name, _ in properties):
         terminalreporter.line(
@@ -85,9 +87,9 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     verbose = config.option.verbose > 0
     noted = [each for report in passed for each in getattr(report, "user_properties", ())]
     lines = list(summarize_notes(noted, verbose=verbose)) if verbose or not failed else []
-    for report in terminalreporter.stats.get("xfailed", []):
+    for report in xfailed:
         lines += [value for name, value in report.user_properties if name == EXPECTED]
-    lines += _describe_proofs([*passed, *terminalreporter.stats.get("xfailed", [])])
+    lines += _describe_proofs([*passed, *xfailed])
     # In a project without scenarios, all YAML files belong to other tools.
     if any(is_yaml(Path(report.fspath)) and "failsim" in report.keywords for report in (*passed, *failed)):
         lines += config.stash[SELECTION].describe_skipped()
@@ -121,7 +123,7 @@ def _show_suite(terminal: pytest.TerminalReporter, config: pytest.Config, report
     from failsim.log_text import make_log_safe  # noqa: PLC0415
     from failsim.report.suite_result import Outcome, build_block  # noqa: PLC0415
 
-    values = {name: value for name, value in config.stash[SELECTION].values.items() if name != "within"}
+    values = without_key(config.stash[SELECTION].values, "within")
     outcomes = [decode(each, type=Outcome) for each in encoded]
     changes = list(find_changes(outcomes, RunSettings(strict=is_enabled(config, "strict"), **values)))
     block = build_block(outcomes, changes)

@@ -8,12 +8,14 @@ from failsim.declarations.faults import TARGETS, Impact, kinds_with
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.ledger import get_context
+from failsim.history.names import NodeNames
 from failsim.history.run_facts import InitialVotes, RunContext
 from failsim.history.service_state import ServiceState
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.wording import format_count, summarize_names
 from failsim.registry import KeyPath
+from failsim.syntax.sequences import has_instance
 
 OFFLINE = "offline"
 NO_QUORUM = "no quorum"
@@ -41,7 +43,7 @@ def name_witness(begin: events.Begin) -> str:
 def involves_votes(reading: HistoryIndex) -> bool:
     """Whether the run has an event that the votes and the witness can help to explain."""
     kinds = events.Fault | events.Votes | events.View | events.QuorumOwner
-    return has_votes(reading.begin) and any(isinstance(event, kinds) for event in reading.history)
+    return has_votes(reading.begin) and has_instance(kinds, reading.history)
 
 
 def list_witness_states(history: Sequence[events.AnyEvent]) -> Iterator[tuple[int, str]]:
@@ -160,7 +162,7 @@ class Links:
 class VoteCount(NamedTuple):
     """The nodes and the witness that have a vote, and those of them that are available."""
 
-    voters: tuple[str, ...]
+    voters: NodeNames
     available: tuple[str, ...]
     has_members: bool
 

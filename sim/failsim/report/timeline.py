@@ -17,6 +17,7 @@ from failsim.declarations.faults import CUTTING, TARGETS
 from failsim.history import events
 from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.ledger import Ledger, Place
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -97,7 +98,7 @@ class Timeline(Frozen, omit_defaults=True):
 
     title: str
     end: int
-    nodes: tuple[str, ...]
+    nodes: NodeNames
     writes: tuple[WriteVerdict, ...]
     states: tuple[TimelineSpan, ...]
     node_states: tuple[TimelineSpan, ...]
@@ -172,7 +173,7 @@ def _list_splits(verdict: Verdict) -> Iterator[tuple[tuple[str, str], RowChange]
             continue
 
         nodes = follower.picture().nodes
-        sides = dict.fromkeys(", ".join(other.name for other in nodes if other.side == node.side) for node in nodes)
+        sides = distinct(", ".join(other.name for other in nodes if other.side == node.side) for node in nodes)
         split = " | ".join(sides) if len(sides) > 1 else ""
         rows = {("", NETWORK): split}
         for node in nodes:

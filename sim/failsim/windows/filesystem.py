@@ -22,6 +22,7 @@ from failsim.commands.arguments import LOCALHOST_NAMES, find_name
 from failsim.commands.lookups import is_recording, note_lookup
 from failsim.files.text import WESTERN_CODE_PAGE, TextError, read_text
 from failsim.history.key_copies import KeySource
+from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import HiveError, KeyPath, KeyTree, read_hive, upcase, write_reg
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
@@ -69,7 +70,7 @@ FileLocation = tuple[str, str]
 """The node (empty for shared storage) and the uppercase path."""
 
 
-_VARIABLE = re.compile(r"%(\w+)%|\$env:(\w+)", re.IGNORECASE)
+_VARIABLE = re.compile_nocase(r"%(\w+)%|\$env:(\w+)")
 
 
 def _expand_variable(variable: re.Match[str]) -> str:
@@ -84,7 +85,7 @@ class FileSystem(Frozen):
     `down`: unreachable nodes. `folder`: the working directory; empty if unknown.
     """
 
-    nodes: tuple[str, ...] = ()
+    nodes: NodeNames = ()
     files: dict[FileLocation, FileContent] = {}
     leads: dict[str, str] = {}
     clustered: dict[str, str] = {}
@@ -244,7 +245,7 @@ def decode_unicode(data: bytes) -> str:
     return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
 
 
-PROVIDER = re.compile(r"\A(?:Microsoft\.PowerShell\.Core\\)?FileSystem::", re.IGNORECASE)
+PROVIDER = re.compile_nocase(r"\A(?:Microsoft\.PowerShell\.Core\\)?FileSystem::")
 _SHARE = re.compile(r"\\\\(?P<machine>[^\\]+)\\(?P<name>[^\\]+)(?P<rest>.*)\Z", re.DOTALL)
 
 

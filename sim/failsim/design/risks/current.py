@@ -7,7 +7,6 @@ from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.votes import Model
 from failsim.declarations.risks import Evidence, Risk, Urgency
 from failsim.design.candidates import is_for_recovery
 from failsim.design.failures import Combination, Failure, Kind, expect_recovery, settle_time
@@ -21,10 +20,11 @@ from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.expect import Expect, ExpectedRole
+from failsim.history.names import RoleNames
 from failsim.history.notes import RISKY_SETTING, select_warnings, summarize_names
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.json_types import JsonObject
-from failsim.judge.wording import inflect
+from failsim.judge.wording import capitalize, inflect
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
@@ -43,7 +43,7 @@ _ABOUT_ADDRESSES = "depends_on", "networks"
 class _Effect(NamedTuple):
     """What one more failure would do: the roles that it stops, and a sentence that begins with a space."""
 
-    roles: tuple[str, ...] = ()
+    roles: RoleNames = ()
     text: str = ""
     evidence: Evidence | None = None
 
@@ -62,7 +62,7 @@ def find_current_risks(scenario: Scenario) -> Iterator[Risk]:
 
     # Microsoft advises against votes for disaster recovery nodes, so that is not a fault.
     nodes = tuple(node for node in plan.quorum.without_vote if not is_for_recovery(plan, node))
-    if nodes and plan.quorum.model is not Model.DISK_ONLY:
+    if nodes and not plan.quorum.is_disk_only:
         text = f"{_state(nodes, 'has', 'have')} no vote (NodeWeight 0)."
         yield _lose_quorum(scenario).to_risk("node-without-vote", nodes, text)
 
@@ -86,7 +86,7 @@ def find_risky_settings(scenario: Scenario) -> Iterator[Risk]:
     for note in select_warnings(*scenario.notes):
         if note.code == RISKY_SETTING:
             problem, roles = note.parts.statement, note.parts.roles  # without the fix, which no rerun has tested
-            text = problem if problem.startswith(names) else problem[0].upper() + problem[1:]
+            text = problem if problem.startswith(names) else capitalize(problem)
             if note.key in _ABOUT_ADDRESSES:
                 text = f"In {summarize_names(roles)}: {text}"
             yield Risk(RISKY_SETTING, Urgency.ONE_FAULT, roles, (note.key,), text)
@@ -144,7 +144,7 @@ def _lose_owners(scenario: Scenario, down: Sequence[str], paused: Sequence[str])
             lost[role] = answers[key]
     if not lost:
         return _Effect()
-    first, *others = dict.fromkeys(map(plan.first_owner, lost))
+    first, *others = distinct(map(plan.first_owner, lost))
     is_certain = all(each.survives is Survives.NO for each in lost.values())
     roles = tuple(lost)
     stay = _state(roles, "stays", "stay") if is_certain else f"{summarize_names(roles)} can stay"

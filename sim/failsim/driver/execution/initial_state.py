@@ -5,6 +5,7 @@ from failsim.commands import requests
 from failsim.commands.requests import GroupVerb, OnGroup, OnResource, OnService, ResourceVerb, ServiceVerb
 from failsim.driver.core.world import World
 from failsim.history.account import INITIAL_STATE, Entry, Location, Status
+from failsim.history.names import ResourceNames
 from failsim.registry import physical
 from failsim.scenario.model import Fault
 from failsim.syntax import lazy_re as re
@@ -21,7 +22,7 @@ PowerShell also accepts an en dash before a parameter. `cluster node /forcequoru
 """
 _FORMAT_OPERATOR = re.compile(r"""(\(\s*('[^']*'|"[^"]*"))\s+-[fF]\b""")
 """The `-f` in `('SQL{0}' -f $number)`, which is not a switch."""
-VARIABLE_SWITCH = re.compile(rf"""start-clusternode\b[^|;]*\s@\w|start{_SERVICE}["']?\s+"?[$@%!]""", re.IGNORECASE)
+VARIABLE_SWITCH = re.compile_nocase(rf"""start-clusternode\b[^|;]*\s@\w|start{_SERVICE}["']?\s+"?[$@%!]""")
 """A start whose switches are in a variable: `Start-ClusterNode @options`, `net start clussvc %OPTIONS%`."""
 FORCED_QUORUM = (
     "forcing quorum discards the changes that this node has missed, and those are unknown",
@@ -70,7 +71,7 @@ def note_needless_start(world: World, index: int, command: requests.Command, loc
     """
     match command.request:
         case OnResource(verb=ResourceVerb.ONLINE, resource=str(name)) | OnService(name, ServiceVerb.START):
-            to_start: tuple[str, ...] = (name,)
+            to_start: ResourceNames = (name,)
         case OnGroup(verb=GroupVerb.ONLINE, group=str(name)) if name in world.plan.groups:
             to_start = world.plan.groups[name].resources
         case _:

@@ -47,6 +47,7 @@ from failsim.explore.unmeasured import with_slow_durations
 from failsim.history.notes import (
     SLOW_EDIT,
     ScenarioNote,
+    ScenarioNotes,
     merge_notes,
     notes_to_json,
     select_assumptions,
@@ -87,7 +88,7 @@ class LossMap(SearchResult, kw_only=True):
     failures: tuple[str, ...] = ()
     recorded_lines: tuple[str, ...] = ()
     interrupted: bool = False
-    deciding: tuple[ScenarioNote, ...] = ()  # the assumed settings that change the result of a sample of timings
+    deciding: ScenarioNotes = ()  # the assumed settings that change the result of a sample of timings
     picture: LossPicture | None = None  # of a complete map with one window
 
     @property
@@ -308,7 +309,7 @@ def _explain_not_open(scenario: Scenario, name: str, window: str, search: PathSe
 
 def _suggest_names(known: Iterable[str], meant: str = "") -> str:
     """Suggest the closest valid name, or list all of them."""
-    names = list(dict.fromkeys(known))
+    names = distinct(known)
     near = get_close_matches(meant, names, n=1)
     if near:
         return f"did you mean '{near[0]}'?"

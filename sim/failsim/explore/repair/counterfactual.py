@@ -322,7 +322,7 @@ class LossCase:
 def parse_line(line: str, scenario: Scenario, verdict: Verdict) -> Do | Script:
     """Parse a suggested command. Raises CommandError."""
     cluster, resources = scenario.cluster, verdict.reading.resources
-    groups = dict.fromkeys((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
+    groups = distinct((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
     names = ClusterNames(cluster.nodes, tuple(groups), tuple(resources), node_ids=cluster.node_ids)
     try:
         return Do((parse_command(line, names, FileReaders(lambda _: None, lambda _: None)),))
@@ -386,6 +386,6 @@ def _fix_windows(scenario: Scenario, taken: dict[str, int], otherwise: Callable[
     """Return the scenario with these choices, and their times in its steps. `otherwise` gives the other times."""
     steps, choices = [], dict(taken)
     for number, step in enumerate(scenario.steps, 1):
-        span = step.when.time if isinstance(step.when, At) else step.when.delay
+        span = step.span
         steps.append(replace(step, when=type(step.when)(choices.pop(f"step/{number}/1", otherwise(span)))))
     return replace(scenario, steps=tuple(steps), choices=choices)

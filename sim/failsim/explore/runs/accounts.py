@@ -10,11 +10,11 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from failsim.history.account import NO_ELEMENTS, NOT_UNDONE, STOPPED, Entry, Location, Status, merge_sites
+from failsim.history.account import NO_ELEMENTS, NOT_UNDONE, STOPPED, Entries, Entry, Location, Status, merge_sites
 from failsim.history.notes import ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
-from failsim.json_types import JsonObject
+from failsim.json_types import JsonObject, without_empty
 from failsim.judge.findings.warnings import list_failed_steps, list_unchecked_state
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.write_warnings import WriteWarning
@@ -31,7 +31,7 @@ class MergedAccounts(Struct):
 
     unresolved: dict[Entry, None] = {}
     assumptions: dict[Entry, None] = {}
-    not_reached: tuple[Entry, ...] | None = None
+    not_reached: Entries | None = None
     temporary: dict[TemporaryChange, None] = {}
     warnings: dict[LocatedWarning, None] = {}
     questions: dict[Question, None] = {}
@@ -86,7 +86,7 @@ class MergedAccounts(Struct):
             )
 
 
-def distinct_entries(entries: Iterable[Entry]) -> tuple[Entry, ...]:
+def distinct_entries(entries: Iterable[Entry]) -> Entries:
     """Return the entries without those that have the same description as an earlier one."""
     by_description: dict[object, Entry] = {}
     for entry in entries:
@@ -107,4 +107,4 @@ def describe_unresolved(entry: Entry) -> str:
 def entries_to_json(**lists: Iterable[Entry]) -> JsonObject:
     """The lists that are not empty, for a JSON document."""
     converted = {name: [entry.to_json() for entry in merge_sites(entries)] for name, entries in lists.items()}
-    return {name: entries for name, entries in converted.items() if entries}
+    return without_empty(converted)

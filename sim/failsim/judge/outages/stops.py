@@ -7,10 +7,11 @@ from operator import attrgetter
 
 from failsim.declarations.faults import CUTTING, FAULT_SPECS
 from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLog, Fault, NodeState, View, Votes
+from failsim.history.names import NodeNames
 from failsim.history.run_facts import InitialVotes
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
-from failsim.syntax.sequences import group_by
+from failsim.syntax.sequences import distinct, group_by, select_instances
 
 QUORUM_LOST = 1177
 WITNESS = "the witness"
@@ -20,11 +21,11 @@ FAULTS = {kind: spec.repair for kind, spec in FAULT_SPECS.items() if spec.phrase
 """The faults that can stop a node or a save, each with the recovery that ends it."""
 
 
-def _list_voters(nodes: Sequence[str], *, has_witness: bool) -> tuple[str, ...]:
+def _list_voters(nodes: Sequence[str], *, has_witness: bool) -> NodeNames:
     return (*nodes, WITNESS) if has_witness else tuple(nodes)
 
 
-def initial_voters(begin: Begin) -> tuple[str, ...]:
+def initial_voters(begin: Begin) -> NodeNames:
     """The nodes and the witness that vote at the start, by the rules of `cluster.votes`. No event records them."""
     if begin.quorum.get("model") == "DiskOnly":
         return (WITNESS,)
@@ -99,7 +100,7 @@ class Stops:
             for event in history
             if isinstance(event, NodeState) or (isinstance(event, Fault) and not event.misses_adapter(begin))
         ]
-        self._votes = [event for event in history if isinstance(event, Votes)]
+        self._votes = select_instances(Votes, history)
         self._active: list[list[Fault]] = [[]]  # after each number of changes, as far as needed so far
 
     def faults_at(self, event: Event) -> list[Fault]:
@@ -224,7 +225,7 @@ def explain_faults(faults: Sequence[Fault], stopped: Sequence[Part] = ()) -> Par
     details = list(stopped)
     for (kind, at), group in alike.items():
         nodes = (fault.node for fault in group if fault.node and "site" not in fault.parameters)
-        sites = dict.fromkeys(fault.parameters["site"] for fault in group if "site" in fault.parameters)
+        sites = distinct(fault.parameters["site"] for fault in group if "site" in fault.parameters)
         if kind in FAULTS:
             details.append(Part(Phrase.FAULT, tuple(nodes), tuple(sites), at=at, text=kind))
         else:

@@ -12,13 +12,14 @@ from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.commands.arguments import find_name
 from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
+from failsim.history.names import ResourceNames
 from failsim.scenario.fault_hints import CANNOT_START, NETWORK_CABLE, SHARED_DISK
 from failsim.scenario.loading.sites import Sites, load_sides
 from failsim.scenario.loading.source import Source, as_item_list, get_value
 from failsim.scenario.loading.storage import find_by_path
 from failsim.scenario.model import Fault, FaultKind, means_any_node
 from failsim.scenario.schema import STEP
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_key
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
@@ -34,7 +35,7 @@ LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 """The faults that may have `for:`."""
 
 
-def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: Sites, item: YamlNode) -> Fault:
+def fault(source: Source, plan: ClusterPlan, resources: ResourceNames, sites: Sites, item: YamlNode) -> Fault:
     """Load a fault. Reject missing parameters and those that do not apply to it."""
     kind, name = load_kind(source, plan, item), item.value["fault"].value
     if means_any_node(get_value(item, "node", ""), plan.nodes):
@@ -111,7 +112,7 @@ def _with_volume_as_resource(plan: ClusterPlan, item: YamlNode) -> YamlNode:
     name = find_by_path(stated.value, (*plan.all_storage, *volumes)) or stated.value
     key = "resource" if find_name(name, volumes) and not find_name(name, plan.all_storage) else "storage"
     item = copy(item)
-    item.value = {each: child for each, child in item.items() if each != "storage"}
+    item.value = without_key(item.value, "storage")
     item.value[key] = stated.stand_in(name)
     return item
 
@@ -202,7 +203,7 @@ def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode,
     return replace(loaded, node=nodes[0]) if len(nodes) == 1 else replace(loaded, nodes=nodes)
 
 
-def _load_quorum_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: YamlNode) -> str:
+def _load_quorum_file(source: Source, plan: ClusterPlan, resources: ResourceNames, item: YamlNode) -> str:
     r"""Validate a file name: a cluster database file, or an image such as `Spooler\00000001.CPT`.
 
     The folder is the resource's name or GUID. It is optional if only one resource has checkpoints.

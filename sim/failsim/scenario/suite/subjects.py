@@ -16,7 +16,6 @@ from failsim.cluster.generation import MINUTE, NEVER
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.profile import longest
 from failsim.cluster.properties import failover_threshold, group_property, priority, resource_property
-from failsim.cluster.votes import Model
 from failsim.declarations.replica_modes import Failover
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
@@ -25,6 +24,7 @@ from failsim.scenario.cases import with_holders
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.model import Scenario
 from failsim.sql_server.instance import DEFAULT_INSTANCE
+from failsim.syntax.sequences import distinct
 
 Names = dict[str, Any]
 """The values of placeholders. The first entry of a list's item is its name."""
@@ -156,7 +156,7 @@ def _list_spare_networks(plan: ClusterPlan, _: str) -> Iterable[Names]:
 
 
 def _list_keys(plan: ClusterPlan, role: str) -> Iterable[Names]:
-    keys = dict.fromkeys("\\".join(key.names) for each in list_resources(plan, role) for key in each.checkpoints)
+    keys = distinct("\\".join(key.names) for each in list_resources(plan, role) for key in each.checkpoints)
     return ({"key": f"HKLM\\{key}", "path": f"HKLM:\\{key}"} for key in keys)
 
 
@@ -235,7 +235,7 @@ def _restarts(plan: ClusterPlan, _: str, names: Names) -> bool:
 def quorum_needs_network(plan: ClusterPlan, *_: object) -> bool:
     """An unplugged node still reaches a witness disk, and can win it against the only other voter."""
     quorum = plan.quorum
-    if plan.is_nt4 or quorum.model is Model.DISK_ONLY:
+    if plan.is_nt4 or quorum.is_disk_only:
         return False
     return quorum.model.is_share or len(plan.nodes) - len(quorum.without_vote) > 2
 

@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from failsim.commands import side_effects
-from failsim.commands.arguments import CommandError, Word
-from failsim.commands.parse import PROGRAMS, normalize_program_name
+from failsim.commands.arguments import CommandError
+from failsim.commands.parse import PROGRAMS, name_program
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, default_env_var
 from failsim.scripts.powershell.runtime.command_sites import resolve_alias, strip_scope_prefix
@@ -14,6 +14,7 @@ from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.parser import parse_script
+from failsim.syntax.sequences import has_instance
 
 
 def has_only_known_commands(text: str, *, harmless: bool = False) -> bool:
@@ -69,7 +70,7 @@ def _in_running_order(script: ast.Script) -> Iterator[tuple[Node, Iterable[Node]
     """Yield each part of a script, and the nodes that run with it. Stored code may run later, so it comes last."""
     for statement in (*script.parameters, *script.body):
         stored = ast.ScriptBlock if isinstance(statement, ast.Assignment) else ast.Function | ast.Trap
-        if not any(isinstance(node, stored) for node in statement.walk()):
+        if not has_instance(stored, statement.walk()):
             part = statement.value if isinstance(statement, ast.Assignment) else statement
             yield part, part.walk()
         yield statement, ()
@@ -126,4 +127,4 @@ def _is_known(name: Node, functions: set[str], *, harmless: bool) -> bool:
     called = ast.constant_name(name)
     known = resolve_alias(called) in CMDLETS or called in functions
     known = known or (harmless and "-" in called and side_effects.find_rule(called) is not None)
-    return known or normalize_program_name(Word(called, 0)) in PROGRAMS
+    return known or name_program(called) in PROGRAMS

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from failsim.explore.runs.nothing_checked import find_nothing_checked
 from failsim.history import account
-from failsim.history.account import Entry, Location, Statement, Status
+from failsim.history.account import Entries, Entry, Location, Statement, Status
 from failsim.history.questions import QuestionKind
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
@@ -24,9 +24,10 @@ from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
+from failsim.syntax.sequences import distinct
 
 
-def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> tuple[Entry, ...]:
+def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> Entries:
     """Return the entries of all cases. Where several cases explain one command, `main` comes first."""
     cases = [main, *(case for case in searched.cases if case is not main)]
     unknown = [entry for case in cases for entry in list_unknown(case) if not _is_cut_off(entry, case, cases)]
@@ -135,7 +136,7 @@ def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
                 return True
         return False
 
-    entries = dict.fromkeys(entry for case in cases for entry in case.unresolved if entry.code in SKIPPED)
+    entries = distinct(entry for case in cases for entry in case.unresolved if entry.code in SKIPPED)
     return [entry for entry in entries if not is_accounted(entry.statement, entry.code)]
 
 
@@ -283,7 +284,7 @@ def _too_many_cases(searched: Searched) -> Entry:
     return Entry(Status.UNRESOLVED, Location(0), "the script", why, remedy, code=account.TOO_MANY_CASES)
 
 
-_CONDITION = re.compile(r"\b(?:if|elseif|switch|while)\b", re.IGNORECASE)
+_CONDITION = re.compile_nocase(r"\b(?:if|elseif|switch|while)\b")
 _PARAMETERS = re.compile(r"^\s*param\s*\((.*?)\)\s*(?:$|;)(?!\s*[\[$,)\]])", re.IGNORECASE | re.MULTILINE | re.DOTALL)
 """A script's `param(...)` block. The group is the text between the parentheses.
 

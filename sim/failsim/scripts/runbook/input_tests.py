@@ -15,6 +15,7 @@ from typing import NamedTuple
 from failsim.cluster.state import find_reachable
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.sequences import distinct
 
 ON = ("1", "true", "yes", "y", "on")
 OFF = ("", "0", "false", "no", "n", "off")
@@ -54,10 +55,10 @@ class InputTests:
         self.tests += (WordTest(variable, word, action) for variable in variables for word in words)
 
     def list_constants(self, variables: Iterable[str]) -> list[str]:
-        return list(dict.fromkeys(word for variable in variables for word in self.constants.get(variable, ())))
+        return list(distinct(word for variable in variables for word in self.constants.get(variable, ())))
 
     def list_variables(self) -> list[str]:
-        return list(dict.fromkeys((*self.copies, *(test.variable for test in self.tests))))
+        return list(distinct((*self.copies, *(test.variable for test in self.tests))))
 
     def follow(self, variable: str) -> list[WordTest]:
         """Return the tests of a variable and of all its copies, in the order of the script."""

@@ -22,7 +22,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.scenario.model import Period
 from failsim.simulated.backend import SimulatedBackend
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 SEEDS = 6
 """How many placements of the other roles are tried to confirm a problem."""
@@ -89,7 +89,7 @@ def _follow_route(whole: CheckJob, route: Sequence[Mark], searched: str, role: s
     fault = next((mark for mark in route if mark.subject == FAULT), Mark(FAULT))
     picks = {name: value for name, value in fault.picks.items() if name.startswith(OF_MEMBERSHIP)}
     undisturbed = {name: value for name, value in picks.items() if not name.startswith("may/")}
-    entries = dict.fromkeys(name.split("/")[1] for name in picks.keys() - undisturbed.keys())
+    entries = distinct(name.split("/")[1] for name in picks.keys() - undisturbed.keys())
 
     follow = partial(_Follower, whole, role, owners, fault)
     for time in _list_moments(whole, follow(undisturbed), fault, searched, role):
@@ -139,7 +139,7 @@ def repeat_example(
     faults = {choice: value for choice, value in choices.items() if choice.startswith("may/")}
     entries = [choice.rpartition("/") for choice in faults if choice.count("/") == 2]  # as in may/1/1
     starts = {at: faults.get(at, 0) for at in (f"{entry}/at/{number}" for entry, _, number in entries)}
-    rest = {choice: value for choice, value in choices.items() if choice not in faults}
+    rest = without_keys(choices, faults)
     in_part = _list_times(part.run(rest))
     rest = {choice.replace(f"/{role}/", f"/{name}/"): value for choice, value in rest.items()}
 

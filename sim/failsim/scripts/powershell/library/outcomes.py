@@ -20,17 +20,26 @@ from failsim.scripts import questions
 from failsim.scripts.powershell.library import external, jobs
 from failsim.scripts.powershell.library.analysis import isolation
 from failsim.scripts.powershell.library.analysis.traits import QUIET, Trait, get_traits, walk_all
-from failsim.scripts.powershell.runtime import builtin_methods, values
+from failsim.scripts.powershell.runtime import builtin_methods
 from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.command_sites import SiteInventory, get_constant_name
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import SILENT_ACTIONS, STOP_ACTIONS, UNKNOWN_ERROR, PSState, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock, RemoteBlock
-from failsim.scripts.powershell.runtime.values import ScriptError, Unknown, comparable_text, has_member
+from failsim.scripts.powershell.runtime.values import (
+    OPAQUE,
+    PSValue,
+    ScriptError,
+    TypeLiteral,
+    Unknown,
+    comparable_text,
+    has_member,
+)
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_strings
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.reason import Reason
+from failsim.syntax.sequences import select_instances
 
 _INFALLIBLE = re.compile(
     r"function|(?:write|format|convertto)-\w+|out-(?!file|printer)\w+|(?!new|tee)\w+-object|select-string|add-member"
@@ -321,7 +330,7 @@ def _list_guard_nodes(frame: CallFrame, kind: str) -> list[ast.Node]:
 def _guards_only_reads(shell: PSState, frame: CallFrame) -> bool:
     """Whether an open `try` statement has changes in its handlers alone, so that only a failed read leads to them."""
     within, changes = frame.source.inventory.within, shell.evidence_of(frame.source).suspects
-    tries = (node for node in _list_guard_nodes(frame, "try") if isinstance(node, ast.Try))
+    tries = select_instances(ast.Try, _list_guard_nodes(frame, "try"))
     return any(
         within(handler) & changes and not within(node.body) & changes for node in tries for _, handler in node.catches
     )
@@ -394,7 +403,7 @@ def _list_handlers(frame: CallFrame) -> list[ast.Node]:
             continue
         for node in (block.source or frame.code.whole).nodes:
             if block.source is None:  # the block was opened for the frame's traps
-                handlers += [part for part in node.walk() if isinstance(part, ast.Trap)]
+                handlers += select_instances(ast.Trap, node.walk())
             elif isinstance(node, ast.Try):
                 handlers += [statement for _, handler in node.catches for statement in handler]
     return handlers
@@ -439,17 +448,17 @@ def _find_argument(shell: PSState, stage: PipelineStage, name: str, alias: str =
     return ""
 
 
-def decide_method(shell: PSState, of: values.PSValue, name: str, text: str) -> bool:
+def decide_method(shell: PSState, of: PSValue, name: str, text: str) -> bool:
     """Return whether a call such as `$connection.Open()` fails. The caller must then call `throw`."""
     low = name.lower()
     if low == "openremotebasekey":
         if fails := ask(shell, text, is_caught=False, is_trial=True):
             _report_silent_skip(shell, text)
         return fails
-    if isinstance(of, values.TypeLiteral):
+    if isinstance(of, TypeLiteral):
         is_external = not _is_infallible_type(of.name)
     else:
-        is_external = type(of) is Unknown or has_member(of, values.OPAQUE)
+        is_external = type(of) is Unknown or has_member(of, OPAQUE)
 
     is_pure = low in builtin_methods.PURE and low != "translate"  # which asks a domain controller
     is_log = low.startswith(("append", "write")) and _LOG.search(text) and not reaches_rollback(shell)

@@ -17,6 +17,7 @@ from failsim.commands.arguments import CommandError, find_name
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.commands.transcript import decode_transcript
 from failsim.history.account import Entry
+from failsim.history.names import NodeNames
 from failsim.registry import KeyTree
 from failsim.scenario.loading.source import RunbookSource
 from failsim.scenario.model import At, Scenario, Script, Step
@@ -38,7 +39,7 @@ DEFAULT_DELAY = 30_000_000
 """The delay between typed lines, and before the owner node loses power, if no pace is given."""
 
 
-_HEAD = re.compile(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+", re.IGNORECASE)
+_HEAD = re.compile_nocase(r"(?:\s|<#(?s:.*?)#>|@echo off|(?:#|::|@?rem\b).*)*+")
 """The comments, blank lines and `@echo off` at the start of a script."""
 
 # "# Run this on DB2", "rem Must be run on: DB2 only"
@@ -49,7 +50,7 @@ _RUN_ON = re.compile(
 )
 
 
-def find_header_node(text: str, nodes: tuple[str, ...]) -> str | None:
+def find_header_node(text: str, nodes: NodeNames) -> str | None:
     """Return the node that the script's header comment names (`# Run this on DB2`)."""
     head = _HEAD.match(text)
     instruction = None if head is None else _RUN_ON.search(head[0])

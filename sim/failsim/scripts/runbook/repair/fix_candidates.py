@@ -44,7 +44,7 @@ from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.scripts.runbook.search import Searched
 from failsim.syntax.quoting import quote_powershell
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, select_instances
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -118,7 +118,7 @@ def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
     optional: set[int] = set()
     for case in searched.tried:
         verdict = case.verdict
-        states = (event for event in verdict.history if isinstance(event, ResourceState))
+        states = select_instances(ResourceState, verdict.history)
         starts = (event.at for event in states if event.state in _RETRYING)
         start = next((at for at in starts if any(write.at <= at for write in verdict.writes)), None)
         if start is not None:
@@ -639,7 +639,7 @@ class FixCandidates:
                     yield enclosed
         elif not (removal.copied or removal.per_edit):
             lost = [write.event for write in self._list_lost_on(group)]
-            is_deleted = any(event.change is Change.DELETE and event.key.covers(physical(key)) for event in lost)
+            is_deleted = any(event.is_deletion and event.key.covers(physical(key)) for event in lost)
             renamed = self._find_new_names(lost) if is_deleted else []
             for keys in ([key], renamed, [key, *renamed]) if renamed else ([key],):
                 adds = (tool.add(resource, new) for new in keys)
