@@ -54,9 +54,9 @@ CREATED_BY_USERS = {"Simulation", "Program", "SharedFolder"}
 ONLY_MEMBERS = {
     "ClusterMachine": "cluster applications editable settling_time new_value seeds shared",
     "OperatorMachine": "",
-    "Run": "reasons chances deciding at plot",
+    "Run": "reasons chances deciding at plot save_figure",
     "Verdict": "passed failures writes outages resources replay all_warnings unresolved as_strict to_json",
-    "Check": "passed complete reasons counterexample writes availability all_warnings as_strict to_json",
+    "Check": "passed complete reasons counterexample writes availability all_warnings plot_picture as_strict to_json",
     "Sweep": "passed reasons writes availability all_warnings as_strict to_json",
     "Survival": "passed summary cells risks find_cell to_json",
     "ProcedureResult": "passed reasons verdict check fix findings to_json to_html",

@@ -85,7 +85,7 @@ def _animate(panels: list[Panel]) -> bytes:
 
     # With one palette for all frames, the file stores only the pixels that change.
     samples = np.vstack([np.array(frame)[::3, ::3] for frame in frames])
-    palette = Image.fromarray(samples).quantize(64, Image.Quantize.MAXCOVERAGE)
+    palette = Image.fromarray(samples).quantize(255, Image.Quantize.MAXCOVERAGE)
     first, *others = (frame.quantize(palette=palette, dither=Image.Dither.NONE) for frame in frames)
     out = io.BytesIO()
     first.save(out, "GIF", save_all=True, append_images=others, duration=durations, loop=0)
