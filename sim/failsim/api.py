@@ -87,7 +87,8 @@ def import_cluster(path: str | Path) -> Scenario:
 
 def mark_guessed_owners(found: ImportedScenario, scenario: Scenario) -> Scenario:
     """The result of an edit depends on where its resource is online, so no procedure may pass on a guess."""
-    cluster, roles = found.collected, found.document["cluster"]["groups"]
+    cluster = found.collected
+    roles = found.document["cluster"]["groups"]
     assert cluster is not None
     remedy = "collect the cluster again with the script from 'failsim collector'"
     moved = (group for group in cluster.groups if group.owner != roles.get(group.name, {}).get("owner"))
@@ -515,7 +516,8 @@ def check_cases(
     **options: Any,
 ) -> Check:
     """Check a scenario, or each case of a procedure, with these reruns. `options`: as for `explore.check.check`."""
-    chosen, end = _parse_policy(policy), _parse_until(until)
+    chosen = _parse_policy(policy)
+    end = _parse_until(until)
     check_once = partial(check_and_rerun, reruns=reruns, progress=progress, policy=chosen, until=end, **options)
     if scenario.has_open_cases:
         from failsim.scripts.runbook.scenarios import check_all_cases  # noqa: PLC0415 - only for a procedure
@@ -576,7 +578,8 @@ def survive(
     limit = None if max_downtime is None else to_microseconds(max_downtime, "max_downtime")
     if limit is not None and not classes:
         raise ValueError("max_downtime needs a class of failures, such as classes='one-node'")
-    only, designs = select_classes(classes, strict=strict), [each.with_classes(classes) for each in designs]
+    only = select_classes(classes, strict=strict)
+    designs = [each.with_classes(classes) for each in designs]
     found = (
         review(each, only=only, limits=limits, at_most=at_most, progress=progress, jobs=jobs, adds_cables=not classes)
         for each in designs
@@ -668,7 +671,8 @@ def _scenario_to_replay(recipe: ReplayRecipe, given: ScenarioOrPath | None) -> S
         return load_recipe_scenario(recipe)
 
     # A token of a procedure describes one case, also if it is replayed with the scenario of all cases.
-    recorded, scenario = recipe.scenario, as_scenario(given)
+    recorded = recipe.scenario
+    scenario = as_scenario(given)
     if recorded is None or recorded.case is None or recorded.has_open_cases or not scenario.has_open_cases:
         return scenario
     return with_case(scenario, recorded.case.answers)

@@ -253,7 +253,8 @@ class LossMap(lossmap.LossMap, kw_only=True):
 
         if self.picture and write is None:
             return loss_picture(self.picture, ax, title=self.scenario.title)
-        label, document = self._shown(write), self._named()
+        label = self._shown(write)
+        document = self._named()
         names = list(document["windows"])
         regions = [
             Region(region["fates"][label], tuple(compute_polygon(region, names)))

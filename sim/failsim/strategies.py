@@ -140,9 +140,11 @@ def _checkpoints(name: str) -> st.SearchStrategy[list[str]]:
 
 
 def _step(nodes: tuple[str, ...], names: tuple[str, ...]) -> st.SearchStrategy[JsonObject]:
-    node, resource = st.sampled_from(nodes), st.sampled_from(names)
+    node = st.sampled_from(nodes)
+    resource = st.sampled_from(names)
     group = st.sampled_from(GROUPS[: len(names)])
-    key, value = st.sampled_from(KEYS), st.sampled_from(VALUES)
+    key = st.sampled_from(KEYS)
+    value = st.sampled_from(VALUES)
     written = st.builds("reg add HKLM\\{} /v {} /t REG_DWORD /d {} /f".format, key, value, st.integers(0, 3))
     deleted = st.builds("reg delete HKLM\\{} /v {} /f".format, key, value)
     verbs = st.one_of(

@@ -104,7 +104,8 @@ def find_section(name: str, data: bytes) -> str:
 
 
 def _list(files: dict[str, bytes]) -> None:
-    out, width = console(), max(map(len, files))
+    out = console()
+    width = max(map(len, files))
     sections = {name: find_section(name, data) for name, data in files.items()}
     for number, heading in enumerate(each for each in SECTIONS if each in sections.values()):
         if number:

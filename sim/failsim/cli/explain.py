@@ -13,7 +13,8 @@ from failsim.commands.catalog import load_catalog
 from failsim.history.fates import Cause
 from failsim.rules import ANOMALIES, FATES_WITH_CAUSES, LEVELS, RISKS, RULES, WARNINGS, Rule
 
-MIN_WIDTH, MAX_WIDTH = 20, 100
+MIN_WIDTH = 20
+MAX_WIDTH = 100
 MIN_TITLE_WIDTH = 30
 """If less than this remains beside the ids, each title goes below its id."""
 

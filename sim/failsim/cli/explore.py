@@ -252,7 +252,8 @@ def check(
 
     Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
     """
-    at_most, jobs = at_most or AT_MOST, jobs or 1
+    at_most = at_most or AT_MOST
+    jobs = jobs or 1
     context = click.get_current_context()
     limits = Limits(within, max_memory, jobs, context.meta[STARTED])
     context.with_resource(limits.applied())
@@ -271,7 +272,8 @@ def check(
         stopped = result is not None and result.interrupted
         drawing = _compute_map(found, windows, policy, until, at_most, limits) if windows and not stopped else None
 
-    result, drawing = _apply_strict(result, strict), _apply_strict(drawing, strict)
+    result = _apply_strict(result, strict)
+    drawing = _apply_strict(drawing, strict)
     outcomes = [outcome for outcome in (result, drawing) if outcome is not None]
     doubt = result is not None and find_excuse(found, result.failure_lines) and doubt_excuse(found, result.unfinished)
     with exit_on_run_error(found):
@@ -436,7 +438,8 @@ def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:
 
 def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
     """Return the document of a check, a map, or both. Its summary is about both, like the exit code."""
-    first, last = outcomes[0], outcomes[-1]
+    first = outcomes[0]
+    last = outcomes[-1]
     document = to_document(first) | ({} if last is first else {"map": to_document(last)})
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
     worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
@@ -448,7 +451,8 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
 
 def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, verbose: bool) -> None:
     """Print the map, the check, or both."""
-    out, expect = console(), scenario.expect
+    out = console()
+    expect = scenario.expect
     if drawing is not None and drawing.picture and "map" in document:
         drawing = None  # the check shows the picture
     if drawing is not None and drawing.parts:

@@ -45,7 +45,8 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
 
     If the text still fails or is inconclusive, its first line says so. All messages go to standard error.
     """
-    file, data = procedure.file, procedure.data
+    file = procedure.file
+    data = procedure.data
     assert isinstance(data, bytes), "the command reads the file"
     saved = read_procedure_file(data, file, procedure.cluster.code_page)
     original = _MARKED.sub("", saved.text)
@@ -53,9 +54,11 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     # Search for the fix, and describe its result in a single run.
     result = procedure.correct(original)
     assert result is not None, "a search without a limit on trials has a result"
-    corrected, verdict = result.text, result.verdict
+    corrected = result.text
+    verdict = result.verdict
     is_changed = corrected != original
-    warning, passed = _describe_remaining_problem(verdict), verdict.passed
+    warning = _describe_remaining_problem(verdict)
+    passed = verdict.passed
     # The search has run only the change, and not the undo mode or every early exit.
     more, verdict = procedure.check_ways_out(corrected, verdict)
     shown, accepted = _list_findings(verdict, more)

@@ -342,7 +342,8 @@ def _save(files: dict[Path, bytes], originals: dict[Path, bytes | None], created
     """Replace all files or none. On Windows, a table that is open in Excel cannot be replaced."""
     with ExitStack() as undo:
         for path, data in files.items():
-            earlier, aside = _read_file(path), path.with_suffix(".part")
+            earlier = _read_file(path)
+            aside = path.with_suffix(".part")
             if earlier != originals[path]:
                 raise ValueError(f"{path} was edited during the simulation; run the command again")
             if earlier and not os.access(path, os.W_OK):  # on Linux, a rename would ignore that
@@ -524,7 +525,8 @@ def _complete_sql_server(starter: Starter) -> Starter:
         question = "Virtual network name that clients connect to ('none' for an availability group)"
         network_name = _ask(option, question, partial(_check_sql_name, "network_name"))
         if network_name.lower() == "none":
-            network_name, group = "", _ask(option, "Name of the availability group", str)
+            network_name = ""
+            group = _ask(option, "Name of the availability group", str)
             listener = _ask(option, "Its listener (Enter if there is none)", str.strip, "")
             starter = replace(starter, availability_group=group, listener=listener)
 

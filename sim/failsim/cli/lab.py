@@ -50,7 +50,8 @@ def lab(file: str | None, out: str | None, cluster: str | None, as_json: bool) -
         return 0
 
     with exit_on(ScenarioError, ClusterError):
-        results, scenario = read_results(file), load_cluster(cluster).scenario
+        results = read_results(file)
+        scenario = load_cluster(cluster).scenario
     comparison = Comparison(results, scenario.cluster if scenario else None)
     not_passing = {"differs": False, "inconclusive": None}
     code = exit_code(*(not_passing.get(result, True) for _, _, result in comparison.rows.values()))

@@ -35,7 +35,8 @@ _SAMPLE_BYTES = 100_000
 
 FILE_REMEDY = "choose a file in an existing, writable folder"
 
-_FOLDERS, _FILES = "failsim.output_folders", "failsim.output_files"
+_FOLDERS = "failsim.output_folders"
+_FILES = "failsim.output_files"
 
 
 def output_file(*names: str, replaces: tuple[str, ...] = (), **settings: Any) -> Callable[[Command], Command]:
@@ -82,7 +83,8 @@ def _check_file(replaces: tuple[str, ...], ctx: click.Context, option: click.Par
     if os.path.exists(name) and not os.path.isfile(name) and not os.path.isdir(name):  # a pipe or device
         return name
 
-    path, flag = Path(os.path.realpath(name)), option.opts[0]
+    path = Path(os.path.realpath(name))
+    flag = option.opts[0]
     refuse_input_file(name, flag, replaces)
     announce_output(Path(name))
     if (other := ctx.meta.setdefault(_FILES, {}).setdefault(path, flag)) != flag:

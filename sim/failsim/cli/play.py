@@ -39,10 +39,12 @@ def play(cluster: str | None, port: int, no_browser: bool, levels: str | None) -
         fail("failsim: --levels cannot be used with a cluster; remove one of them")
     with exit_on(ScenarioError, ClusterError):
         if cluster is None:
-            page, arguments = build_page(load_levels(levels)), [] if levels is None else [levels]
+            page = build_page(load_levels(levels))
+            arguments = [] if levels is None else [levels]
         else:
             with exit_on(SimulationError, prefix=f"{cluster}: "):
-                page, arguments = build_page({}, own=OwnGame(cluster).describe()), [CLUSTER, cluster]
+                page = build_page({}, own=OwnGame(cluster).describe())
+                arguments = [CLUSTER, cluster]
     workers = Workers([*WORKER, *arguments])
     try:
         server = Server(page, workers, port)

@@ -109,7 +109,8 @@ def report(
     """
     if settings["budget"] and not settings["check"]:
         raise click.UsageError("--budget limits the search for other timings; add --check")
-    limits, context = Limits(within), click.get_current_context()
+    limits = Limits(within)
+    context = click.get_current_context()
     with without_text():
         batch = Batch(scenarios, profile, reports_errors=True)
     formats = choose_formats(forms, len(batch.scenarios))
@@ -139,7 +140,8 @@ def report(
             with limits.applied():
                 changes = list(find_changes(outcomes, None if is_interrupted or profile else chosen))
         except KeyboardInterrupt:  # failed tests run again here, which can take long
-            changes, is_interrupted = list(find_changes(outcomes, None)), True
+            changes = list(find_changes(outcomes, None))
+            is_interrupted = True
         block = build_block(outcomes, changes, advice, batch.invalid)
         joined = join_reports([each.rendered for each in (*results, *invalid)], formats, block)
         if is_input_file(Path(folder, "index.md")):  # earlier releases left a page of the user's alone

@@ -97,7 +97,8 @@ def run(
     2: invalid input. 3: inconclusive, because a line could not be analyzed.
     """
     batch = Batch(scenarios, profile)
-    loaded, several = batch.scenarios, not batch.is_single
+    loaded = batch.scenarios
+    several = not batch.is_single
     paths = {"--page": page, "--figure": figure, "--history": history, "--images": images}
     _check_outputs(paths, stream, several=several, strict=strict)
     if guess and (several or as_json):
@@ -222,7 +223,8 @@ def _note_other_timings(scenarios: Sequence[Scenario], *, is_open: bool = False)
 
 
 def _stream(name: str, scenario: Scenario, as_json: bool, **settings: Any) -> int:
-    count, digest = 0, sha256()
+    count = 0
+    digest = sha256()
     with exit_on_run_error(scenario):
         events = api.stream(scenario, **settings)
     with exit_on_interrupt(f"{scenario.file}: interrupted: {INCOMPLETE_RUN}"), output.atomic_writer(name) as file:

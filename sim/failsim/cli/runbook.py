@@ -83,7 +83,8 @@ class _WithScriptArguments(click.Command):
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """A `--` before the first PATH only ends the options, as usual."""
         separator = args.index("--") if "--" in args else len(args)
-        own, passed = args[:separator], args[separator + 1 :]
+        own = args[:separator]
+        passed = args[separator + 1 :]
         try:
             if passed and not self._has_path(ctx, own):
                 own += ["--", passed.pop(0)]  # the PATH
@@ -428,7 +429,8 @@ def _list_used(given: Mapping[str, object]) -> set[str]:
 def _refuse_conflicts(given: Mapping[str, object]) -> None:
     """Refuse options that contradict each other."""
     used = _list_used(given)
-    fixes, other_outputs = "fixes" in used, {"fixes", "as_json", "form"}
+    fixes = "fixes" in used
+    other_outputs = {"fixes", "as_json", "form"}
     _refuse(
         (used >= {"every", "seed"}, "--seed cannot be used with --check, which checks every timing"),
         (given["failures"] not in (None, 1, 2), "--failures must be 1 (single disturbances) or 2 (also their pairs)"),

@@ -17,7 +17,9 @@ from failsim.syntax.sequences import distinct
 
 def check_many(selection: Selection, *, form: str | None, as_json: bool, timeline: bool, verbose: bool) -> int:
     """Check and print everything, and return the exit code."""
-    out, checks, reports = console(), selection.checks, list[FileReport]()
+    out = console()
+    checks = selection.checks
+    reports = list[FileReport]()
     in_terminal = form is None and not as_json
     shown = Detail(timeline=timeline, verbose=verbose, width=out.width, encoding=out.encoding)
     detail = shown if in_terminal else Detail(text=form == "junit", document=form is None)

@@ -246,7 +246,8 @@ def survive(
 
 def _show_ending(results: Sequence[Survival], conclusion: _Verdict | None, *, skips_changes: bool) -> None:
     """Say what the budget left untried, and then give the verdict. Scripts read it from the last line."""
-    out, (first, *others) = console(), results
+    out = console()
+    (first, *others) = results
     untried = [format_count(len(first.untried), "pair")] if first.untried else []
     if untried := untried + ["some improvements"] * skips_changes:
         print_paragraph(out, f"Not tried, to save time: {join_with_and(untried)}; --all tries them.", hang=2)
@@ -291,7 +292,10 @@ class _Reviews:
     """
 
     def __init__(self, limits: Limits, jobs: int | None, dask: str | None, add_risks: Callable[..., Survival]) -> None:
-        self.limits, self.jobs, self.dask, self._add_risks = limits, jobs, dask, add_risks
+        self.limits = limits
+        self.jobs = jobs
+        self.dask = dask
+        self._add_risks = add_risks
         self.is_interrupted = self.has_answer = self.skips_changes = False
         self.budgets: dict[int, Budget] = {}
         self.errors: list[tuple[str, Exception]] = []
@@ -344,7 +348,8 @@ class _Reviews:
 
     def suggest(self, result: Survival) -> list[Suggestion]:
         """Return the improvements of a complete review. Stopping this search does not change the exit code."""
-        self.has_answer, suggestions = True, []
+        self.has_answer = True
+        suggestions = []
 
         def run_changed(design: Design, only: _Filter = bool) -> Survival:
             found = _join(*(run(design, only, size, self.budgets.get(size)) for size in (1, 2)))

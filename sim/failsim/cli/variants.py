@@ -86,7 +86,8 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
 
     @wraps(command)
     def run_all(scenarios: Sequence[str], profile: str | None, **options: Any) -> int:
-        context, limits = click.get_current_context(), Limits(options.get("within"))
+        context = click.get_current_context()
+        limits = Limits(options.get("within"))
         context.meta[STARTED] = limits.since
         batch = Batch(scenarios, profile)
         variants = batch.scenarios

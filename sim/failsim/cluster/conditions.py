@@ -263,7 +263,8 @@ class HeartbeatMatters(MembershipCondition):
         return any(may_regroup(cluster, link.listener, self.node, self.missed) for link in silent)
 
     def count_now(self, before: ClusterState, after: ClusterState, batch: int) -> int:
-        was_silent, silent = before.silent(self.node), after.silent(self.node)
+        was_silent = before.silent(self.node)
+        silent = after.silent(self.node)
         if silent != was_silent and not all(stays_unwatched(after, link) for link in {*was_silent} ^ {*silent}):
             return batch
         if not silent:
@@ -416,7 +417,8 @@ class ProcessUnhealthy(_ResourceCondition):
         seen = cluster.resources.get(self.resource)
         if seen is None or not seen.is_unhealthy:
             return False
-        plan, name = cluster.plan, self.resource
+        plan = cluster.plan
+        name = self.resource
         return not seen.process or (plan.resources[name].fails_when_hung and not has_health_check(plan, name))
 
 

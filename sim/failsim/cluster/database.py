@@ -214,7 +214,8 @@ def plan_from_database(tree: KeyTree, plan: ClusterPlan, known: Mapping[str, Res
 
 def _read_quorum(tree: KeyTree, base: QuorumPlan, nodes: Mapping[str, str]) -> QuorumPlan:
     """Return `base` with the quorum settings that the database stores. `nodes`: their names by number."""
-    key, dynamic = tree.at(("Quorum",)) or EMPTY, _read_data(tree, "DynamicQuorum")
+    key = tree.at(("Quorum",)) or EMPTY
+    dynamic = _read_data(tree, "DynamicQuorum")
     witness = _read_data(key, "Resource")
     return replace(
         base,

@@ -536,7 +536,8 @@ def order_groups(staying: tuple[str, ...], contested: Sequence[str] = ()) -> Op[
     Those on the `staying` nodes do not compete for a node, unless they are `contested`.
     """
     cluster = yield from look()
-    plan, order = cluster.plan, by_priority(cluster.plan)
+    plan = cluster.plan
+    order = by_priority(cluster.plan)
     competing = {name for name in order if cluster.groups[name].owner not in staying or name in contested}
     for position, group in enumerate(order):
         if plan.rivals.get(group) and group in competing:

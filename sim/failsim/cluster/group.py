@@ -297,7 +297,8 @@ class LeaveDisconnectedHost(Operation):
         yield from sleep("protected_network", self.resource)
         cluster = yield from look()
         if targets := condition.list_targets(cluster):
-            group, owner = cluster.plan.resources[self.resource].group, cluster.owner(self.resource)
+            group = cluster.plan.resources[self.resource].group
+            owner = cluster.owner(self.resource)
             among = cluster.by_chance(group, targets[0], besides=owner, moved=True)
             target = yield from pick_owner(group, tuple(node for node in among if node in targets))
             yield Spawn(LiveMigration(owner, group, target))
@@ -314,7 +315,8 @@ class HasConnectedHost(Condition):
         return self.resource
 
     def list_targets(self, cluster: ClusterState) -> NodeNames:
-        group, owner = cluster.plan.resources[self.resource].group, cluster.owner(self.resource)
+        group = cluster.plan.resources[self.resource].group
+        owner = cluster.owner(self.resource)
         if not (cluster.answers(owner) and Hosted(group).holds(cluster) and can_run_on(cluster, group, owner)):
             return ()
         return _list_connected_targets(cluster, group)
@@ -374,7 +376,8 @@ class MayFailBack(GroupCondition):
         """Return whether failback is enabled and possible, and the group prefers the node to its current owner."""
         if self.group not in cluster.groups or group_property(cluster.plan, self.group, "AutoFailbackType") != 1:
             return False
-        owner, preferred = cluster.groups[self.group].owner, cluster.plan.groups[self.group].preferred_owners
+        owner = cluster.groups[self.group].owner
+        preferred = cluster.plan.groups[self.group].preferred_owners
         if self.node not in preferred or owner in preferred[: preferred.index(self.node) + 1]:
             return False
         return not cluster.find_obstacle(self.node, self.group, ignoring=(ObstacleKind.SILENT,))

@@ -104,7 +104,8 @@ class HearNode(Operation):
         cluster = yield from look()
         if not cluster.plan.reports_networks:
             return
-        before, now = dict(self.missed), dict(missed)
+        before = dict(self.missed)
+        now = dict(missed)
         for listener in cluster.listeners(self.node):
             for network in cluster.plan.networks:
                 link = NetworkLink(self.node, listener, network)

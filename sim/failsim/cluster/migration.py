@@ -12,9 +12,12 @@ from failsim.cluster.state import ClusterState, State, with_resources
 from failsim.declarations.settings import effective_value, has_setting
 from failsim.declarations.type_specs import Move
 
-MOVE_TYPE, UNPROTECTED = "DefaultMoveType", "NotMonitoredInCluster"
-THRESHOLD, DRAIN_ON_SHUTDOWN = "MoveTypeThreshold", "DrainOnShutdown"
-HOST_LIMIT, CLUSTER_LIMIT = "MaximumVirtualMachineMigrations", "MaximumParallelMigrations"
+MOVE_TYPE = "DefaultMoveType"
+UNPROTECTED = "NotMonitoredInCluster"
+THRESHOLD = "MoveTypeThreshold"
+DRAIN_ON_SHUTDOWN = "DrainOnShutdown"
+HOST_LIMIT = "MaximumVirtualMachineMigrations"
+CLUSTER_LIMIT = "MaximumParallelMigrations"
 
 LIVE = 4
 """The DefaultMoveType of a live migration. The lower ones turn off, save or shut down the machine (fact 241)."""
@@ -59,7 +62,8 @@ def is_protected(plan: ClusterPlan, machine: str) -> bool:
 
 def cuts_migrations_short(cluster: ClusterState, node: str) -> bool:
     """Return whether the node is leaving without waiting for live migrations. Only a shutdown waits (fact 242)."""
-    seen, plan = cluster.nodes[node], cluster.plan
+    seen = cluster.nodes[node]
+    plan = cluster.plan
     drains = has_setting(plan, DRAIN_ON_SHUTDOWN) and effective_value(plan, DRAIN_ON_SHUTDOWN)
     return seen.leaving and not (seen.shut_down and drains)
 

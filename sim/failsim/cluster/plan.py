@@ -366,7 +366,8 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         Assumed: a disk that a command sets later is on the first witness's storage, unless it is listed as a resource.
         A later share is not.
         """
-        first, witness = self.storage_of.get(WITNESS), self.quorum.witness
+        first = self.storage_of.get(WITNESS)
+        witness = self.quorum.witness
         listed = self.storage_of.get(self.witness_resource or witness)
         for name in first, listed:
             if name in self.storage and witness.lower() == self.storage[name].witness.lower():

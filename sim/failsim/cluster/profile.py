@@ -94,7 +94,8 @@ def timing(
     profile: Profile = Profile.NT4, release: str | None = None, stated: Mapping[str, Span] | None = None
 ) -> Timing:
     """Return the release's timing with the overrides in `stated`. Raise KeyError for an unknown name."""
-    generation, named = GENERATIONS[profile], resolve_release(profile, release)
+    generation = GENERATIONS[profile]
+    named = resolve_release(profile, release)
     spans: dict[str, Span] = {name: generation.at(each, named).value for name, each in generation.timers.items()}
     counts = {name: generation.at(each, named).value for name, each in generation.counts.items()}
     for name, span in (stated or {}).items():

@@ -70,7 +70,8 @@ def replay_log(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Reco
         after = apply_update(copy, record)
         if isinstance(after, Win32):
             return RecoveredDatabase(None, unusable=RecoveryFailure.LOG)
-        copy, count = after, count + 1
+        copy = after
+        count = count + 1
     return RecoveredDatabase(copy, count)
 
 

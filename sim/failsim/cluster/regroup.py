@@ -118,7 +118,8 @@ def _fully_connected(chosen: tuple[str, ...], candidates: tuple[str, ...], heard
     if not candidates:
         yield chosen
         return
-    node, rest = candidates[0], candidates[1:]
+    node = candidates[0]
+    rest = candidates[1:]
     fitting = tuple(each for each in rest if {(node, each), (each, node)} <= heard)
     yield from _fully_connected((*chosen, node), fitting, heard)
     if len(fitting) < len(rest):  # otherwise `node` fits every clique of the rest, so none without it is maximal

@@ -67,7 +67,8 @@ def synchronizes_at_once(cluster: ClusterState, node: str, resource: str) -> boo
 
 def can_synchronize(cluster: ClusterState, node: str, group: str) -> bool:
     """Return whether the replica and the primary both commit synchronously, and neither has a suspended copy."""
-    record, modes = cluster.groups[group], cluster.plan.replica_modes[group]
+    record = cluster.groups[group]
+    modes = cluster.plan.replica_modes[group]
     suspended = dict(record.suspended)
     return not any(modes[each] is Failover.FORCED or each in suspended for each in (node, record.owner))
 
@@ -100,7 +101,8 @@ def is_behind(cluster: ClusterState, node: str, group: str) -> bool:
 
 def may_take_over(cluster: ClusterState, node: str, group: str) -> bool:
     """Return whether the node can get the group without a command. An operator picks the easiest failover."""
-    allowed, record = Failover.AUTOMATIC, cluster.groups.get(group)
+    allowed = Failover.AUTOMATIC
+    record = cluster.groups.get(group)
     if record and record.attended:
         others = (other for other in cluster.active() if other != record.owner)
         allowed = min((cluster.failover_to(other, group) for other in others), default=Failover.FORCED)

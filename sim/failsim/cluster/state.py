@@ -302,11 +302,13 @@ class ClusterState(Frozen):
     def listeners(self, node: str) -> NodeNames:
         """Return the active nodes that expect heartbeats from this one."""
         listeners = []
-        members, is_member = None, False
+        members = None
+        is_member = False
         for other in self.plan.nodes:
             record = self.nodes[other]
             if record.view.members is not members:  # most nodes share one list, which is searched only once
-                members, is_member = record.view.members, node in record.view.members
+                members = record.view.members
+                is_member = node in record.view.members
             if other != node and is_member and record.state in _UP and not record.frozen:
                 listeners.append(other)
         return tuple(listeners)
@@ -400,7 +402,8 @@ class ClusterState(Frozen):
 
     def usable_copies(self, name: str, held: str) -> tuple[str, ...]:
         """Return the sites that can serve something on the storage. An asynchronous copy does so only as the source."""
-        storage, source = self.plan.all_storage[name], self.storage_sources.get(held)
+        storage = self.plan.all_storage[name]
+        source = self.storage_sources.get(held)
         return (source,) if source in storage.lagging else storage.mirrored if storage.lagging else storage.sites
 
     def reaches_storage(self, node: str, name: str, held: str) -> bool:
@@ -495,7 +498,8 @@ class ClusterState(Frozen):
 
     def is_cut_from_witness(self, node: str) -> bool:
         """Return whether the node cannot reach the witness's site, its storage, or the node that serves it."""
-        host, storage = self.plan.witness_host, self.plan.witness_storage
+        host = self.plan.witness_host
+        storage = self.plan.witness_storage
         if not (host or storage or self.cuts or self.unavailable):  # a shortcut for the usual case
             return False
         paths = self.plan.client_networks if self.cuts and self.plan.quorum.model.is_share else ()
@@ -519,7 +523,8 @@ class ClusterState(Frozen):
 
         Only the core group's owner defends it, so a former holder's reservation does not count beside another owner.
         """
-        holder, owner = self.reservation.holder, self.quorum_owner
+        holder = self.reservation.holder
+        owner = self.quorum_owner
         is_defensible = holder == owner or owner not in nodes
         return holder is not None and holder in nodes and is_defensible and self.reaches_witness(holder)
 

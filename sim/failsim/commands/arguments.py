@@ -175,8 +175,10 @@ def split_arguments(text: str, *, carets: bool = False) -> list[Word]:
 
 def _read_argument(text: str, start: int) -> tuple[Word, int]:
     """Return the argument that begins at `start`, and the index after it."""
-    at, value = start, ""
-    bare, in_quotes = True, False
+    at = start
+    value = ""
+    bare = True
+    in_quotes = False
     while at < len(text) and (in_quotes or text[at] not in " \t"):
         char = text[at]
         if char == "\\" and (backslashes := _BACKSLASHES_BEFORE_QUOTE.match(text, at)):
@@ -191,7 +193,8 @@ def _read_argument(text: str, start: int) -> tuple[Word, int]:
             value += '"'
             at += 1
         elif char == '"':
-            in_quotes, bare = not in_quotes, False
+            in_quotes = not in_quotes
+            bare = False
         elif not in_quotes and char in TYPOGRAPHIC and value[-1:] in ("", ":", "=", ",", "("):
             raise CommandError(f"typographic character {char} is not allowed; replace it with {TYPOGRAPHIC[char]}", at)
         elif not in_quotes and char == "\u00a0":
@@ -295,7 +298,8 @@ _OTHER_ROOT = re.compile_nocase(r"(?:HKCU|HKU|HKCR|HKCC|HKEY_(?!LOCAL_MACHINE)\w
 
 def parse_target(word: Word, view: int, *, powershell: bool = False) -> Target:
     r"""Parse a key path: `HKLM\...`, `\\NODE\HKLM\...` or `HKLM:\...`. Raises CommandError."""
-    text, node = word.text, None
+    text = word.text
+    node = None
     if powershell:
         for prefix in ("Registry::", "Microsoft.PowerShell.Core\\Registry::"):
             if text.lower().startswith(prefix.lower()):

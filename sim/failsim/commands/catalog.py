@@ -4,7 +4,10 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-HARMLESS, CHANGES, RUNS_CODE, UNREVIEWED = "harmless", "changes", "runs-code", "unreviewed"
+HARMLESS = "harmless"
+CHANGES = "changes"
+RUNS_CODE = "runs-code"
+UNREVIEWED = "unreviewed"
 
 MEANINGS = {
     HARMLESS: "does not change a checkpointed registry key, a service or the cluster",

@@ -301,7 +301,8 @@ def _parse_switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Wo
         elif colon:
             value = next(remaining, None)  # KB 912397 has a space after the colon: /removecheck: "Software\..."
 
-        name, arity = _full_name(documented), KNOWN[kind][documented]
+        name = _full_name(documented)
+        arity = KNOWN[kind][documented]
         if value and arity is SwitchArity.NOTHING:
             raise word.error(f"{show(typed)} does not take a value; remove {show(':' + value.text)}")
         if not value and arity is SwitchArity.VALUE:
@@ -394,7 +395,8 @@ def _parse_assignments(
     words = list(operands)
     if listed is not None and "=" in listed.text:
         # `/prop:Name=Value` sets the property too.
-        words, listed = [listed, *words], None
+        words = [listed, *words]
+        listed = None
 
     values = tuple(_parse_assignment(word, known, others=others) for word in words)
     if values and listed is not None:
@@ -551,7 +553,8 @@ def _parse_create(name: Word | None, switches: Switches, wait: ParsedSwitch | No
         if needed not in switches:
             raise CommandError(f"/create requires {_describe_value(needed)}", switches["/create"].offset)
 
-    group, kind = switches["/group"].value, switches["/type"].value
+    group = switches["/group"].value
+    kind = switches["/type"].value
     assert group is not None
     assert kind is not None
     resource = parse_new_name(name, names.resources)
@@ -600,7 +603,8 @@ def _parse_use_default(name: Word | None, switches: Switches, default: ParsedSwi
         example = "'cluster res RESOURCE /prop:RestartAction /usedefault'"
         raise CommandError(f"/usedefault requires a resource and a property, as in {example}", default.offset)
 
-    resource, common = names.resolve_resource(name), switch.name == "/properties"
+    resource = names.resolve_resource(name)
+    common = switch.name == "/properties"
     known = _RESOURCE_COMMON if common else PRIVATE
     values = tuple((find_name(word.text, known) or word.text, None) for word in split_list(switch.value))
     return SetParameters(resource, values, common)

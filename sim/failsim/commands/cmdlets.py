@@ -315,7 +315,8 @@ def _word(argument: Argument) -> Word:
 
 def _piped_argument(producer: _Call, consumer: _Call) -> Argument:
     """Return the argument that is equivalent to the piped object. Raises CommandError if none is."""
-    source, receiver = resolve_cmdlet(producer.name), resolve_cmdlet(consumer.name)
+    source = resolve_cmdlet(producer.name)
+    receiver = resolve_cmdlet(consumer.name)
     if source not in PIPED:
         problem = refused(source, f" at the start of a pipeline{hint(source, PIPED)}")
         raise NeedsShellError(problem, producer.name.offset)
@@ -491,7 +492,8 @@ def _build_quorum_request(verb: str, given: _Arguments, _: ClusterNames) -> Requ
         problem = f"{given.cmdlet} requires exactly one of -{', -'.join(MODELS)}"
         raise CommandError(problem, given[stated[1]].offset if stated else 0)
 
-    model, model_argument = MODELS[stated[0]], given[stated[0]]
+    model = MODELS[stated[0]]
+    model_argument = given[stated[0]]
     if (model is Model.CLOUD) != ("AccountName" in given):
         raise model_argument.error(f"{given.cmdlet} requires -CloudWitness and -AccountName together")
     # A cloud witness is named by its account, and any other by the value of the model's parameter.
@@ -539,7 +541,8 @@ def _parse_property_access(line: str, names: ClusterNames) -> Request:
         nearest = hint(call.name.text, getters)
         raise NeedsShellError(f"properties of {show(call.name.text)} are not supported here{nearest}", call.name.offset)
 
-    kind, value = _noun(getter), access["value"]
+    kind = _noun(getter)
+    value = access["value"]
     needs_script = _needs_script("this expression", call.name.offset)
     # The interpreter is needed for a pipeline, for `Get-Cluster NAME`, and to read from a group or a resource.
     if later_calls or (kind == "Cluster" and call.arguments) or (value is None and kind not in _READABLE):

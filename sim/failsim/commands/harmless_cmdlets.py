@@ -5,7 +5,8 @@ from failsim.syntax.reason import with_arguments
 
 def _names(text: str) -> tuple[str, ...]:
     """Expand a list in which `Get-` applies to the nouns that follow it."""
-    names, verb = [], ""
+    names = []
+    verb = ""
     for word in text.split():
         if word.endswith("-"):
             verb = word

@@ -108,7 +108,8 @@ def find_database_methods(kind: str) -> str | None:
 
 def is_harmless_static(kind: str, method: str) -> bool:
     """Return whether `[kind]::method()` changes nothing. `kind` is the full name, with or without `System`."""
-    name, low = normalize_type_name(kind), method.lower()
+    name = normalize_type_name(kind)
+    low = method.lower()
     creates = low == "new" and (name in _BY_NAME or name in _SMO_BY_NAME or name in _DATABASE_BY_NAME)
     return creates or name in _STATIC or low.startswith(_SOME_STATIC.get(name, ()))
 

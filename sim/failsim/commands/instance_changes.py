@@ -49,7 +49,8 @@ _LOGIN_OPTIONS = ("password", "disable", "enable", "defaultdatabase")
 
 def list_changes(words: Sequence[str]) -> Iterator[ServerChange]:
     """Yield the changes of a program or cmdlet. `words`: its name and its arguments."""
-    name, arguments = command_name(words[0]), words[1:]
+    name = command_name(words[0])
+    arguments = words[1:]
     given: dict[str, list[str]] = {}
     last = ""
     for parameter, value in read_parameters(arguments):
@@ -158,7 +159,8 @@ def _read_call(call: nodes.Call, steps: Sequence[nodes.Step]) -> Iterator[tuple[
 def _read_cmdlet(name: str, given: dict[str, list[str]]) -> Iterator[tuple[str, InstanceChange | InstanceCopy]]:
     verb, _, noun = name.partition("-")
     noun = re.sub(r"^(?:dba|sql)(?:agent)?", "", noun)
-    kind, action = _KINDS.get(noun, noun), _VERBS.get(verb, verb)
+    kind = _KINDS.get(noun, noun)
+    action = _VERBS.get(verb, verb)
     # The parameter has the name of the kind, except in cmdlets for a part of a job or for a login's role.
     own = noun, f"{noun}name", "name", "configname", "login", "job"
     names = next((given[each] for each in own if each in given), [])
@@ -176,7 +178,8 @@ def _read_cmdlet(name: str, given: dict[str, list[str]]) -> Iterator[tuple[str, 
         return
 
     if kind == "maxmemory":
-        kind, names = OPTION, ["max server memory"]
+        kind = OPTION
+        names = ["max server memory"]
     elif kind == LOGIN and action == "alter":
         action += " " + next((each for each in _LOGIN_OPTIONS if any(typed.endswith(each) for typed in given)), "")
     parts = given.get("serverrole" if kind == _MEMBER else "stepname", [""])

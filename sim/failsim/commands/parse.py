@@ -74,7 +74,8 @@ def parse_program(
 
     `answered`: confirmation prompts are answered with yes.
     """
-    tool, rest = normalize_program_name(words[0]), words[1:]
+    tool = normalize_program_name(words[0])
+    rest = words[1:]
     if "\\syswow64\\" in words[0].text.lower():
         view = 32  # a 32-bit program sees the 32-bit registry view
     match tool:

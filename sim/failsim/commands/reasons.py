@@ -182,7 +182,8 @@ def choose_last_remedy(text: str, offered: str = "") -> str:
 
 def is_certain_change(text: str, script: str = "") -> bool:
     """Whether a command edits the registry, or controls a service or the cluster, so that it cannot be harmless."""
-    text, script = blank_prose(text, "powershell"), blank_prose(script, "powershell")
+    text = blank_prose(text, "powershell")
+    script = blank_prose(script, "powershell")
     if call := _CONTROL_METHOD.search(text):
         receiver = re.escape(call["variable"] or "")
         # Where the script may get the object: `Get-Service X | ...` for `$_`, else `$s = Get-Service X` or `$s in`.

@@ -110,8 +110,10 @@ def find_local_setting(
     words: Sequence[str], text: str, location: Location, replicas: Collection[object]
 ) -> Entry | None:
     """Return an assumption if a harmless command changes a setting that a failover leaves behind."""
-    name, arguments = command_name(words[0]), words[1:]
-    line, has_replicas = " ".join((name, *arguments)).lower(), bool(replicas)
+    name = command_name(words[0])
+    arguments = words[1:]
+    line = " ".join((name, *arguments)).lower()
+    has_replicas = bool(replicas)
     found: dict[str, str] = {}  # the assumption for each command or statement
     if _NODE_SETTING.match(line):
         found[text] = ON_EACH_NODE

@@ -104,7 +104,8 @@ def join_continued_lines(text: str) -> Iterator[SourceLine]:
         else:
             if joined.strip():
                 yield SourceLine(joined, parts).cut(0)
-            joined, parts = "", []
+            joined = ""
+            parts = []
 
     if joined.strip():
         yield SourceLine(joined, parts).cut(0)
@@ -132,12 +133,14 @@ def strip_prompts(text: str) -> str:
                 is_command = is_command_line(SourceLine(line.strip() or " ", [(0, 1, 1)]))
                 is_continued = bool(script) and script[-1].rstrip().endswith(("^", "`"))
                 if is_command and entered and not open_session:
-                    line, open_session = f"Invoke-Command {entered} {{ {line}", entered
+                    line = f"Invoke-Command {entered} {{ {line}"
+                    open_session = entered
                 script.append(line if is_command or is_continued else "")
             continue
 
         # The prompt shows the node, so the commands that enter and leave a session are not needed.
-        typed, node = line[prompt.end() :], prompt["node"]
+        typed = line[prompt.end() :]
+        node = prompt["node"]
         entered = session["nodes"] if (session := SESSION.fullmatch(typed.strip())) else ""
         if entered:
             typed = ""
@@ -179,7 +182,8 @@ def rewrite_sessions(text: str) -> str:
             line = f"{closing}Invoke-Command {session['nodes']} {{"
             closing = "} "
         elif closing and (end := SESSION_END.fullmatch(line.strip())):
-            line, closing = (end["before"] or "") + closing, ""
+            line = (end["before"] or "") + closing
+            closing = ""
         script.append(line)
     return _join_lines(script, is_open=bool(closing))
 

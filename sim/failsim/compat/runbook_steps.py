@@ -30,7 +30,8 @@ from failsim.scripts.runbook.result import to_checked_timings
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
 from failsim.syntax.yaml_writer import write
 
-ValuePlace, StartingValues = tuple, dict
+ValuePlace = tuple
+StartingValues = dict
 
 
 class OwnerResults(NamedTuple):
@@ -63,7 +64,8 @@ def check_other_owners(
 
 def with_owner(cluster: Scenario, role: str, node: str) -> Scenario:
     """The cluster after the role has moved to this node, where its checkpoints were restored."""
-    moved, text = cases.with_owner(cluster, role, node), ""
+    moved = cases.with_owner(cluster, role, node)
+    text = ""
     if cluster.text and moved.machines == cluster.machines:
         document = parse_scenario_text(cluster.text, cluster.file)
         groups = document["cluster"].setdefault("groups", {})

@@ -50,10 +50,8 @@ def only_creates_key(shell: BatchState, mark: str, chosen: Node | None, *others:
     Both branches then end in the same state, so they run as if only what the scenario lists exists.
     """
     about = shell.origin(mark).about
-    texts, left = (
-        [text for _, text in _list_simple_commands(chosen)],
-        [text for _, text in _list_simple_commands(*others)],
-    )
+    texts = [text for _, text in _list_simple_commands(chosen)]
+    left = [text for _, text in _list_simple_commands(*others)]
     if any(_SETS.match(text) for text in (*texts, *left)) or any(may_change_or_jump(shell, text) for text in left):
         return False
     return all(not may_change_or_jump(shell, text) or (about and _creates_key(shell, text, about)) for text in texts)

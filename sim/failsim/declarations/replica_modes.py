@@ -7,7 +7,8 @@ group's resource: `AvailabilityMode.NODE` and `FailoverMode.NODE` for one replic
 from collections.abc import Callable
 from enum import IntEnum
 
-COMMIT_MODE, FAILOVER_MODE = "AvailabilityMode", "FailoverMode"
+COMMIT_MODE = "AvailabilityMode"
+FAILOVER_MODE = "FailoverMode"
 
 CLUSTERED_REPLICAS = "ClusteredReplicas"
 """Lists the SQL Server resources of the replicas that are failover cluster instances (fact 274).

@@ -27,7 +27,10 @@ class ObjectKind(StrEnum):
     PRIVATE = "private"
 
 
-CLUSTER, ROLE, RESOURCE, PRIVATE = ObjectKind.CLUSTER, ObjectKind.ROLE, ObjectKind.RESOURCE, ObjectKind.PRIVATE
+CLUSTER = ObjectKind.CLUSTER
+ROLE = ObjectKind.ROLE
+RESOURCE = ObjectKind.RESOURCE
+PRIVATE = ObjectKind.PRIVATE
 
 MICROSECONDS = {"": 1, "ms": 1_000, "s": 1_000_000, "min": 60_000_000, "h": 3_600_000_000}
 """The length of each unit. A count has none."""

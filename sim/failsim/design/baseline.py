@@ -74,10 +74,12 @@ def compare(new: Survival, old: Survival, *, has_requirement: bool = False) -> C
 
 def describe_slow_ends(new: Survival, old: Survival) -> Iterator[str]:
     """Yield a note if the longest recovery is a range that has changed. It is an estimate, and so no regression."""
-    ends, has_range = [], False
+    ends = []
+    has_range = False
     for review in old, new:
         cells = [cell for cell in review.cells if is_in_class(cell.combination, "single")]
-        rows, slowest = review.list_slow_rows(cells), find_slowest_failure(review)
+        rows = review.list_slow_rows(cells)
+        slowest = find_slowest_failure(review)
         ends.append(format_bound(slowest[0], rows) if slowest else "none")
         has_range |= bool(rows)
     if has_range and ends[0] != ends[1]:
@@ -197,7 +199,8 @@ def _compare_settings(new: Design, old: Design, counterparts: Counterparts) -> I
 
 def _compare_data_loss(new: Design, old: Design, counterparts: Counterparts) -> Iterator[Difference]:
     """Yield the roles for which a lossless failover target became asynchronous, or only asynchronous ones are left."""
-    plan, old_names = new.plan, counterparts.names[Kind.NODE]
+    plan = new.plan
+    old_names = counterparts.names[Kind.NODE]
     for role in new.roles:
         predecessors = counterparts.predecessors.get(role, ())
         lossless = {node for was in predecessors for node in list_lossless_targets(old.plan, was)}

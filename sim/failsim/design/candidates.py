@@ -33,7 +33,8 @@ def list_candidates(design: Design) -> Iterator[Candidate]:
 
 def list_witness_changes(design: Design, *, replaces_disk: bool = False) -> Iterator[Candidate]:
     """Offer a witness that fails with nothing else. It is never a disk, which a pool does not support."""
-    plan, cluster = design.plan, design.document["cluster"]
+    plan = design.plan
+    cluster = design.document["cluster"]
     holder = plan.storage_of.get(WITNESS)
     places = [design.witness_site, *(plan.storage[holder].sites if holder else ())]
     if not plan.quorum.has_witness:
@@ -66,7 +67,8 @@ def list_witness_changes(design: Design, *, replaces_disk: bool = False) -> Iter
 
 def _list_vote_changes(design: Design) -> Iterator[Candidate]:
     """A change of `quorum` also changes the properties that state the same, because the two must agree."""
-    plan, cluster = design.plan, design.document["cluster"]
+    plan = design.plan
+    cluster = design.document["cluster"]
     stated = cluster.get("quorum", {})
     if plan.stated_quorum.dynamic is False and plan.knows("dynamic"):
         properties = {
@@ -132,7 +134,8 @@ def _list_manual_site_nodes(design: Design) -> list[str]:
 
 
 def list_storage_changes(design: Design) -> Iterator[Candidate]:
-    plan, storage = design.plan, design.document["cluster"].get("storage", {})
+    plan = design.plan
+    storage = design.document["cluster"].get("storage", {})
     occupied = distinct(plan.sites.values())
     # Storage Replica has one partner, so with three sites, the first other one gets the copy.
     copied = {

@@ -65,7 +65,8 @@ def explain_unknown_site(design: Design, storage: str) -> str:
 
 def explain_data_share(design: Design, role: str, combination: Combination) -> str | None:
     """Say what to declare, if the role's data is on the witness's server and a failure cuts off that server's site."""
-    plan, site = design.plan, design.witness_site
+    plan = design.plan
+    site = design.witness_site
     if not any(each.kind in (Kind.SITE, Kind.LINK) and site in each.names for each in combination.failures):
         return None
     for engine in design.engines_on_witness_server:
@@ -80,6 +81,7 @@ def _describe_edit(plan: ClusterPlan, storage: str | None, **settings: object) -
     where = "its entry"
     if storage and storage not in plan.storage:
         name, held = ("Quorum", "witness") if storage == WITNESS else (storage, storage)
-        settings, where = {name: {"holds": [held], **settings}}, "'cluster: storage:'"
+        settings = {name: {"holds": [held], **settings}}
+        where = "'cluster: storage:'"
     file = " in the file from 'failsim import'" if plan.collected else ""
     return f"add '{write(settings).strip()}' to {where}{file}"

@@ -28,8 +28,10 @@ class Counterparts:
     """
 
     def __init__(self, new: Design, old: Design) -> None:
-        plan, old_plan = new.plan, old.plan
-        self._new, self._old = _list_names(new), _list_names(old)
+        plan = new.plan
+        old_plan = old.plan
+        self._new = _list_names(new)
+        self._old = _list_names(old)
         self.names = {kind: _match(names, self._old[kind]) for kind, names in self._new.items()}
 
         # A new node preferably replaces one on the same networks.

@@ -24,7 +24,8 @@ def cross_check(survival: Survival, *, keep_errors: bool = False) -> Survival:
     """Return the review without the answers that an example contradicts, and with its cells in order."""
     cells = {cell.combination: cell for cell in survival.cells}
     for combination, slowest_for in _list_examples(survival):
-        design, cell = survival.design, cells[combination]
+        design = survival.design
+        cell = cells[combination]
         found = try_cell(design, combination, partial(_check_cell, design, cell, slowest_for), keep_errors=keep_errors)
         cells[combination] = replace(found, equivalent=cell.equivalent)
     checked = replace(survival, cells=tuple(sorted(cells.values(), key=_rank_cell)))

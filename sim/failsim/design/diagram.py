@@ -32,7 +32,8 @@ MAX_SEEDS = 12
 
 def build_diagram(survival: Survival) -> JsonObject:
     """Return one design's data for `survival.js`. A failure refers to `answers` by number, once for each role."""
-    design, plan = survival.design, survival.design.plan
+    design = survival.design
+    plan = survival.design.plan
     answers = InternTable[object]()
     similar = Counter[object]()
     causes: dict[object, int] = {}
@@ -41,7 +42,8 @@ def build_diagram(survival: Survival) -> JsonObject:
         key = combination.kinds, combination.order, cell.survives
         similar[key] += 1
         is_affordable = similar[key] <= len(plan.nodes) or similar[key] * len(plan.resources) <= EXAMPLE_BUDGET
-        numbers, ranges = [], survival.find_ranges(cell)
+        numbers = []
+        ranges = survival.find_ranges(cell)
         for role, each in cell.answers.items():
             high = ranges[role].high if role in ranges else each.downtime or 0
             cause = causes.setdefault(each.cause, len(causes))
@@ -88,7 +90,8 @@ def _find_examples(design: Design, combination: Combination, cell: Cell) -> list
 def _run_example(scenario: Scenario, roles: RoleNames, seed: int) -> tuple[bool, JsonObject]:
     """Return whether the cluster and all roles are up at the end, and the final state."""
     run = start_run(scenario, seed=seed)
-    world, plan = run.world, run.world.plan
+    world = run.world
+    plan = run.world.plan
     votes = world.cluster.votes  # those in force at the last failure
     while run.step() and len(world.progress.done) < len(scenario.steps):
         votes = world.cluster.votes

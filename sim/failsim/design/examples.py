@@ -41,7 +41,8 @@ class Example(NamedTuple):
 
 def build_scenario(design: Design, combination: Combination, part: Scenario | None = None) -> Scenario:
     """Return the scenario of these failures in the whole cluster, or in a part of it, without expectations."""
-    base, sections = part or design.at_rest, combination.to_sections(design.plan)
+    base = part or design.at_rest
+    sections = combination.to_sections(design.plan)
     until = parse_time(sections["until"]) if "until" in sections else None
     # A witness disk whose site is unknown is also tried in the failed site, and at each end of a failed link.
     sites = dict(design.sites)
@@ -58,7 +59,8 @@ def build_scenario(design: Design, combination: Combination, part: Scenario | No
 
 def build_example(design: Design, combination: Combination) -> Scenario:
     """Return the scenario of the whole cluster, with few failovers for the lost roles that affect nothing else."""
-    scenario, lost = build_scenario(design, combination), find_lost_roles(design.plan, combination)
+    scenario = build_scenario(design, combination)
+    lost = find_lost_roles(design.plan, combination)
     if lost:
         lost = lost.difference(*(part.plan.groups for name, part in find_parts(design).items() if name not in lost))
     return limit_failovers(scenario, lost)
@@ -115,7 +117,8 @@ def find_deciding_in(examples: Iterable[Example], margins: Margins, known: Seque
 
 def _compare_downtime(example: Example, margins: Mapping[str, int], _: Scenario, others: Sequence[Verdict]) -> str:
     """The worst timing is taken to grow by as much as the example."""
-    before, after = example.run.verdict().availability.roles, others[0].availability.roles
+    before = example.run.verdict().availability.roles
+    after = others[0].availability.roles
     for role, margin in margins.items():
         if after[role].downtime - before[role].downtime > margin:
             return f"{role} exceeds --max-downtime after a failure of {example.combination}"

@@ -23,7 +23,8 @@ from failsim.scenario.times import format_time
 from failsim.syntax.sequences import distinct
 
 MEMBERSHIP_BEATS = ("heartbeat", "reservation_renewal", "witness_check")
-POLLS, POLL_INTERVALS = ("looks_alive", "is_alive"), ("LooksAlivePollInterval", "IsAlivePollInterval")
+POLLS = ("looks_alive", "is_alive")
+POLL_INTERVALS = ("LooksAlivePollInterval", "IsAlivePollInterval")
 RESOURCE_TIMERS = ("resource_offline", "checkpoint_save", "checkpoint_restore", "resource_online")
 REACTION_TIMERS = (
     "regroup",
@@ -156,7 +157,8 @@ class Combination(Frozen, dict=True):
     @cached_property
     def stops_by_phase(self) -> tuple[frozenset[str], ...]:
         """The members that stop at the same time, for each such time."""
-        first, last = self.first.stops, self.failures[-1].stops
+        first = self.first.stops
+        last = self.failures[-1].stops
         return (first, last) if self.order is Order.THEN else (first | last,)
 
     def to_sections(self, plan: ClusterPlan) -> dict[str, Any]:
@@ -274,7 +276,8 @@ def list_components(plan: ClusterPlan) -> Iterator[Failure]:
 
 def is_accepted(design: Design, component: Failure) -> bool:
     """Return whether the cluster file or the caller says that this storage or network is redundant."""
-    plan, (name,) = design.plan, component.names
+    plan = design.plan
+    (name,) = component.names
     is_stated = plan.all_storage[name].redundant if component.storage else name in plan.redundant_networks
     return is_stated or name in design.redundant
 

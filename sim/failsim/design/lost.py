@@ -20,7 +20,8 @@ from failsim.scenario.model import Scenario
 def find_lost_roles(plan: ClusterPlan, combination: Combination) -> set[str]:
     """Return the roles that need a resource that no node can start."""
     # In the best case, all nodes that are not stopped stay members. The others have no path to any storage.
-    unavailable, sites = set[tuple[str, str, str | None]](), set[str]()
+    unavailable = set[tuple[str, str, str | None]]()
+    sites = set[str]()
     for failure in combination.failures:
         unavailable.update(("storage", name, node) for name in plan.storage for node in failure.stops)
         if Kind.LOCAL in combination.kinds or failure.kind in (Kind.STORAGE, Kind.NETWORK):
@@ -59,7 +60,8 @@ def loses_quorum(plan: ClusterPlan, combination: Combination) -> bool:
 
 def limit_failovers(scenario: Scenario, lost: set[str]) -> Scenario:
     """Return the scenario in which these lost roles give up once they have tried every node."""
-    plan, groups = scenario.cluster, dict(scenario.cluster.groups)
+    plan = scenario.cluster
+    groups = dict(scenario.cluster.groups)
     limit = {"FailoverThreshold": Value.dword(len(plan.nodes))}
     for name, group in plan.groups.items():
         if name in lost and failover_threshold(plan, name) > len(plan.nodes):

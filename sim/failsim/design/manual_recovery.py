@@ -44,7 +44,8 @@ class ManualRecovery(NamedTuple):
 
 def find_manual_recovery(design: Design, combination: Combination, role: str) -> ManualRecovery | None:
     """Return None if no command is known to bring the role back. Forced quorum alone is tried only with sites."""
-    plan, part = design.plan, find_parts(design)[role]
+    plan = design.plan
+    part = find_parts(design)[role]
     operator = Operator(settle_time(plan), forces_failover=True, forces_quorum=True)
     is_attended = role in list_attended_roles(operator, part.plan)
     if not (is_attended or design.sites) or not _is_disaster(plan, combination, role):

@@ -60,7 +60,8 @@ class Design(Frozen, dict=True):
         """Return the design of a scenario that has a file or a text. Its steps and expectations are ignored."""
         whole, folder = read_document(scenario)
         document = select_keys(whole, SECTIONS)
-        source, files = Source(scenario.file, folder), {}
+        source = Source(scenario.file, folder)
+        files = {}
         for keys in (document.get("registry") or {}).values():
             for name in _list_strings((keys or {}).get("file")):
                 with suppress(ScenarioError):  # the key of a hive is not a file name
@@ -141,7 +142,8 @@ class Design(Frozen, dict=True):
     @property
     def notes(self) -> list[ScenarioNote]:
         """The notes about the cluster's settings. `Survival.notes` adds what the runs assume."""
-        plan, notes = self.plan, [note for note in self.at_rest.notes if note.code != DEFAULT_RELEASE]
+        plan = self.plan
+        notes = [note for note in self.at_rest.notes if note.code != DEFAULT_RELEASE]
         if self.scenario.operator:
             notes.append(UNUSED)
         if plan.witness_server and not plan.witness_host:

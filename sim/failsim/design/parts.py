@@ -80,7 +80,8 @@ class Part:
 
     def identify(self, combination: Combination) -> tuple[Hashable, tuple[str, ...]]:
         """Return the key of this search, and the names that correspond to those of other searches with that key."""
-        plan, first = self.plan, combination.first
+        plan = self.plan
+        first = combination.first
         layout = self._after_resource if first.kind in FAIL_RESOURCES else self._after_node
         if is_outside(plan, first):
             return self._undisturbed
@@ -191,7 +192,8 @@ def split_without_standbys(scenario: Scenario, parts: dict[str, Part]) -> dict[s
     Such a group never fails over by itself. So if it comes back in this part, it does in the whole cluster.
     If it does not, only its full part can explain why the other replicas do not help.
     """
-    plan, smaller = scenario.cluster, {}
+    plan = scenario.cluster
+    smaller = {}
     for role, engines in plan.clustered_replicas.items():
         primary = plan.list_first_replicas(role).get(plan.first_owner(role))
         hosts = (plan.list_instances_for(node, role) for node in plan.nodes)
@@ -220,7 +222,8 @@ def _build_parts(scenario: Scenario, needed: dict[str, frozenset[str]]) -> dict[
 
 def describe_node(plan: ClusterPlan, node: str) -> object:
     """Describe a node. Nodes with equal descriptions play the same part, except for their order."""
-    quorum, resources = plan.stated_quorum, plan.resources.values()
+    quorum = plan.stated_quorum
+    resources = plan.resources.values()
     named = [quorum.lower_priority, quorum.witness_owner, plan.witness_host]
     if plan.is_nt4 or not plan.quorum.has_witness:
         named.append(plan.nodes[0])  # it has the core group

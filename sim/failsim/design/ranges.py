@@ -55,7 +55,8 @@ class Ranges:
 
     def find(self, combination: Combination, role: str, bound: int) -> SlowRow | None:
         part = self.parts[role]
-        base, names = part.scenario, [*part.plan.resources, *part.plan.all_storage]
+        base = part.scenario
+        names = [*part.plan.resources, *part.plan.all_storage]
         targets = (name for each in combination.failures if each.kind is not Kind.NODE for name in each.names)
         places = tuple(names.index(name) if name in names else name for name in targets)
         key: Hashable = part.shape, part.subjects.index(role), combination.kinds, combination.order, places, bound
@@ -94,7 +95,8 @@ def _add_up(scenario: Scenario, combination: Combination, role: str, bound: int)
 
 
 def _estimate(scenario: Scenario, combination: Combination, role: str, bound: int, enough: float) -> SlowRow | None:
-    plan, runs = scenario.cluster, {}
+    plan = scenario.cluster
+    runs = {}
     for attempt in range(ATTEMPTS + len(plan.nodes)):
         run = run_scenario(scenario, source=choose_slowest(plan, combination, role, attempt))
         runs[run.verdict().availability.roles[role].downtime] = run

@@ -240,10 +240,12 @@ class Survival(Frozen, dict=True):
         """Return the first cells, and the worst of each kind. A kind has one that is survived, if there is any."""
         if self.is_interrupted:
             return []
-        plan, cells = self.design.plan, [cell for cell in self.cells if not cell.error]
+        plan = self.design.plan
+        cells = [cell for cell in self.cells if not cell.error]
         by_kind: dict[Hashable, Combination] = {}
         for cell in cells:
-            each, is_survived = cell.combination, cell.survives is Survives.YES
+            each = cell.combination
+            is_survived = cell.survives is Survives.YES
             if len(each.failures) == 1:
                 by_kind.setdefault((each.kinds, each.first.kind, is_survived), each)
             elif is_survived and set(each.kinds) == {Kind.NODE}:

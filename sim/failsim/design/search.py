@@ -126,7 +126,10 @@ class _Reviewer:
     """Answers cells. `unsearched`: once the review has stopped, the answer of every search that is left."""
 
     def __init__(self, design: Design, searches: Searches, at_most: int, reductions: frozenset[Reduction]) -> None:
-        self.design, self.searches, self.at_most, self.reductions = design, searches, at_most, reductions
+        self.design = design
+        self.searches = searches
+        self.at_most = at_most
+        self.reductions = reductions
         parts = split_design(design.scenario)
         self.parts = {role: parts[role] for role in design.roles}
         self.parts[QUORUM] = find_quorum_part(design.scenario)
@@ -251,7 +254,8 @@ class _Reviewer:
 
     def _try_witness_sites(self, subject: str, combination: Combination, answer: Answer) -> Answer:
         """Return the worst of `answer` and those with the witness disk in a failed site, or at an end of a link."""
-        plan, failures = self.design.plan, combination.failures
+        plan = self.design.plan
+        failures = combination.failures
         if plan.quorum.model.is_share or not self.design.has_unplaced_witness:
             return answer
         variants = [
@@ -266,7 +270,8 @@ class _Reviewer:
             wider = (replace(one, stops=one.stops | {WITNESS}) if one.kind is Kind.SITE else one for one in failures)
             variants.insert(0, (" or ".join(sites), tuple(wider)))
 
-        slowest, incomplete = answer, None
+        slowest = answer
+        incomplete = None
         for site, variant in variants:
             placed = replace(combination, failures=variant)
             other = self._answer_for(subject, placed)
@@ -328,7 +333,8 @@ class _Reviewer:
     def _map_names(self, key: Hashable, names: tuple[str, ...]) -> tuple[dict[str, str], dict[str, str]]:
         """Map the nodes of a search, and its other names, to these names."""
         searched, _, searched_names = self._searched[key]
-        pairs, nodes = list(zip(searched_names, names, strict=True)), searched.plan.nodes
+        pairs = list(zip(searched_names, names, strict=True))
+        nodes = searched.plan.nodes
         return dict(sorted(pairs[: len(nodes)], key=lambda pair: nodes.index(pair[1]))), dict(pairs[len(nodes) :])
 
     def _build_search(self, part: Part, combination: Combination) -> PartSearch:

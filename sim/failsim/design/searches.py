@@ -117,7 +117,9 @@ class PartSearch(Frozen):
 
         That is enough for a lost role, and after `patience` branches. With a run that recovers, it proves `chance`.
         """
-        scenario, sharing, branches = work.scenario, self.sharing, count(1)
+        scenario = work.scenario
+        sharing = self.sharing
+        branches = count(1)
         subjects = list(scenario.expect.roles) or [QUORUM]
         failing = {("problem", subject) for subject in subjects}
         decisive = failing.union((SPARED, subject) for subject in subjects if subject not in self.lost)
@@ -168,7 +170,10 @@ class Searches(ExitStack):
         self, jobs: int, working: Callable[[], None], executor: Executor | None = None, budget: Budget | None = None
     ) -> None:
         super().__init__()
-        self.jobs, self.working, self._pool, self._budget = jobs, working, executor, budget or Budget(UNLIMITED)
+        self.jobs = jobs
+        self.working = working
+        self._pool = executor
+        self._budget = budget or Budget(UNLIMITED)
         self.waiting: dict[Hashable, Callable[[], PartSearch]] = {}
         self.answers: dict[Hashable, Answers] = {}
         self.earlier: dict[str, list[tuple[PartSearch, Answers]]] = share("searches", dict)

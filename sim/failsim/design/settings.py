@@ -53,7 +53,8 @@ def _list_differences(
     collected = [keys for node, keys in scenario.cluster.collected.items() if node in nodes]
     trees = {node: scenario.registry.get(node, EMPTY) for node in nodes}
     for change in diff(*(trees[node] for node in nodes)):
-        key, data = KeyPath(change.path), (change.before, change.after)
+        key = KeyPath(change.path)
+        data = (change.before, change.after)
         if skips_own and is_replica_specific(key, change.name, trees):
             continue
         generated = (scenario.own_assumed_values.get(node, scenario.assumed_values) for node in nodes)

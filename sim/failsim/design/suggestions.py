@@ -64,7 +64,8 @@ class Suggestion(Frozen):
         return not self.single.worse and self.rank > (0, 0)
 
     def describe(self) -> str:
-        single, pairs = self.single, self.pairs
+        single = self.single
+        pairs = self.pairs
         effects = {"better": single.better, "worse": single.worse, "slower": single.slower}
         listed = "; ".join(f"{word} for {summarize_names(names)}" for word, names in effects.items() if names)
         text = f"{self.change}. Single failures: {listed or 'no change'}."

@@ -240,7 +240,8 @@ def _name_pairs(group: _Group) -> str:
 
 def _needs_operator(result: Survival, failure: Combination) -> bool:
     """Whether commands bring back every role that stays down. A group that is back stands for its instances."""
-    plan, cell = result.design.plan, result.find_cell(failure)
+    plan = result.design.plan
+    cell = result.find_cell(failure)
     back = result.list_recoveries(failure)
     instances = [plan.resources[each].group for role in back for each in plan.clustered_replicas.get(role, ())]
     down = (role for role, answer in cell.roles.items() if answer.can_fail) if cell else ()

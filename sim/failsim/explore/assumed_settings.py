@@ -58,7 +58,8 @@ class AssumedSetting(Frozen):
 
 def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
     """Yield the assumed settings that can affect a run with these events."""
-    plan, origin = scenario.cluster, scenario.origin
+    plan = scenario.cluster
+    origin = scenario.origin
     events = tuple(events)
     seen: set[object] = {event.fault if isinstance(event, Fault) else type(event) for event in events}
 
@@ -152,7 +153,8 @@ def _has_default_release(scenario: Scenario) -> bool:
 
 
 def _vary_thresholds(plan: ClusterPlan) -> AssumedSetting:
-    names, others = list_assumed_thresholds(plan), {}
+    names = list_assumed_thresholds(plan)
+    others = {}
     for count in 30, 10:  # facts 211, 239
         far = {name: Value.dword(count) for name in names if name in CROSS_SUBNET}
         others[f"With {count}"] = with_timing(replace(plan, properties=plan.properties | far), heartbeats_missed=count)
@@ -166,9 +168,13 @@ def _vary_thresholds(plan: ClusterPlan) -> AssumedSetting:
 
 def _vary_witness(plan: ClusterPlan) -> AssumedSetting:
     if plan.quorum.has_witness:
-        witness, phrase, model = "a disk witness", "Without a witness", Model.NODE_MAJORITY
+        witness = "a disk witness"
+        phrase = "Without a witness"
+        model = Model.NODE_MAJORITY
     else:
-        witness, phrase, model = "no witness", "With a file share witness", Model.NODE_AND_SHARE
+        witness = "no witness"
+        phrase = "With a file share witness"
+        model = Model.NODE_AND_SHARE
     other = replace(plan, stated_quorum=replace(plan.stated_quorum, model=model))
     return AssumedSetting("quorum.model", f"the cluster has {witness}", "'model' under 'quorum:'", {phrase: other})
 

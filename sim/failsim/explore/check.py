@@ -517,17 +517,16 @@ def check(
         work = CheckJob(variant, policy, until, reductions, _choose_assumptions(variant, reductions))
 
         # A procedure gets no random runs: it has many searches, and judges them by the fates of its writes.
-        samples, on_progress = None, within_budget(progress)
+        samples = None
+        on_progress = within_budget(progress)
         if variant.case is None and (variant.expect.stated or has_budget()):
             samples = Samples(work)
             on_progress = within_budget(samples.before_long_search(progress), has_sample=True)
 
         validate_pins(work)
-        searcher, searched, checked = (
-            _Searcher(at_most, _count_processes(jobs), on_progress, merge, samples),
-            None,
-            None,
-        )
+        searcher = _Searcher(at_most, _count_processes(jobs), on_progress, merge, samples)
+        searched = None
+        checked = None
         seeks_worst = not (only_expected and needs_only_verdict(variant))
         if samples is not None and _needs_one_search(work):
             searched = search, stop_reason, _ = _search_availability(work, at_most, on_progress, None, seeks_worst)
@@ -605,8 +604,10 @@ _Example = TypeVar("_Example", Shown, Guarantee)
 
 def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
     """Return the check of a part with runs of the whole cluster. Raises _Undecided if one of them disagrees."""
-    part, whole = own.scenario, work.scenario
-    verdict, own_default = default.verdict(), run_scenario(part, until=work.until).verdict()
+    part = own.scenario
+    whole = work.scenario
+    verdict = default.verdict()
+    own_default = run_scenario(part, until=work.until).verdict()
     is_missed = not {each.key for each in verdict.failed} <= {get_failure(line).key for line in own.failing}
     with_times = is_exact(part, whole)
     is_too_wide = own.passed is None and not with_times
@@ -616,7 +617,8 @@ def _confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
     @cache
     def repeat(token: str) -> Shown:
         choices = decode_token(token, part).choices
-        expected, run = replace(work, scenario=part).run(choices).verdict(), work.run(choices)
+        expected = replace(work, scenario=part).run(choices).verdict()
+        run = work.run(choices)
         if expected.failure_lines != run.verdict().failure_lines or not agrees(
             expected, run.verdict(), with_times=False
         ):
@@ -753,7 +755,8 @@ def _with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | 
     fates: dict[str, dict[str, Shown]] = {}
     writing_runs: Counter[str] = Counter()
     for result in runs:
-        verdict, shown = result.verdict(), cache(partial(show_run, work, result))
+        verdict = result.verdict()
+        shown = cache(partial(show_run, work, result))
         losses |= {line: shown() for line in verdict.unlabeled_losses if line not in losses}
         for label, own in verdict.unlabeled_fates.items():
             writing_runs[label] += 1
@@ -815,7 +818,8 @@ def _search_availability(
 
     `checked`: the result of the search for writes; None if this search is to answer for that one too.
     """
-    scenario, branches = work.scenario, 0
+    scenario = work.scenario
+    branches = 0
     is_expected = scenario.expect.has_availability
     # The more resources, the longer each branch takes.
     limit = at_most if is_expected else min(at_most, UNASKED // max(1, len(scenario.cluster.resources)))
@@ -849,7 +853,8 @@ def _needs_one_search(work: CheckJob) -> bool:
                The exceptions are `members.peers`, which preserves only outages, and `recovery`, which forgets the
                rejected commands that fail `changes:`.
     """
-    scenario, expect = work.scenario, work.scenario.expect
+    scenario = work.scenario
+    expect = work.scenario.expect
     if Reduction.KNOWN not in work.reductions or not expect.has_availability or may_have_peers(scenario):
         return False
     recovers = is_maintenance(scenario, work.policy)
@@ -916,8 +921,11 @@ def _with_alternatives(checked: Check, check_variant: Callable[[Scenario], Check
     own, *others = list_variants(scenario, runs)
 
     summaries = [(own.facts, _summarize(checked, runs))]
-    temporary, warnings, windows = checked.temporary, checked.warnings, checked.loss_windows
-    unfinished, availability = checked.unfinished, checked.availability
+    temporary = checked.temporary
+    warnings = checked.warnings
+    windows = checked.loss_windows
+    unfinished = checked.unfinished
+    availability = checked.availability
     latest = checked
     for variant in others:
         if latest.interrupted:
@@ -1043,7 +1051,8 @@ class _Searcher(Frozen):
         self, work: CheckJob, search: AvailabilitySearch, stop_reason: str | None, samples: Samples
     ) -> Check | None:
         """Return the result without a search, if each ending of the search for availability has a known run."""
-        runs, endings = RunCache(work), search.endings
+        runs = RunCache(work)
+        endings = search.endings
         if stop_reason == INTERRUPTED:
             return _build_result(work, runs, PartialSearch(Tally(), [()]), {}, self.at_most, stop_reason)
         if endings is None or not endings.is_complete:
@@ -1123,7 +1132,8 @@ def _build_result(
     needed_groups: Iterable[GroupsNeeded] = (),
 ) -> Check:
     """Build the result, rerunning the witnesses that it shows. `needed_groups`: why the slice had to grow."""
-    scenario, accounts = work.scenario, part.tally.accounts
+    scenario = work.scenario
+    accounts = part.tally.accounts
     outcomes = sorted(counts, key=lambda outcome: counts[outcome].witness.rank)
 
     unfinished = incomplete_reasons(len(part.beyond), part.reasons, at_most, stop_reason)

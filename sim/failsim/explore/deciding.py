@@ -70,7 +70,8 @@ def find_deciding(
             raise RunError(scenario.recording_note)
         require_time()
         changed = replace(scenario, cluster=plan, until=until or scenario.until)
-        checked, has_passed = check_again(changed), _all_pass(stated)
+        checked = check_again(changed)
+        has_passed = _all_pass(stated)
         if has_passed and checked == "":
             return ""
         # The whole cluster is needed only to describe an effect.
@@ -85,7 +86,8 @@ def find_deciding(
 
     def compare_slower(plan: ClusterPlan) -> str:
         """An effect does not count if the run merely ends during a slow start."""
-        effect, end = compare(plan), job.until or scenario.until
+        effect = compare(plan)
+        end = job.until or scenario.until
         return compare(plan, end + EXTRA_TIME) if effect and end else effect
 
     if only_run and all(note.key != LIVE_MIGRATION.key for note in stated[0].scenario_notes):
@@ -126,7 +128,8 @@ def _run_examples(
     job: Job, examples: Iterable[Timing], only_run: RunResult | None
 ) -> tuple[list[ChoiceSource], list[Verdict]]:
     """Return the choices and the verdicts of the first examples, as many as are cheap to repeat."""
-    sources, stated = [], []
+    sources = []
+    stated = []
     for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
         sources.append(source)
         stated.append((only_run or job.rerun(source)).verdict())

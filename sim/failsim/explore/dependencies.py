@@ -51,7 +51,8 @@ def _list_losses(verdict: Verdict) -> Losses:
 
 def _describe_difference(stated: Losses, other: Losses) -> str:
     """Describe the most important way in which `other` differs; empty if it does not."""
-    (stated_result, stated_lost), (other_result, other_lost) = stated, other
+    (stated_result, stated_lost) = stated
+    (other_result, other_lost) = other
     if newly_lost := [name for name in distinct(other_lost) if name not in stated_lost]:
         return f"the changes of {summarize_names(newly_lost)} could be lost"
     if no_longer_lost := [name for name in distinct(stated_lost) if name not in other_lost]:

@@ -37,7 +37,8 @@ class Samples:
     @cached_property
     def runs(self) -> tuple[RunResult, ...]:
         """The distinct runs, those with the fewest non-default choices first."""
-        work, default = self._work, self._work.rerun()
+        work = self._work
+        default = self._work.rerun()
         runs = [default]
         for source in () if default.is_only_run else _list_sources(default, bool(work.scenario.may)):
             # With a budget, the sample can pass, so the clock must not shorten it.

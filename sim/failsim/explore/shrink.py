@@ -109,8 +109,10 @@ class _Search:
     """A greedy search for a smaller document that shows the target. `scenario` and `result` are the original."""
 
     def __init__(self, target: ShrinkTarget, folder: Path | None, scenario: Scenario, result: RunResult) -> None:
-        self.target, self.folder = target, folder
-        self.scenario, self.result = scenario, result
+        self.target = target
+        self.folder = folder
+        self.scenario = scenario
+        self.result = result
         self.tried = 0
         self._cache: dict[str, Document | None] = {}
 
@@ -137,12 +139,14 @@ class _Search:
 
     def _run_pass(self, document: Document, propose: ShrinkPass) -> Document:
         """Run one pass. After a candidate is accepted, regenerate the candidates and continue at the same index."""
-        size, index = size_key(document), 0
+        size = size_key(document)
+        index = 0
         candidates = propose(document)
         while index < len(candidates):
             candidate = candidates[index]
             if _is_smaller(candidate, size) and (accepted := self._accept(candidate)):
-                document, size = accepted, size_key(accepted)
+                document = accepted
+                size = size_key(accepted)
                 candidates = propose(document)
             else:
                 index += 1

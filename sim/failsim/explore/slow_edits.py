@@ -124,7 +124,8 @@ def _run(job: Job, source: ChoiceSource, durations: Durations) -> Verdict:
 def _locate_edits(run: Verdict) -> list[int]:
     """Count, for each write, the earlier instants at which a resource with checkpoints changed its state."""
     resources = {resource for resource, _ in run.reading.checkpoints}
-    instants, counts = set[object](), []
+    instants = set[object]()
+    counts = []
     for event in run.history:
         if isinstance(event, events.ResourceState | events.Restored) and event.resource in resources:
             instants.add(event.at)

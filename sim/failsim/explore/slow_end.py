@@ -130,7 +130,8 @@ class _Estimator:
             return Estimate(warnings=(warn_of_missed_limits(limits, {}, None, str(error)),) if limits else ())
 
         # A boot and the start of a resource that a step creates have no range, but are not stated either.
-        booting, created = self._find_down_during(self._is_assumed_boot), self._find_down_during(self._is_new_start)
+        booting = self._find_down_during(self._is_assumed_boot)
+        created = self._find_down_during(self._is_new_start)
         unknown = [limit for limit in limits if limit.role in created or (limit.step and created)]
         if unknown and not found.warnings:
             why = f"a step creates a resource, so state '{START}' under the cluster's 'timing:'"
@@ -268,7 +269,8 @@ class _Estimator:
 
 def find_budget(durations: Sequence[Unmeasured], holds: Callable[[int], bool]) -> Budget | None:
     """Find the most whole seconds that each of these durations may take, while all others are slow."""
-    met, missed = 0, max((each.slow for each in durations), default=0) // SECOND
+    met = 0
+    missed = max((each.slow for each in durations), default=0) // SECOND
     with suppress(RunError, OutOfTimeError):  # the budget so far has been tested
         while missed - met > 1:
             require_time()

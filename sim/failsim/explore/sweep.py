@@ -401,11 +401,15 @@ def sweep(
     events_per_run = max(1, len(first_history))
 
     # Resume from the journal, if there is one.
-    journal, batches, missing, note = None, [], [(0, seeds)], ""
+    journal = None
+    batches = []
+    missing = [(0, seeds)]
+    note = ""
     if out is not None:
         header = _make_header(work, first_history)
         journal = SweepJournal(out, header, former=list_digests(scenario), scripted=scenario.scripted)
-        batches, missing = list(journal.batches), journal.missing(seeds)
+        batches = list(journal.batches)
+        missing = journal.missing(seeds)
         if missing and (finished := journal.find_finished(seeds)):
             return _summarize_stored(work, seeds, header, *finished, sample=ceil(RECHECKED / events_per_run))
         if journal.starts_over:
@@ -448,7 +452,9 @@ def _without_tolerated(swept: Sweep) -> Sweep:
 
 
 def _make_header(work: SweepJob, first_history: Sequence[AnyEvent]) -> JournalHeader:
-    scenario, policy, until = work.scenario, work.policy, work.until
+    scenario = work.scenario
+    policy = work.policy
+    until = work.until
     has_derived_end = scenario.may and (scenario.until is None or until is not None)
     return JournalHeader(
         scenario=scenario.file or scenario.title,

@@ -46,7 +46,8 @@ def list_unmeasured(plan: ClusterPlan) -> list[Unmeasured]:
 
 def with_slow_durations(plan: ClusterPlan, caps: Mapping[Unmeasured, int] = {}) -> ClusterPlan:
     """Return the plan with each unmeasured duration at its slow end, or at its cap. Live migrations queue."""
-    resources, migrations = dict(plan.resources), []
+    resources = dict(plan.resources)
+    migrations = []
     for each in list_unmeasured(plan):
         length = min(each.slow, caps.get(each, each.slow))
         if each.timer == LIVE_MIGRATION:

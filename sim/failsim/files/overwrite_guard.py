@@ -30,7 +30,8 @@ class OverwriteError(Exception):
 @contextmanager
 def protecting() -> Iterator[None]:
     """Track the inputs of one command."""
-    inputs, outputs = _INPUTS.set({}), _OUTPUTS.set(())
+    inputs = _INPUTS.set({})
+    outputs = _OUTPUTS.set(())
     try:
         yield
     finally:
@@ -64,7 +65,8 @@ def protect(source: Path | IO[str] | IO[bytes], *, found: bool = False) -> None:
 
 def check_output(path: Path) -> None:
     """Raises OverwriteError if writing to this path would overwrite an input."""
-    inputs, identity = _INPUTS.get() or {}, _identity(path)
+    inputs = _INPUTS.get() or {}
+    identity = _identity(path)
     if identity is not None and identity in inputs:
         which = "an input" if inputs[identity] == str(path) else f"the input {inputs[identity]}"
         raise OverwriteError(f"{path}: not written, because it is also {which}; choose another output path")

@@ -36,7 +36,8 @@ def _expand(base: Path, parts: tuple[str, ...]) -> Iterator[str]:
     if not parts or parts == ("**",):
         yield str(base)
         return
-    part, rest = parts[0], parts[1:]
+    part = parts[0]
+    rest = parts[1:]
 
     # A part without wildcards is a plain name. So is one that exists as written, such as `[old]`.
     if not set("*?[") & set(part) or os.path.lexists(base / part):

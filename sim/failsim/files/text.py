@@ -121,7 +121,8 @@ def _table(code_page: int) -> str | None:
 
 def _detect_utf16(head: bytes) -> str | None:
     """Detect UTF-16 and its byte order from the positions of null bytes; None if there are only a few."""
-    even_nulls, odd_nulls = head[0::2].count(0), head[1::2].count(0)
+    even_nulls = head[0::2].count(0)
+    odd_nulls = head[1::2].count(0)
     if 8 * (even_nulls + odd_nulls) <= len(head):  # at most one byte in eight
         return None
     if even_nulls and odd_nulls:

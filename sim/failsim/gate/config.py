@@ -75,7 +75,9 @@ class Config:
         self._validate(values, places)
 
         # After these four are taken out, the other values are the fields of `ProcedureOptions`.
-        cluster, profile, strict = values.pop("cluster", None), values.pop("profile", None), values.pop("strict", False)
+        cluster = values.pop("cluster", None)
+        profile = values.pop("profile", None)
+        strict = values.pop("strict", False)
         argument_sets = values.pop("arguments", [("", ())])
         sources = {key: f"{self.file}:{line}:{column}" for key, (line, column) in places.items()}
         targets = []

@@ -46,7 +46,8 @@ class _Search:
     """Collects the checks. Their key is the file and the number of its set of arguments, so none is added twice."""
 
     def __init__(self, overrides: Mapping[str, object], config: Config | None) -> None:
-        self._overrides, self._config = overrides, config
+        self._overrides = overrides
+        self._config = config
         self.checks: dict[tuple[str, int], Target | FileReport] = {}
         self.excluded: set[str] = set()
 
@@ -94,7 +95,8 @@ class _Search:
 
         `above`: the real paths of the folders through which the search has come here.
         """
-        real, config = Path(os.path.realpath(folder)), self._config_of(folder)
+        real = Path(os.path.realpath(folder))
+        config = self._config_of(folder)
         if any(parent.is_relative_to(real) for parent in above):
             return
         try:

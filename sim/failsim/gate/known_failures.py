@@ -70,7 +70,8 @@ def suggest_accepting(
 
 def _misses_objective(scenario: Scenario, line: str) -> bool:
     """Whether the failure is of a limit for which its role has an objective. Stored text can be of any limit."""
-    failure, limits = get_failure(line), scenario.limits
+    failure = get_failure(line)
+    limits = scenario.limits
     objectives = {Wanted.DOWNTIME: limits.objectives, Wanted.OUTAGE: limits.outage_objectives}
     kinds = [kind for kind in objectives if failure.subject is Subject.ROLES and failure.name in objectives[kind]]
     return failure.kind in kinds if isinstance(line, FailureLine) else bool(kinds)

@@ -100,7 +100,10 @@ class ReportedRun(Run):
         vars(self).update(vars(run))
         for name in ("undecided", "deciding"):
             vars(self).pop(name, None)  # the run may have cached its own
-        self.run, self._scenario, self.check, self._unchecked = run, scenario, check, unchecked
+        self.run = run
+        self._scenario = scenario
+        self.check = check
+        self._unchecked = unchecked
         self._is_large = is_large(scenario)
         if self._is_large or unchecked or (check is not None and check.passed):
             self.find_chances = tuple
@@ -240,7 +243,8 @@ def judge_scenario(
 
     `proof`: a check that this test, an alike one or its joint test has already passed.
     """
-    checked, shown = None, run
+    checked = None
+    shown = run
     is_excused = not run.failures or find_excuse(scenario, run.failure_lines)
     # A recording of Python applications has only the timing that was recorded.
     is_checkable = scenario.check_timings and run.diverged is None and not scenario.applications
@@ -274,7 +278,8 @@ def _find_losing_run(scenario: Scenario, run: Run, checked: Check) -> Run:
 
 def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings) -> Outcome:
     """Return what the result of a whole suite needs to know about one test."""
-    marked, cluster = mark_run(result), scenario.origin.suite_cluster
+    marked = mark_run(result)
+    cluster = scenario.origin.suite_cluster
     # A row can be for another timing, or for a warning that fails only with --strict.
     is_proven = result.check is not None and result.check.complete and (settings.strict or not result.all_warnings)
     is_improved = bool(result.passed and is_proven and scenario.known_failures)
@@ -321,7 +326,8 @@ def _list_costs(scenario: Scenario, result: ReportedRun) -> Iterator[Cost]:
     known = [line for line in result.failure_lines if name_failure(line) in scenario.known_failures]
     waits = {each.topic: round(each.within * SECOND) for each in result.failed if each.within}
     for name, role in result.availability.roles.items():
-        expected, topic = scenario.expect.roles.get(name, ExpectedRole()), (Subject.ROLES, name)
+        expected = scenario.expect.roles.get(name, ExpectedRole())
+        topic = (Subject.ROLES, name)
         limit = waits.get(topic) if expected.max_outage is None else expected.max_outage
         if fails_anyway(name, known):
             continue

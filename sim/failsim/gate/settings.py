@@ -121,7 +121,8 @@ def _read_overrides(tables: YamlNode | None, folder: Path) -> Iterator[tuple[tup
 
 def _read_layer(table: YamlNode, other_keys: tuple[str, ...]) -> Layer:
     """Read the options of a table. `other_keys`: its other valid keys, which the caller reads."""
-    values, places = {}, {}
+    values = {}
+    places = {}
     for key, node in table.items():
         if key in _READERS:
             name = "every" if key == "check" else key.replace("-", "_")
@@ -208,7 +209,8 @@ def _read_failures(key: str, node: YamlNode) -> int:
 
 
 def _read_choice(key: str, node: YamlNode, choices: Iterable[str]) -> str:
-    names, text = list(map(str, choices)), str(node.data())
+    names = list(map(str, choices))
+    text = str(node.data())
     if text not in names:
         raise _InvalidError(node, f"unknown {key} {quoted(text)}{did_you_mean(text, names)}")
     return text

@@ -138,7 +138,8 @@ def _run_tests(
 
 
 def _run_test(test: _Test, forms: Collection[ReportFormat], settings: RunSettings, limits: Limits) -> Finished:
-    scenario, file = test.scenario, test.scenario.file
+    scenario = test.scenario
+    file = test.scenario.file
     try:
         with limits.applied(), use_budget(settings.budget):
             result = judge_test(scenario, test.part, settings, limits, log_long_check(file))
@@ -187,5 +188,6 @@ def report_missing(file: str, why: str, *, is_settled: bool) -> Finished:
 
 
 def report_error(file: str, message: str, code: int) -> Finished:
-    rendered, (first, *others) = render_missing(file, "ERROR", message), message.split("\n")
+    rendered = render_missing(file, "ERROR", message)
+    (first, *others) = message.split("\n")
     return Finished(rendered, Outcome(file, rendered.result, first), f"{file}: {first}", others, code)

@@ -207,7 +207,8 @@ class Measurer:
         found: list[Verdict] = []
         tried: dict[str, RoleLimits] = {}
         while (limits := {name: _compute_limits(name, known + found) for name in roles}) != tried:
-            tried, job = limits, CheckJob(_with_limits(scenario, limits))
+            tried = limits
+            job = CheckJob(_with_limits(scenario, limits))
             with use_budget(budget):  # CI has a whole budget for the last of these limits
                 search, stopped = search_availability(job, lambda search: search.explore(spend), kind=SearchByRoles)
             if stopped == INTERRUPTED:
@@ -274,7 +275,8 @@ def _may_hide_worse(scenario: Scenario, runs: list[Verdict]) -> bool:
 
 def _isolate(test: Test, scenario: Scenario) -> ClusterPlan:
     """Return the parts of the limited roles, and of the one that references such as `<first-owner>` are to."""
-    whole, main = scenario.cluster, test.document.get("role")
+    whole = scenario.cluster
+    main = test.document.get("role")
     # While nodes are cut off from each other, the writes of another role can leave a copy of the storage behind.
     cuts = any(isinstance(act, Fault) and act.kind in (FaultKind.PARTITION, FaultKind.UNPLUG) for act in scenario.acts)
     parts = find_parts(whole) if cuts and len(whole.groups) <= _MAX_WRITERS else find_parts_without_writers(whole)
@@ -318,7 +320,8 @@ def _with_limits(scenario: Scenario, limits: dict[str, RoleLimits]) -> Scenario:
     """Limit the number of outages, and replace each time limit that the test states, unless it is zero."""
     roles = dict(scenario.expect.roles)
     for name in filter(limits.__contains__, roles):
-        stated, (total, outage, outages) = roles[name], limits[name]
+        stated = roles[name]
+        (total, outage, outages) = limits[name]
         roles[name] = replace(
             stated,
             max_downtime=stated.max_downtime and total * SECOND,

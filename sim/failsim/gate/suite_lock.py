@@ -35,13 +35,15 @@ from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import ScenarioError, read_bytes, to_utf8, to_yaml_node
 from failsim.syntax.yaml_writer import write
 
-LOCK_FILE, TABLE_FILE = "cluster.lock", "roles.csv"
+LOCK_FILE = "cluster.lock"
+TABLE_FILE = "roles.csv"
 
 _FORMAT = 1
 _HEADER = (
     f"# The accepted cluster. Commit this file; 'failsim init --suite --accept' updates it.\n# format: {_FORMAT}\n"
 )
-_SQL_SERVER, _MATRIX = "sql_server", "matrix"
+_SQL_SERVER = "sql_server"
+_MATRIX = "matrix"
 _ROLES = ("groups", "roles", _SQL_SERVER)
 _OBJECTS = {"resources": "resource", "networks": "network", "storage": "storage", "sites": "site"}
 """The sections whose keys are names, besides those of `_ROLES`."""
@@ -167,7 +169,8 @@ class Drift:
         cluster = deepcopy(self._accepted)
         for change in (part for each in changes for part in each.parts or [each]):
             _set_value(cluster, change.path, change.after, is_ordered=change.path[0] in (_SQL_SERVER, _MATRIX))
-        entries, current = cluster.pop(_SQL_SERVER), _flatten(self._sections)[_SQL_SERVER]
+        entries = cluster.pop(_SQL_SERVER)
+        current = _flatten(self._sections)[_SQL_SERVER]
         order = current if entries.keys() == current.keys() else entries  # it selects default disks and addresses
         cluster[_SQL_SERVER] = [entries[name] for name in order]
         matrix = cluster.pop(_MATRIX)
@@ -208,7 +211,8 @@ def _load(sections: JsonObject) -> Scenario:
 
 def _set_value(section: JsonObject, path: tuple[str, ...], value: object, *, is_ordered: bool) -> None:
     """Unless order matters, a new key comes first, beside lines that rarely change. It then merges across branches."""
-    key, below = path[0], path[1:]
+    key = path[0]
+    below = path[1:]
     if key not in section and not is_ordered:
         others = dict(section)
         section.clear()
@@ -231,7 +235,8 @@ def _list_words(value: object) -> Iterator[str]:
 
 def _find_renames(before: JsonObject, after: JsonObject) -> dict[str, str]:
     """Return the new name of each removed role whose settings exactly one new role has, and no other removed one."""
-    old, new = _list_definitions(before), _list_definitions(after)
+    old = _list_definitions(before)
+    new = _list_definitions(after)
     pairs = [(one, other) for one in old.keys() - new for other in new.keys() - old if old[one] == new[other]]
     return keep_unambiguous(sorted(pairs))
 
@@ -277,7 +282,9 @@ def _compare(before: Any, after: Any, path: tuple[str, ...], kept: set[str]) -> 
 
 def _describe(change: Change, plans: Iterable[ClusterPlan | None]) -> str:
     """Such as `Orders: the start time is now 1 min 15 s; it was 15 s.` Empty if it changes no effective value."""
-    path, before, after = change.path, change.before, change.after
+    path = change.path
+    before = change.before
+    after = change.after
     names = [
         f"the {_OBJECTS[parent]} {key}" if parent in _OBJECTS else _WORDS.get(key, key)
         for parent, key in pairwise(("", *path[2 if change.role else 0 :]))

@@ -192,7 +192,8 @@ def _share_reruns(first: Run, run: Run, part: SharedPart) -> None:
         return
     if not first.deciding:
         run.find_deciding = tuple
-    names, ranges = dict(zip(part.alike.part.names, part.names, strict=True)), {}
+    names = dict(zip(part.alike.part.names, part.names, strict=True))
+    ranges = {}
     for role, each in first.estimate.ranges.items():
         unmeasured = tuple(replace(one, resource=names[one.resource]) for one in each.unmeasured)
         ranges[names[role]] = replace(each, unmeasured=unmeasured)

@@ -75,7 +75,11 @@ class SuiteUpdate:
         self.notes: list[str] = []
         self.weaknesses: list[Weakness] = []
         self.new_weaknesses: list[Weakness] = []  # after `apply`: those of the tests whose rows have changed
-        self._plan, self._stored, self._role, self._accept, self._budget = plan, table, role, accept, budget
+        self._plan = plan
+        self._stored = table
+        self._role = role
+        self._accept = accept
+        self._budget = budget
         self._measurer = Measurer(budget)
         self._differences: list[tuple[str, Difference]] = []  # each with the role that it is about
         self._converted: set[Row] = set()  # the limits that were totals
@@ -159,7 +163,8 @@ class SuiteUpdate:
             self.notes.append(f"{age}. --accept without --role converts it.")
             replaced = {}
 
-        listed, present = {fold(row.test.name) for row in self._stored.select(*LIMITS)}, {path.stem for path in tests}
+        listed = {fold(row.test.name) for row in self._stored.select(*LIMITS)}
+        present = {path.stem for path in tests}
         for path, data in templates.items():
             if path.stem in listed - present:
                 self._skip_deleted(path.stem)
@@ -355,7 +360,8 @@ class SuiteUpdate:
                 self._compare_row(row)
         self._add_missing()
 
-        accepted, remaining = [], []
+        accepted = []
+        remaining = []
         changed: set[tuple[str, str]] = set()
         removed: dict[str, list[str]] = {}  # a typed limit looks like a generated one, so all of them are listed
         for role, (old, new, is_loss, text, _) in self._differences:

@@ -116,7 +116,8 @@ def _list_stale_copies(run: Verdict, test: TestName) -> Iterator[Weakness]:
 
 def explain_failure(line: str, result: Measurement) -> str:
     """Describe the worst outage in the first run with this failure. The line itself may be about a mere symptom."""
-    name, text = name_failure(line), str(line)
+    name = name_failure(line)
+    text = str(line)
     run = next((each for each in result.runs if name in map(name_failure, each.failure_lines)), None)
     match get_failure(line).topic:
         case (Subject.QUORUM,) if run is not None and run.availability.quorum_losses:

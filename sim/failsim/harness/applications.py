@@ -62,7 +62,9 @@ class Process:
     """The argument of an application: its `resource`, its `node`, and the time `now` in microseconds."""
 
     def __init__(self, resource: str, node: str, now: int) -> None:
-        self.resource, self.node, self.now = resource, node, now
+        self.resource = resource
+        self.node = node
+        self.now = now
 
     def sleep(self, time: Time) -> Sleep:
         """Return what an application yields to let this time pass."""
@@ -181,9 +183,11 @@ class Applications:
     """The applications of a simulation. They follow the start and end of their resources' processes."""
 
     def __init__(self, session: Session, applications: Mapping[str, Application | Program], seed: int | None) -> None:
-        self._seed, self._started = seed, 0
+        self._seed = seed
+        self._started = 0
         self.is_in_loop = False  # of `crashes`, which has its own cleanup
-        self._session, self._world = session, session.world
+        self._session = session
+        self._world = session.world
         if not isinstance(applications, Mapping):
             raise SimulationError("'applications' must be a dictionary, such as {'RESOURCE': function}")
         names = tuple(self._world.plan.resources)
@@ -222,7 +226,8 @@ class Applications:
             raise SimulationError(
                 f"{process.name} did not end in time; raise 'within', or see where it waits:\n{stacks}"
             )
-        status, output = instance.status or 0, "".join(process.output)
+        status = instance.status or 0
+        output = "".join(process.output)
         return CommandResult(status, output) if isinstance(status, int) else CommandResult(1, f"{output}{status}\n")
 
     def suspend(self, resource: str) -> None:
@@ -257,7 +262,8 @@ class Applications:
 
     def _add(self, application: Application | Program, resource: str, node: str) -> _Instance:
         self._started += 1
-        session, seed = self._session, f"{self._seed}/{self._started}"
+        session = self._session
+        seed = f"{self._seed}/{self._started}"
         if resource:  # its disk may have come from another node, which then wrote out its cache
             session.storage.cache.flush(resource, but_on=node)
         code: _GeneratorCode | ProgramCode
@@ -287,7 +293,8 @@ class Applications:
 
         # A process also ends with its resource, with its node's system, or when the role has another owner.
         for instance in self._instances:
-            name, node = instance.resource, instance.node
+            name = instance.resource
+            node = instance.node
             has_left = name and (name not in cluster.resources or cluster.owner(name) != node)
             if has_left or not cluster.nodes[node].system or instance.boot != self._session.boots[node]:
                 instance.exit = "killed"
@@ -301,7 +308,8 @@ class Applications:
         if instance is None:
             return False
         choice = f"{STOP_CHOICE}/{name}/{self._stops[name]}"
-        instance.stop, instance.must_stop = (stop, choice), True
+        instance.stop = (stop, choice)
+        instance.must_stop = True
         # Until `_end` knows the real length, record a stop that times out. An export at this point must not finish it.
         self._world.choices.taken[choice] = stop.patience + 1
         return True
@@ -325,7 +333,8 @@ class Applications:
             self._check_stop_time(instance)
             self._end(instance)
             return
-        stop, instance.must_stop = instance.must_stop or instance.exit is not None, False
+        stop = instance.must_stop or instance.exit is not None
+        instance.must_stop = False
         try:
             instance.code.resume(stop=stop)
         except (StopIteration, Stopping, SystemExit) as error:
@@ -368,7 +377,8 @@ class Applications:
 
     def _exit(self, instance: _Instance) -> None:
         """End an instance whose code has returned or called `sys.exit`."""
-        name, status = instance.resource, instance.status
+        name = instance.resource
+        status = instance.status
         detail = "" if status in CLEAN_EXITS else f": exit code {status}" if isinstance(status, int) else f": {status}"
         is_stopping = instance.stop or instance.exit
         if is_stopping and detail:

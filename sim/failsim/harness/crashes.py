@@ -157,7 +157,10 @@ class CrashSimulation(Simulation):
 
     def _aim(self, point: _Point | None, after: int) -> None:
         """Count the writes after this event, up to the point. Without one, list the points."""
-        self._point, self._scanned, self._changes, self._is_counting = point, after, 0, True
+        self._point = point
+        self._scanned = after
+        self._changes = 0
+        self._is_counting = True
         self._may_continue = bool(
             point and point.fault == BEFORE_SAVE and not (point.is_file or point.alone or point.tears)
         )
@@ -304,7 +307,8 @@ class CrashSimulation(Simulation):
                 self._lose_power(point)
 
     def _lose_power(self, point: _Point) -> None:
-        storage, node = self._session.storage, point.write.node
+        storage = self._session.storage
+        node = point.write.node
         boots = [(node, self._session.boots[node])]
         self.fault("crash", node=node)
         if point.tears:
@@ -320,7 +324,8 @@ class CrashSimulation(Simulation):
 
     def _capture_state(self, point: _Point) -> object:
         """Return the state that the point's crash has left for the next process."""
-        session, node = self._session, point.write.node
+        session = self._session
+        node = point.write.node
         nodes = tuple((self.node(each).running, session.registry(each)) for each in self.nodes)
         images = tuple(image.tree for image in session.monitor.newest.values())
         unsynced = tuple(map(hash, self._list_unsynced(node).values()))
@@ -351,7 +356,8 @@ class CrashSimulation(Simulation):
             self._wait(is_back, within)
 
     def _is_saved(self, role: str, node: str) -> bool:
-        registry, resources = self._session.registry(node), self._world.plan.groups[role].resources
+        registry = self._session.registry(node)
+        resources = self._world.plan.groups[role].resources
         images = self._session.monitor.newest.items()
         return all(image.tree == registry.at(physical(key)) for (holder, key), image in images if holder in resources)
 

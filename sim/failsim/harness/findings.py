@@ -37,7 +37,8 @@ class Findings:
 
     def list_warnings(self, verdict: Verdict) -> ScenarioNotes:
         """Return the findings so far, except those in the cluster's `accept_warnings`."""
-        notes, accepted = (*self._derive(verdict), *self.notes.values()), list_accepted(verdict.scenario_notes)
+        notes = (*self._derive(verdict), *self.notes.values())
+        accepted = list_accepted(verdict.scenario_notes)
         return distinct(note for note in notes if note.code not in accepted)
 
     def _derive(self, verdict: Verdict) -> Iterator[ScenarioNote]:
@@ -46,7 +47,8 @@ class Findings:
             where = verdict.name_source(revert.write)
             yield make_warning(REVERTED_CHANGE, where, f"{where}: {revert.text}")
         for write in list_unprotected_state(verdict.monitor, self.reads):
-            where, path = verdict.name_source(write.write), "\\".join(filter(None, (as_typed(write.key), write.value)))
+            where = verdict.name_source(write.write)
+            path = "\\".join(filter(None, (as_typed(write.key), write.value)))
             text = f"{where}: {commands[write.command].by} keeps state outside its checkpoints, in {path}."
             yield make_warning(UNPROTECTED_STATE, where, f"{text} Move it to a checkpointed key, or add a checkpoint.")
         for (resource, reason), count in self.exits.items():

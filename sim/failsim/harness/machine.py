@@ -221,7 +221,8 @@ class ClusterMachine(RuleBasedStateMachine):
     def _edit_value(self, node: str, resource: str, path: str, name: str) -> None:
         if not self.sim.node(node).running or name not in self.sim.registry(node).get(path, {}):
             return
-        subkey, access = path.partition("\\")[2], winreg.KEY_READ | winreg.KEY_WRITE
+        subkey = path.partition("\\")[2]
+        access = winreg.KEY_READ | winreg.KEY_WRITE
         with self.sim.on(node, label="edit"), winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, subkey, 0, access) as key:
             old, kind = winreg.QueryValueEx(key, name)
             new = self.new_value(name, old)

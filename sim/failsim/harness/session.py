@@ -112,7 +112,8 @@ class Session:
     def build_history(self, monitor: Monitor) -> tuple[events.AnyEvent, ...]:
         """Return the history as if the run ended now. Only `monitor`, a copy, gets the final events."""
         world = self.world
-        unfinished, problems = list_unfinished(world, world.steps), self.list_problems()
+        unfinished = list_unfinished(world, world.steps)
+        problems = self.list_problems()
         ids = count(world.recorder.last + 1)
         lost = [
             monitor.take(events.ImageDamaged(id=next(ids), at=world.now, **each)) for each in list_lost_images(world)
@@ -169,7 +170,8 @@ class Session:
         act: Do | App = Do((), node)
         # An `app` step cannot write to another node, so a remote write is recorded as the operator's.
         if application is not None and request.target.node is None:
-            step, act = {"do": step["do"], "app": application}, App(application, ())
+            step = {"do": step["do"], "app": application}
+            act = App(application, ())
             step |= {"reread": True} if reread else {}
 
         # Compute the outcome without applying it. Only a call that succeeds becomes a step, which makes the change.
@@ -188,7 +190,8 @@ class Session:
     ) -> int:
         """Start a step, given with the keys of a scenario's step, at this instant. Return its index."""
         self.on_progress()
-        world, index = self.world, len(self.steps)
+        world = self.world
+        index = len(self.steps)
         step = {"at": format_time(world.now), **step, **({"as": label} if label else {})}
         with as_simulation_error():
             step = normalize(to_yaml_node(to_plain(step)), STEP).data()
@@ -207,7 +210,8 @@ class Session:
         world.ledger.configure(step_count=len(world.steps))  # a step beyond this count is taken for one under `may:`
 
         # A step first waits for its time. That is now, so cancel the timer and complete the wait directly.
-        before, operation = world.recorder.last, RunStep(None, index)
+        before = world.recorder.last
+        operation = RunStep(None, index)
         world.start(operation, ())
         waiting = world.find_pending(operation)
         assert waiting is not None, "a step begins by waiting for its time"
@@ -284,7 +288,8 @@ class Session:
 
     def _count_stops(self) -> None:
         """Add 1 to `boots` for each node whose system has stopped since the last call. That invalidates its handles."""
-        before, self._nodes = self._nodes, self.world.cluster.nodes
+        before = self._nodes
+        self._nodes = self.world.cluster.nodes
         if before is not self._nodes:
             for name in self.boots:
                 if before[name].system and not self._nodes[name].system:

@@ -130,7 +130,8 @@ class Simulation:
             if stated[key]:
                 raise SimulationError(f"a simulation takes no '{key}'; remove that key, and {instead}")
         scenario = scenario if profile is None else scenario.under(Profile(profile))
-        self._document, self._policy = read_document(cluster, scenario), policy
+        self._document = read_document(cluster, scenario)
+        self._policy = policy
         self._has_expectations = scenario.expect.stated
         scenario = replace(
             scenario,
@@ -153,7 +154,8 @@ class Simulation:
         report_use(self)
         self._world = self._session.world
         self._default_node: str | None = None
-        self._service, self._seen = ServiceState(self._world.recorder.begin), 0
+        self._service = ServiceState(self._world.recorder.begin)
+        self._seen = 0
         self._applications = Applications(self._session, applications or {}, seed)
         self._applications.close_after(self)
         open_files(self._session.storage)
@@ -244,7 +246,8 @@ class Simulation:
 
     @contextmanager
     def _use_node(self, node: str, label: str | None) -> Iterator[None]:
-        outer, self._default_node = self._default_node, node
+        outer = self._default_node
+        self._default_node = node
         try:
             with simulating(NodeProcess(self._session, node, label=label)):
                 yield
@@ -293,7 +296,8 @@ class Simulation:
             raise SimulationError("a simulation has no computer outside the cluster; use 'on' with a node")
         if all(step.get(key) is None for key in ("on", "app", "fault")):
             step["on"] = self._default_node
-        world, before = self._world, self._world.recorder.last
+        world = self._world
+        before = self._world.recorder.last
         index = self._session.start({key: each for key, each in step.items() if each is not None}, label)
         if not self._session.advance(self._deadline("1d", ""), lambda: not wait or index in world.progress.done):
             what = list_unfinished(world, world.steps[: index + 1])[-1]
@@ -340,7 +344,8 @@ class Simulation:
 
     def role(self, name: str) -> Role:
         """Return the state of a role."""
-        name, cluster = self._session.find("role", name, self.roles), self._world.cluster
+        name = self._session.find("role", name, self.roles)
+        cluster = self._world.cluster
 
         # `_service` decides whether clients are served. It is brought up to date only when that is asked.
         for event in self._world.recorder.after(self._seen):
@@ -351,7 +356,8 @@ class Simulation:
 
     def node(self, name: str) -> Node:
         """Return the state of a node."""
-        name, cluster = self._session.find_node(name), self._world.cluster
+        name = self._session.find_node(name)
+        cluster = self._world.cluster
         return Node(str(cluster.nodes[name].state), cluster.nodes[name].system)
 
     def registry(self, node: str) -> RegistryView:
@@ -385,14 +391,17 @@ class Simulation:
         application down. The other findings about applications are in `warnings`.
         """
         self._session.check_thread()
-        world, monitor = self._world, self._session.monitor.copy()
+        world = self._world
+        monitor = self._session.monitor.copy()
         if expect is not None:
             monitor.change_expectations(self._load_expectations(expect), world.recorder.after(1))
 
-        history, problems = self._session.build_history(monitor), self._session.list_problems()
+        history = self._session.build_history(monitor)
+        problems = self._session.list_problems()
 
         # Tokens, fixes and assumed checkpoints need more runs. They repeat the record, not the user's code.
-        taken, policy = dict(world.choices.taken), self._session.scenario.cluster.policy
+        taken = dict(world.choices.taken)
+        policy = self._session.scenario.cluster.policy
         changes = {"steps": world.steps, "until": world.now, "choices": taken, "expect": monitor.begin.expect}
         scenario = replace(
             self._session.scenario,
@@ -403,7 +412,8 @@ class Simulation:
             **changes,
         )
         finished = RunResult(history=history, monitor=monitor, taken=taken)
-        adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, Job(scenario))
+        adviser = Adviser(scenario, taken, policy, None)
+        uncertainty = judge_run(finished, Job(scenario))
         result = Run(history, lambda: run(scenario).replay, "", None, adviser, monitor, uncertainty)
         result.add_findings(application_warnings=self._session.findings.list_warnings(result))
         if monitor.facts.has_open_timing:

@@ -122,5 +122,6 @@ def _restore_reasons(data: Any) -> Any:
 
     text, remedy, code, kind, arguments = _restore_reasons(data[_REASON])
     reason = Reason(text, remedy, code)
-    reason.kind, reason.arguments = kind, arguments
+    reason.kind = kind
+    reason.arguments = arguments
     return reason

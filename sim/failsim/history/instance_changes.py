@@ -5,8 +5,10 @@ from typing import NamedTuple
 from failsim.history.account import Location
 from failsim.json_types import Frozen
 
-CREATE, DROP = "create", "drop"
-LOGIN, OPTION = "login", "spconfigure"
+CREATE = "create"
+DROP = "drop"
+LOGIN = "login"
+OPTION = "spconfigure"
 UNKNOWN = "?"
 """Stands for a name or a server that failsim cannot determine."""
 

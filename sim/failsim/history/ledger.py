@@ -337,7 +337,8 @@ class Ledger:
             self.saving[event.id] = replace(merged, version=event.version)
             return replace(event, writes=merged.writes)
 
-        place, key = self.nodes[event.node], physical(event.key)
+        place = self.nodes[event.node]
+        key = physical(event.key)
         tree = place.tree.at(key)
         assert tree is not None, f"event {event.id} saves {event.key.hklm}, which is not on {event.node}"
         image = tree.without_volatile()
@@ -383,7 +384,8 @@ class Ledger:
         checkpoint = event.checkpoint
         before = self.newest[checkpoint] if event.base is None else self._find_image(*checkpoint, event.base)
         assert event.node is not None
-        local, key = self.nodes[event.node], physical(event.key)
+        local = self.nodes[event.node]
+        key = physical(event.key)
         place = Place(EMPTY.with_key(key, before.tree), dict(before.standing))
         for change in event.changes:
             at = cell(change.key, change.value)
@@ -413,7 +415,8 @@ class Ledger:
     def _restored(self, event: events.Restored) -> AnyEvent:
         assert event.node is not None
         image = self._find_image(event.resource, event.key, event.version)
-        place, key = self.nodes[event.node], physical(event.key)
+        place = self.nodes[event.node]
+        key = physical(event.key)
         local = place.tree.at(key)
         if self.may_be_outdated(event.resource, event.key, event.node):
             self._track_current_copies(event)
@@ -466,7 +469,8 @@ class Ledger:
 
     def _removed(self, event: events.CheckpointRemoved) -> AnyEvent:
         checkpoint = event.checkpoint
-        newest, previous = self.newest.pop(checkpoint, None), self.previous.pop(checkpoint, None)
+        newest = self.newest.pop(checkpoint, None)
+        previous = self.previous.pop(checkpoint, None)
         if newest is not None:
             self.stored[*checkpoint, newest.tree.digest] = newest
         if event.image_left:
@@ -488,7 +492,8 @@ class Ledger:
 
     def _update_list(self, place: Place, event: _ListChange, *, is_added: bool) -> tuple[int, ...]:
         """Add the checkpoint to the list in a database copy, or remove it. Return the IDs of the replaced writes."""
-        key, name = KeyPath(("Cluster", "Resources", self._guids[event.resource], "RegSync")), f"{event.number:08d}"
+        key = KeyPath(("Cluster", "Resources", self._guids[event.resource], "RegSync"))
+        name = f"{event.number:08d}"
         if is_added:
             place.tree = place.tree.with_value(key, name, Value.sz(str(event.key)))
         else:
@@ -676,7 +681,8 @@ def _assumes(assumed: tuple[KeyPath, ...], at: Cell) -> bool:
 
 def _filter_below(standing: Standing, key: KeyPath) -> Standing:
     """Return the entries for `key` and its subkeys."""
-    depth, folded = len(key), key.folded
+    depth = len(key)
+    folded = key.folded
     keys = {names for names, _ in standing}  # far fewer than the cells
     inside = {names for names in keys if names[:depth] == folded}
     if len(inside) == len(keys):

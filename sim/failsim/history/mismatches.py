@@ -71,7 +71,8 @@ def _check_resources(observed: ObservedState, expect: Expect, *, in_step: bool) 
             found[name] = Mismatch("resources", name, f"expected {expected.state or place}", "no such resource")
             continue
 
-        role, (_, node) = observed.role_of[name], observed.resources[name]
+        role = observed.role_of[name]
+        (_, node) = observed.resources[name]
         is_unlisted = name in expect.implied or name not in expect.resources
         is_implied = role in expect.role_states and (is_unlisted or name in expect.role_states[role])
         # `online: false` beside `state: Online` describes a failure that the cluster has not noticed.

@@ -8,9 +8,13 @@ from enum import StrEnum
 from failsim.history.account import Location
 from failsim.json_types import Frozen
 
-TRUE, FALSE = "true", "false"
-NONE, ONE, TWO = "none", "one", "two"
-SUCCEEDS, FAILS = "succeeds", "fails"
+TRUE = "true"
+FALSE = "false"
+NONE = "none"
+ONE = "one"
+TWO = "two"
+SUCCEEDS = "succeeds"
+FAILS = "fails"
 
 FINISHED = "finished/"
 """The start of an answer that no question asks for: the case has left out no work after a write."""

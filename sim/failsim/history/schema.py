@@ -46,7 +46,8 @@ def schema() -> Schema:
     lines, definitions = msgspec.json.schema_components(
         kinds, schema_hook=_describe_custom_type, ref_template="#/$defs/{name}"
     )
-    definitions["Value"], definitions["KeyTree"] = DATA, TREE
+    definitions["Value"] = DATA
+    definitions["KeyTree"] = TREE
     for kind in kinds:
         _adjust_event(definitions[kind.__name__])
 

@@ -129,7 +129,8 @@ class ServiceState:
 
     def _assign(self, resource: str, role: str) -> tuple[str, str]:
         """Put the resource in the role, where it counts if it is Online. Return its old and new role."""
-        before, self.role_of[resource] = self.role_of.get(resource, role), role
+        before = self.role_of.get(resource, role)
+        self.role_of[resource] = role
         self.counting[before] = self.counting.get(before, frozenset()) - {resource}
         self.counting[role] = self.counting.get(role, frozenset()) | (self.online.keys() & {resource})
         return before, role

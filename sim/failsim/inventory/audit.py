@@ -50,7 +50,10 @@ from failsim.sql_server.node_values import is_engine_state, is_replica_specific,
 from failsim.syntax.quoting import TargetShell
 from failsim.syntax.sequences import distinct
 
-ONLINE, OFFLINE, WAITING, FAILED = "Online", "Offline", "WaitingToComeOnline", "Failed"
+ONLINE = "Online"
+OFFLINE = "Offline"
+WAITING = "WaitingToComeOnline"
+FAILED = "Failed"
 NO_CHECKPOINTS = "checkpoints of "
 """The prefix of the collector's `missed` entry for a resource whose checkpoints it could not list."""
 FIRST_OF_WSFC = 6000
@@ -437,7 +440,8 @@ def _unsettled_finding(cluster: Cluster, resource: Resource, key: KeyPath) -> Fi
     if resource.state == FAILED:
         why += " Find out why it failed before you start it."
 
-    owner, shell = cluster.host(resource), None
+    owner = cluster.host(resource)
+    shell = None
     advice = []
     if not resource.state or not owner:
         advice.append("Get-ClusterResource | ConvertTo-Json | Out-File resources.json")
@@ -461,7 +465,8 @@ def _passive_findings(
     cluster: Cluster, resource: Resource, key: KeyPath, truth: KeyTree, node: str
 ) -> Iterator[Finding]:
     """Yield the differences between a passive node's copy of a key and `truth`, except those known to be old copies."""
-    owner, local = cluster.host(resource), cluster.registry[node]
+    owner = cluster.host(resource)
+    local = cluster.registry[node]
     copy = local.key(key)
     if copy is None:
         return  # a node without the key never hosted the resource
@@ -475,14 +480,16 @@ def _passive_findings(
             continue  # an old copy from when the resource left this node
 
         # It is an edit only if the key was written while the node was passive, and not by a failed move's restore.
-        kind, what = Kind.DIFFERS, format_value_path(subkey, name)
+        kind = Kind.DIFFERS
+        what = format_value_path(subkey, name)
         why = (
             f"{what} is different on {node}. This is either an edit or an old copy from when {resource.name} last "
             "ran there"
         )
         is_unclear = written and any(begin <= written <= end for begin, end in unclear_spans)
         if written and passive_since and written > passive_since and not is_unclear:
-            kind, when = Kind.EDITED, f"{written:%Y-%m-%d %H:%M} UTC"
+            kind = Kind.EDITED
+            when = f"{written:%Y-%m-%d %H:%M} UTC"
             why = f"{what} was changed on {node} while {resource.name} was not running there (key last written {when})"
             # Only keys have timestamps. If both nodes wrote the key, either may have changed this value.
             written_on_owner = cluster.registry[owner].written_at(subkey)
@@ -539,7 +546,9 @@ def _last_departure(
             running = left_at is None and cluster.states_since is not None and change.time < cluster.states_since
         elif change.state == ONLINE or (running and change.state != WAITING):
             # It runs here, or is stopping or has failed here. The last such event is when it left.
-            left_at, unclear_spans, running = change.time, [], change.state != OFFLINE
+            left_at = change.time
+            unclear_spans = []
+            running = change.state != OFFLINE
         elif previous and change.state not in (OFFLINE, WAITING):
             # A start that has not reached Online. Its restore came after the previous event.
             unclear_spans.append((previous.time, change.time))
@@ -586,7 +595,8 @@ def _shared_findings(cluster: Cluster) -> Iterator[Finding]:
         for subkey, other_number in checkpoints[index + 1 :]:
             if not key.covers(subkey):
                 break
-            first, second = cluster.resources[number], cluster.resources[other_number]
+            first = cluster.resources[number]
+            second = cluster.resources[other_number]
             if not is_same_name(first.group, second.group):
                 yield Finding(
                     kind=Kind.SHARED,

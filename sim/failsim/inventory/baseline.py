@@ -106,7 +106,9 @@ def apply_baseline(audit: Audit, cluster: Cluster, baseline: Baseline) -> Audit:
     accepted = {(old.place, old.fingerprint) for old in baseline.findings}
     listed = {old.place for old in baseline.findings}
 
-    new, baselined, places = [], [], set()
+    new = []
+    baselined = []
+    places = set()
     for finding in audit.findings:
         entry = _make_entry(finding, cluster)
         places.add(entry.place)

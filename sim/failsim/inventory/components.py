@@ -9,7 +9,8 @@ from failsim.inventory.model import Cluster, Resource
 from failsim.json_types import JsonObject, without_empty
 from failsim.judge.wording import summarize_names
 
-POOL, ANY_VOLUME = "Storage Spaces Direct", "Cluster Shared Volumes"
+POOL = "Storage Spaces Direct"
+ANY_VOLUME = "Cluster Shared Volumes"
 _VOLUME_USERS = (ResourceType.VIRTUAL_MACHINE, ResourceType.SQL_SERVER, ResourceType.SCALE_OUT_FILE_SERVER)
 """The types that need storage even if their role has no disk."""
 _ROLES = {"Cluster": "internal", "ClusterAndClient": "mixed"}

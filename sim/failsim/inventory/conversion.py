@@ -54,7 +54,9 @@ def _omit_rejected(found: ImportedScenario, error: ScenarioError) -> ImportedSce
 
     # The loader reports invalid dependencies at their resource.
     if names[-2] == "resources" and "depends_on" in holder[key]:
-        names, holder, key = (*names, "depends_on"), holder[key], "depends_on"
+        names = (*names, "depends_on")
+        holder = holder[key]
+        key = "depends_on"
     del holder[key]
 
     setting = " > ".join(str(name) for name in names if name not in _SECTIONS)

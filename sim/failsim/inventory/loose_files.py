@@ -398,7 +398,8 @@ def read_loose_files(path: str, files: Files, unread: list[Unread]) -> tuple[Jso
 
     Raises ClusterError if required data is missing.
     """
-    builder, registry_files = ClusterBuilder(), Files()
+    builder = ClusterBuilder()
+    registry_files = Files()
     unused = []
     for name, read in files.items():
         try:
@@ -438,7 +439,8 @@ def _check_required_lists(path: str, builder: ClusterBuilder, registry_files: Fi
     if not missing:
         return
 
-    problem, fix = "no cluster data found", COLLECT_HINT
+    problem = "no cluster data found"
+    fix = COLLECT_HINT
     if present := [kind for kind in collected if collected[kind]]:
         commands = join_with_and([f"'{REQUIRED_LISTS[kind]} | ConvertTo-Json'" for kind in missing])
         problem = f"found {join_with_and(present)}, but no list of {' or '.join(missing)}"

@@ -230,7 +230,8 @@ class Cluster(Frozen):
         """Return the possible owners of the resource's role. If those are uncertain, return the resource's own list."""
         members = {each.name: each for each in self.members(resource.group)}
         limits = RoleLimits({name: self._describe_limits(each, members) for name, each in members.items()})
-        listed, host = self.listed_owners(resource), self.host(resource)
+        listed = self.listed_owners(resource)
+        host = self.host(resource)
         owners = limits.list_possible_owners(resource.name, listed, host)
 
         # Without the dependency expressions, a resource that is not online may be an alternative, which limits nothing.

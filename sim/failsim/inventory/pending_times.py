@@ -79,7 +79,8 @@ def _measure(log: Iterator[StateChange]) -> Iterator[tuple[str, str, int]]:
     for change in log:
         if previous is not None and previous - change.time > CLOCK_TOLERANCE:
             attempts.clear()
-        previous, name = change.time, upcase(change.resource)
+        previous = change.time
+        name = upcase(change.resource)
 
         # Every event ends the resource's attempt, unless the loop below continues it. No attempt has the goal "".
         began, goal, stage = attempts.pop(name, (change.time, "", 0))

@@ -61,7 +61,8 @@ def read_cluster(path: str | Path) -> model.Cluster:
     else:
         manifest, files = loose_files.read_loose_files(str(path), files, unread)
 
-    nodes, resources = tuple(_nodes(manifest)), tuple(_resources(manifest))
+    nodes = tuple(_nodes(manifest))
+    resources = tuple(_resources(manifest))
     if not nodes or not resources:
         where = path if manifest_file is None else f"{path}/{manifest_file}"
         raise ClusterError(f"{where}: no {'resources' if nodes else 'nodes'} found; {COLLECT_HINT}")
@@ -275,7 +276,8 @@ def _parse_keys(given: object) -> tuple[KeyPath, ...]:
 
 def _add_registry_file(local: CollectedRegistry, name: str, data: bytes, key: str) -> None:
     """Add a registry file to a node's data. Raises ValueError if it cannot be read."""
-    old_tree, old_count = local.tree, len(local.tops)
+    old_tree = local.tree
+    old_count = len(local.tops)
     get_file_tree = _add_hive(local, data, key) if data[:4] == SIGNATURE else _add_reg_file(local, data)
 
     # Where this file overlaps an earlier one, record the values on which they disagree.
@@ -344,7 +346,8 @@ def _add_times_and_absent_keys(manifest: JsonObject, registry: dict[str, Collect
         for node, times in as_dict(manifest.get("written")).items():
             if model.is_same_name(node, name):
                 for key_text, time_text in as_dict(times).items():
-                    key, when = parse_key(key_text), parse_time(time_text)
+                    key = parse_key(key_text)
+                    when = parse_time(time_text)
                     if key is not None and when is not None:
                         local.written.setdefault(key, when)
         for node, keys in as_dict(manifest.get("absent")).items():
@@ -355,8 +358,10 @@ def _add_times_and_absent_keys(manifest: JsonObject, registry: dict[str, Collect
 def _states(manifest: JsonObject, nodes: list[str]) -> tuple[StateChange, ...]:
     changes = []
     for row in _rows(manifest, "states"):
-        when, resource = parse_time(row.get("Time")), as_text(row.get("Resource"))
+        when = parse_time(row.get("Time"))
+        resource = as_text(row.get("Resource"))
         if when is not None and resource:
-            node, state = (as_text(row.get("Node")), as_text(row.get("State"), RESOURCE_STATES))
+            node = as_text(row.get("Node"))
+            state = as_text(row.get("State"), RESOURCE_STATES)
             changes.append(StateChange(when, resource, canonical_name(node, nodes), state))
     return tuple(sorted(changes, key=lambda change: change.time))

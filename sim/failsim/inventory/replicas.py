@@ -66,7 +66,8 @@ def with_replicas(cluster: Cluster) -> Cluster:
     The collected possible owners are the replicas with automatic failover. Without an instance, they are kept.
     """
     replicas = find_replicas(cluster)
-    groups, clustered = list_groups(cluster), _clustered_replicas(cluster)
+    groups = list_groups(cluster)
+    clustered = _clustered_replicas(cluster)
     if clustered and len(groups) == 1 and len(replicas.nodes) < 2 and not replicas.unknown:
         return _with_clustered_replicas(cluster, groups[0], clustered, replicas)
     if not replicas.nodes:

@@ -27,7 +27,10 @@ from failsim.registry.placeholders import MASKED
 SERVER_2008, SERVER_2012, SERVER_2016, SERVER_2022 = 6000, 9200, 14393, 20348
 """The first build of each release."""
 CLOUD_WITNESS = ResourceType.CLOUD_WITNESS
-NODES, DISK, SHARE, CLOUD = "NodeMajority", "NodeAndDiskMajority", "NodeAndFileShareMajority", "CloudWitness"
+NODES = "NodeMajority"
+DISK = "NodeAndDiskMajority"
+SHARE = "NodeAndFileShareMajority"
+CLOUD = "CloudWitness"
 QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
 """The quorum types, as Get-ClusterQuorum names them."""
 WITNESS_MODELS: dict[str, str] = {CLOUD_WITNESS: CLOUD, ResourceType.FILE_SHARE_WITNESS: SHARE}
@@ -48,7 +51,8 @@ def _select_settings(properties: dict[str, object], names: Iterable[str]) -> Jso
     """Return the settings that are set. For one that is not, Windows lists `NEVER`, or 0 if that is out of range."""
     selected: JsonObject = {}
     for name in names:
-        setting, number = SETTINGS[name], read_number(name, as_text(properties.get(name)).strip())
+        setting = SETTINGS[name]
+        number = read_number(name, as_text(properties.get(name)).strip())
         if number is not None and (setting.lowest <= number < NEVER or (number == NEVER and setting.can_be_never)):
             selected[name] = number
     return selected
@@ -60,7 +64,8 @@ def cluster_settings(cluster: Cluster) -> JsonObject:
     if preferred := _preferred_sites(cluster, cluster.properties):
         properties["PreferredSite"] = preferred[0]
     sites = {_site_name(cluster, site): list(nodes) for site, nodes in (cluster.sites or {}).items()}
-    quorum, defaults = _convert_quorum(cluster), _select_settings(cluster.properties, ONLY_IN_DEFAULTS)
+    quorum = _convert_quorum(cluster)
+    defaults = _select_settings(cluster.properties, ONLY_IN_DEFAULTS)
     return {"quorum": quorum, "sites": sites, "properties": properties, "defaults": defaults}
 
 
@@ -98,7 +103,8 @@ def find_witness(cluster: Cluster) -> Resource | None:
 
 def _quorum_model(cluster: Cluster) -> str | None:
     """Return the quorum model, or None if it is unknown. Recent releases report only the type 'Majority'."""
-    quorum, witness = cluster.quorum, find_witness(cluster)
+    quorum = cluster.quorum
+    witness = find_witness(cluster)
     # The type of the witness resource takes precedence. Before Server 2016, there is no cloud witness.
     if witness is not None and witness.type in WITNESS_MODELS:
         return WITNESS_MODELS[witness.type] if _has_release(cluster, SERVER_2016) else SHARE
@@ -114,7 +120,8 @@ def _quorum_model(cluster: Cluster) -> str | None:
 def _convert_quorum(cluster: Cluster) -> JsonObject:
     """Return the scenario's `quorum` section. A witness of unknown type is simulated as a file share."""
     section: JsonObject = {}
-    quorum_model, witness = _quorum_model(cluster), find_witness(cluster)
+    quorum_model = _quorum_model(cluster)
+    witness = find_witness(cluster)
     witness_name = cluster.quorum.witness if cluster.quorum else ""
     if witness is not None:
         account = as_text(witness.parameters.get("AccountName"))
@@ -193,7 +200,9 @@ def list_assumptions(cluster: Cluster) -> Iterator[str]:
 
 def _unknown_settings(cluster: Cluster) -> Iterator[str]:
     """Yield the name of each setting that the cluster's release has, but that was not collected."""
-    nodes, groups, resources = cluster.nodes, cluster.groups, cluster.resources
+    nodes = cluster.nodes
+    groups = cluster.groups
+    resources = cluster.resources
     if not any(node.build for node in nodes):
         yield "the Windows Server version"
 

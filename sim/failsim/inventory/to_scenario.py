@@ -384,13 +384,16 @@ def _convert_resource(cluster: Cluster, resource: Resource, members: list[Resour
 
 def _add_possible_owners(cluster: Cluster, group: Group, sections: JsonObject, assumed: list[str]) -> None:
     """Add each resource's list to its section. In a scenario, only an offline alternative can exclude the owner."""
-    nodes, members, host = [node.name for node in cluster.nodes], cluster.members(group.name), group.owner
+    nodes = [node.name for node in cluster.nodes]
+    members = cluster.members(group.name)
+    host = group.owner
     needs = (need for section in sections.values() for need in section.get("depends_on", ()))
     alternatives = {name for need in needs if isinstance(need, list) for name in need}
     has_expressions = all(each.requires is not None for each in members)
 
     for resource in members:
-        name, is_online = resource.name, resource.state == ONLINE
+        name = resource.name
+        is_online = resource.state == ONLINE
         listed = set(cluster.listed_owners(resource)).intersection(nodes)
         is_spare = name in alternatives and not is_online  # such as the address of another subnet
         if host not in listed and not (listed and is_spare):

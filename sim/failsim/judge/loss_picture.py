@@ -48,7 +48,8 @@ class PictureRow(Frozen):
         """Yield the first column, the end and the content of each run of equal cells."""
         end = 0
         for cell, equal in groupby(self.cells):
-            first, end = end, end + len(list(equal))
+            first = end
+            end = end + len(list(equal))
             yield first, end, cell
 
 
@@ -110,7 +111,8 @@ class LossPicture(Frozen):
 
     def fit(self, width: int) -> Self:
         """Return a picture whose table fits a screen: with only the owner's state, or else without the states."""
-        states, fates = [row for row in self.rows if not row.label], [row for row in self.rows if row.label]
+        states = [row for row in self.rows if not row.label]
+        fates = [row for row in self.rows if row.label]
         active = (
             {state for cell in cells for state in cell} for cells in zip(*(row.cells for row in states), strict=True)
         )

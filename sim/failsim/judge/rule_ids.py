@@ -3,14 +3,26 @@
 from failsim.history import account, notes
 from failsim.history.account import Entry, Status
 
-TYPE_CHANGE, LIKELY_TYPO, INVALID_VALUE = "type-change", "likely-typo", "invalid-value"
-LEFT_OFFLINE, CHECKPOINT_REMOVED, STALE_OVERWRITE = "left-offline", "checkpoint-removed", "stale-overwrite"
-INCOMPLETE_ON_ERROR, RISKY_SETTING = "incomplete-on-error", notes.RISKY_SETTING
-CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA = notes.CLUSTER_SERVICE_DISABLED, notes.MISSING_ON_REPLICA
-LOST_SETTING, UNVERIFIED_COPY = "outdated-copy", "unverified-copy"
-QUORUM_LOST, CONDITIONAL_LOSS = "quorum-lost", "conditional-loss"
-UNSAFE_UNDO, LOST_UNDO, ALREADY_SET = "unsafe-undo", "lost-undo", "already-set"
-NOT_REACHED, UNFINISHED, INCOMPLETE_CHECK = "not-reached", "unfinished", "incomplete-check"
+TYPE_CHANGE = "type-change"
+LIKELY_TYPO = "likely-typo"
+INVALID_VALUE = "invalid-value"
+LEFT_OFFLINE = "left-offline"
+CHECKPOINT_REMOVED = "checkpoint-removed"
+STALE_OVERWRITE = "stale-overwrite"
+INCOMPLETE_ON_ERROR = "incomplete-on-error"
+RISKY_SETTING = notes.RISKY_SETTING
+CLUSTER_SERVICE_DISABLED = notes.CLUSTER_SERVICE_DISABLED
+MISSING_ON_REPLICA = notes.MISSING_ON_REPLICA
+LOST_SETTING = "outdated-copy"
+UNVERIFIED_COPY = "unverified-copy"
+QUORUM_LOST = "quorum-lost"
+CONDITIONAL_LOSS = "conditional-loss"
+UNSAFE_UNDO = "unsafe-undo"
+LOST_UNDO = "lost-undo"
+ALREADY_SET = "already-set"
+NOT_REACHED = "not-reached"
+UNFINISHED = "unfinished"
+INCOMPLETE_CHECK = "incomplete-check"
 UNCHECKED_BACKOUT = account.UNCHECKED_BACKOUT
 
 FAILING_WARNINGS = (QUORUM_LOST, LOST_UNDO)

@@ -86,9 +86,11 @@ def state_timings(line: str) -> str:
     """The sentence that follows a failure of a search, and says which runs have it. Empty if that is not known."""
     failure = get_failure(line)
     when = failure.when.removeprefix("which can happen ")
-    certain, possible = "This happens", "This can happen"
+    certain = "This happens"
+    possible = "This can happen"
     if failure.kind.is_about_outages:
-        certain, possible = "The limit is exceeded", "The limit can be exceeded"
+        certain = "The limit is exceeded"
+        possible = "The limit can be exceeded"
     return when and f". {certain if when == failure.when else possible} {when}"
 
 

@@ -165,7 +165,8 @@ class WriteVerdict:
     @property
     def suppressed(self) -> bool:
         """Whether the change does not survive, and a `failsim: ignore` comment accepts that."""
-        monitor, judged = self._verdict.monitor, self._verdict.judged(self.id)
+        monitor = self._verdict.monitor
+        judged = self._verdict.judged(self.id)
         return not judged.survives and monitor.is_suppressed(self._command_id, write_rule_id(judged))
 
     @property
@@ -471,7 +472,8 @@ class Verdict:
         A command that is known to lose a setting or a change has that finding instead.
         """
         monitor = self.monitor
-        warnings, known = find_unverified_copies(self.history, monitor), find_blamed_commands(monitor)
+        warnings = find_unverified_copies(self.history, monitor)
+        known = find_blamed_commands(monitor)
         for write in self.writes if warnings else ():
             if (save := monitor.records[write.id].displaced) and write.fails:
                 known.add(find_causing_command(self.history, save))
@@ -541,7 +543,8 @@ class Verdict:
     @cached_property
     def step_warnings(self) -> ScenarioNotes:
         """The warnings about steps that failed, or whose changes look like mistakes."""
-        monitor, suspect = self.monitor, find_write_warnings(self.history) if self.doubts else {}
+        monitor = self.monitor
+        suspect = find_write_warnings(self.history) if self.doubts else {}
         mistakes = [(write._command_id, *suspect[write.id]) for write in self.writes if write.id in suspect]
         mistakes += [(self.writes[each.write]._command_id, STALE_OVERWRITE, each.text) for each in self.overwrites]
         mistakes += [(by, CHECKPOINT_REMOVED, text) for by, text in find_removal_warnings(self.history).items()]

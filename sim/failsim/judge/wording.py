@@ -58,7 +58,8 @@ def format_elapsed(at: int) -> str:
 
 def format_duration(time: int, *, exact: bool = False) -> str:
     """A length of time in prose: `44 s`, `1 min 44 s`, `31 min`. It is rounded up to whole seconds, unless `exact`."""
-    parts, rest = [], round(time, -3) if exact else -(-time // 1_000_000) * 1_000_000
+    parts = []
+    rest = round(time, -3) if exact else -(-time // 1_000_000) * 1_000_000
     for unit, seconds in (("d", 86_400), ("h", 3600), ("min", 60)):
         count, rest = divmod(rest, seconds * 1_000_000)
         if count:

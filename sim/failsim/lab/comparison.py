@@ -91,7 +91,8 @@ class Comparison:
         return {simulate(steps, self._release, engine, self._timers) for steps in EXPERIMENTS[name]["runs"]}
 
     def _fits(self, name: str, change: dict[str, bool]) -> bool:
-        seen, possible = self._observations[name], self._outcomes(name, change)
+        seen = self._observations[name]
+        possible = self._outcomes(name, change)
         if name != RACE:
             return seen.observed in possible
         # A lost round needs a run that loses the write, and a round that kept it needs a run that keeps it.
@@ -110,7 +111,9 @@ class Comparison:
 
     def _compare(self, name: str, evidence: list[str]) -> tuple[str, str | None, str]:
         """Return the experiment's row. `evidence`: all experiments that have an observation."""
-        experiment, possible, seen = EXPERIMENTS[name], self._outcomes(name, {}), self._observations.get(name)
+        experiment = EXPERIMENTS[name]
+        possible = self._outcomes(name, {})
+        seen = self._observations.get(name)
         predicted = _describe_losses(possible) if name == RACE else min(possible)
         if seen is None:
             is_skipped = name in self._skipped and "skipped" in experiment

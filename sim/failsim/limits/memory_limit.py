@@ -50,7 +50,8 @@ if sys.platform == "win32":
     def _measure(pid: int) -> int:
         import ctypes  # noqa: PLC0415 - only a search needs it
 
-        query_and_read, kernel = 0x1010, ctypes.WinDLL("kernel32")
+        query_and_read = 0x1010
+        kernel = ctypes.WinDLL("kernel32")
         kernel.OpenProcess.restype = ctypes.c_void_p
         process = ctypes.c_void_p(kernel.OpenProcess(query_and_read, False, pid))
         if not process:

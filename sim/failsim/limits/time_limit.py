@@ -32,7 +32,8 @@ class Limits:
     def __init__(
         self, within: int | None = None, max_memory: int | None = None, jobs: int = 1, since: float | None = None
     ) -> None:
-        self.within, self.max_memory = within, max_memory or memory_limit.default_limit(jobs)
+        self.within = within
+        self.max_memory = max_memory or memory_limit.default_limit(jobs)
         self.since = time.monotonic() if since is None else since
         self._measured = float("-inf")
 

@@ -35,7 +35,8 @@ class LiveBackend:
         make_folder(quorum)
         self._nodes: dict[str, LiveMachine] = {}
         for number, node in enumerate(plan.nodes, 1):
-            address, place = str(self.sockets / f"{number}.registry"), folder / file_safe(node)
+            address = str(self.sockets / f"{number}.registry")
+            place = folder / file_safe(node)
             self._nodes[node] = LiveMachine(node, place, address, quorum, registries[node], self._template, backend)
         self.machines: dict[str, Machine] = {**self._nodes}
         self.disk = LiveDisk(plan, quorum, self._nodes)

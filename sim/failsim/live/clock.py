@@ -54,7 +54,8 @@ class LiveClock:
             self._start_timer(flight)
 
     def wake(self, flight: PendingEffect, answer: object) -> None:
-        flight.order, flight.answer = next(self._orders), answer
+        flight.order = next(self._orders)
+        flight.answer = answer
         self.land(flight)
 
     def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:

@@ -30,7 +30,8 @@ class HiveFile:
     def read(self) -> KeyTree:
         """Return the tree of the last committed flush."""
         logged = self.log.read_bytes() if self.log.exists() else b""
-        digest, data = logged[:_DIGEST], logged[_DIGEST:]
+        digest = logged[:_DIGEST]
+        data = logged[_DIGEST:]
         if data and sha256(data).digest() == digest:
             return read_hive(data)
         try:

@@ -27,7 +27,8 @@ from typing import Any
 
 from failsim.registry import Win32, Win32Error
 
-_PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
+_PR_SET_PDEATHSIG = 1
+_PR_SET_CHILD_SUBREAPER = 36
 _PRELOADED = ("failsim.live.registry_service", "failsim.live.cluster_service", "failsim.live.application")
 
 _FORK, _KILL = b"f", b"k"

@@ -70,7 +70,9 @@ if os.getppid() == int(sys.argv[1]):
 wineserver was killed during startup waits forever (observed).
 """
 _FLOCK = "hhqqi4x"  # struct flock on 64-bit Linux: type, whence, start, length, process
-_OUTPUT, _ERRORS, _INPUT = "failsim.out", "failsim.err", "failsim.in"
+_OUTPUT = "failsim.out"
+_ERRORS = "failsim.err"
+_INPUT = "failsim.in"
 
 
 class WineError(Exception):
@@ -577,7 +579,8 @@ def _end_process(process: int, signal_number: signal.Signals) -> None:
 
     This polls, because builds of Python for older kernels, such as conda-forge's, have no `os.pidfd_open`.
     """
-    status, deadline = Path(f"/proc/{process}/status"), time.monotonic() + TIMEOUT
+    status = Path(f"/proc/{process}/status")
+    deadline = time.monotonic() + TIMEOUT
     with contextlib.suppress(ProcessLookupError, FileNotFoundError):
         os.kill(process, signal_number)
         while b"State:\tZ" not in status.read_bytes() and time.monotonic() < deadline:

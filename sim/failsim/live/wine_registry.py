@@ -70,7 +70,8 @@ class WineRegistry:
     def _list_hidden(self, key: KeyPath) -> Iterator[KeyPath]:
         """Yield the hidden built-in keys on the path, from the top. Share each before you ask for the next."""
         for depth in range(1, len(key) + 1):
-            parent, child = KeyPath(key.names[: depth - 1]), KeyPath(key.names[:depth])
+            parent = KeyPath(key.names[: depth - 1])
+            child = KeyPath(key.names[:depth])
             if child.folded[-1] not in self._shared[parent].keys:
                 return  # not built in, so neither is any key below it
             if child not in self._shared:

@@ -15,7 +15,10 @@ INSTANT = 1_000
 """Microseconds that pass before an action, so that it comes after everything that the student has seen."""
 
 NODES: tuple[Node, ...] = ("NODE1", "NODE2")
-ROLE, RESOURCE, KEY, VALUE_NAME = "WebRole", "Web", r"SOFTWARE\Contoso\Web", "Port"
+ROLE = "WebRole"
+RESOURCE = "Web"
+KEY = r"SOFTWARE\Contoso\Web"
+VALUE_NAME = "Port"
 
 Steps = tuple[tuple[int, Action], ...]
 """The actions that are in the scenario, each with its time in microseconds."""

@@ -49,21 +49,26 @@ class _Narrator:
 
     def __init__(self, history: Sequence[events.AnyEvent]) -> None:
         verdict = Verdict(history)
-        begin, self.follower = verdict.begin, Follower(verdict)
+        begin = verdict.begin
+        self.follower = Follower(verdict)
         self.ledger = self.follower.values.ledger
         # The names come from the history, because `failsim demo` draws its own scenario.
-        self.resource, self.key = begin.checkpoints[0].resource, begin.checkpoints[0].key
+        self.resource = begin.checkpoints[0].resource
+        self.key = begin.checkpoints[0].key
         self.role = begin.resources[self.resource].group
         self.event: events.AnyEvent = begin
         self.frames: list[Frame] = []
         self.marked: list[Frame] = []  # the frames whose events still have a mark in the picture
         self.owner = begin.groups[self.role].owner
-        self.powered, self.members = set(begin.nodes), set(begin.nodes)
+        self.powered = set(begin.nodes)
+        self.members = set(begin.nodes)
         self.paused: set[str] = set()
         self.service: Service = "running"
         self.running = self._node_port(self.owner)  # the port that the service read when it started
         self.split: dict[str, str | None] = {}  # the servers of a second cluster, with the port of their service
-        self.has_bad_port, self.was_stopped_directly, self.has_checkpoint = False, False, True
+        self.has_bad_port = False
+        self.was_stopped_directly = False
+        self.has_checkpoint = True
 
         self.unsaved: set[int] = set()  # the writes that the checkpoint lacks, by id
         has_votes = begin.quorum in QUORUMS.values()
@@ -131,8 +136,11 @@ class _Narrator:
             service = self.service if is_owner else "stopped"
             running = self.running if service in ("running", "stopping") else None
             if self.split.get(node):
-                service, running = "running", self.split[node]
-            power, member, port = node in self.powered, node in self.members, self._node_port(node)
+                service = "running"
+                running = self.split[node]
+            power = node in self.powered
+            member = node in self.members
+            port = self._node_port(node)
             servers.append(
                 Server(node, power, member, is_owner, port, service, running, node in self.paused, node in self.split)
             )
@@ -188,7 +196,8 @@ class _Narrator:
 
     def _narrate_overwrite(self, event: events.Restored | events.HiveReverted, node: str) -> None:
         """Add the frames for a restore of the checkpoint, or for a hive that lost its unflushed changes."""
-        old, value = self._shown_port(node), self._node_port(node)
+        old = self._shown_port(node)
+        value = self._node_port(node)
         # A revert changes the port by undoing an unsaved edit of it. Replacing a saved value with a newer one is the
         # checkpoint's job, and edits that the picture lacks get their own frames at the end.
         # A saved edit is lost too if an older copy has become the checkpoint.
@@ -248,7 +257,8 @@ class _Narrator:
     def _narrate_service(self, event: events.AnyEvent) -> None:
         match event:
             case events.GroupOwner() if event.owner != self.owner:
-                old, self.owner = self.owner, event.owner
+                old = self.owner
+                self.owner = event.owner
                 verb = "moved" if old in self.members else "failed over"
                 sentence = f"The role {verb} from {old} to {self.owner}."
                 if old in self.split:
@@ -260,7 +270,8 @@ class _Narrator:
                 self.has_bad_port = event.misfit is not None
                 self.was_stopped_directly = event.reason == "stopped" and self.service == "running"
             case events.ResourceState():
-                old_service, self.service = self.service, _SERVICES.get(event.state, "stopped")
+                old_service = self.service
+                self.service = _SERVICES.get(event.state, "stopped")
                 if self.service == "running":
                     sentence = f"The service is running on {self.owner} with {_describe_port(self.running)}."
                     twins = (f" It also runs on {node}, with {port}." for node, port in self.split.items() if port)

@@ -147,7 +147,8 @@ def _frames_after(frames: tuple[Frame, ...], time: int) -> tuple[Frame, ...]:
 
 def _advance(session: _Session, action: Action) -> _Session:
     """Return the session after one more action. Only `step` needs a run."""
-    steps, now = session.steps, session.now
+    steps = session.steps
+    now = session.now
     match action.do:
         case "pause":
             return _Session(steps, now, paused=True)

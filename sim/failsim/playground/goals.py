@@ -72,7 +72,8 @@ def _try_crashes(port: int, steps: Steps, now: int, progress: ReportProgress) ->
         restart_commands.insert(1, rf"Remove-ItemProperty HKLM:\{KEY} {VALUE_NAME}")
         purpose = f"The last step deletes {VALUE_NAME} on purpose, to test the checkpoint"
 
-    timings, documents = 0, []
+    timings = 0
+    documents = []
     for number, (period, (victim, survivor)) in enumerate(searches, 1):
         progress(f"Pulling the plug of {victim} at every moment ({number} of {len(searches)})")
         crash = {"at": {"between": [format_time(time) for time in period]}, "fault": "crash", "node": victim}

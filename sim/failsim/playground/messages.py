@@ -9,7 +9,8 @@ from failsim.history.names import NodeNames
 from failsim.json_types import Frozen, JsonObject
 from failsim.report.picture.model import Picture
 
-MAX_ACTIONS, MAX_COMMAND_LENGTH = 60, 400
+MAX_ACTIONS = 60
+MAX_COMMAND_LENGTH = 400
 
 CHECKPOINT = "checkpoint"
 """The `source` or `target` of a frame that is not a server."""

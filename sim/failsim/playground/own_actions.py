@@ -144,7 +144,8 @@ def _describe_action(action: OwnAction, number: int, sites: Sequence[str]) -> Js
         case OwnAction("witness-offline" | "witness-online"):
             return {"fault": action.do}
         case OwnAction("set", setting=Setting(key, name, kind, data)):
-            path, name = quote_powershell(f"HKLM:\\{key}"), quote_powershell(name)
+            path = quote_powershell(f"HKLM:\\{key}")
+            name = quote_powershell(name)
             data = data if kind.endswith("Word") and data.isalnum() else quote_powershell(data)
             command = f"Set-ItemProperty -LiteralPath {path} -Name {name} -Value {data} -Type {kind}"
             return {"do": command, "on": action.node, "as": f"edit-{number}"}

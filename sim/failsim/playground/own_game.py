@@ -114,11 +114,13 @@ class OwnGame:
     def _simulate(self, steps: list[JsonObject | None]) -> Verdict:
         """Run to the end of the last turn. Raises SimulationError."""
         # A step that is refused can leave the session in any state, so the session is kept only after a success.
-        session, self._session = self._session, None
+        session = self._session
+        self._session = None
         if session is None or steps[: len(self._played)] != self._played:
             loader = StepLoader(self._source, self._scenario.cluster, sites=self._sites)
             loader.recorded = True
-            session, self._played = Session(self._scenario, loader, None), []
+            session = Session(self._scenario, loader, None)
+            self._played = []
 
         for turn, step in list(enumerate(steps))[len(self._played) :]:
             if step:
@@ -134,7 +136,8 @@ class OwnGame:
         for skipped in verdict.history:
             if isinstance(skipped, events.PassedOver) and skipped.step:
                 raise SimulationError(f"failsim cannot analyze it ({skipped.why})")
-        self._session, self._played = session, steps
+        self._session = session
+        self._played = steps
         return verdict
 
 

@@ -129,7 +129,8 @@ def _list_checks(courses: Sequence[_Course], actions: Sequence[OwnAction]) -> It
 
     for turn in range(len(actions)):
         before, after = states[turn : turn + 2]
-        start, end = turn * TURN + SECOND, (turn + 1) * TURN
+        start = turn * TURN + SECOND
+        end = (turn + 1) * TURN
         for name, state in after["roles"].items():
             recovery = max(_measure_recovery(each.verdict, name, start, end) for each in courses)
             if name in named and state.get("online") and recovery:

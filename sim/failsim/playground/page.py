@@ -52,7 +52,8 @@ def build_page(levels: Mapping[str, Level], runtime: str = "", *, own: object = 
 
     # The template's own referrer policy would make browsers send 'Origin: null', which the server refuses.
     template = read_asset("document.html").replace("no-referrer", "same-origin").replace("{{", "{").replace("}}", "}")
-    style, script = f"<style>{style}</style>", f"<script>{script}</script>"
+    style = f"<style>{style}</style>"
+    script = f"<script>{script}</script>"
     return Page(template.format(policy=policy, title="Playground", style=style, body=body, script=script), policy)
 
 

@@ -25,7 +25,8 @@ _SERVICE_STATES: dict[Service, tuple[RoleState, str]] = {
 
 def draw(frame: Frame, earlier: Sequence[Frame] = ()) -> Frame:
     """Return the frame with its picture adapted. The events of the `earlier` frames keep their marks in it."""
-    shared, frames = frame.picture, (*earlier, frame)
+    shared = frame.picture
+    frames = (*earlier, frame)
     nodes = tuple(_draw_node(*pair, frames) for pair in zip(shared.nodes, frame.servers, strict=True))
     roles = tuple(_draw_service(server) for server in frame.servers if server.owner or server.running)
     picture = Picture(nodes, roles, value_name=VALUE_NAME, transfer=_find_transfer(frame))

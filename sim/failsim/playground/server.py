@@ -19,8 +19,10 @@ from threading import BoundedSemaphore, Timer
 
 from failsim.playground.page import Page
 
-MAX_BYTES, MAX_WORKERS = 2_000_000, 8
-TRANSFER_SECONDS, COMPUTE_SECONDS = 10.0, 120.0
+MAX_BYTES = 2_000_000
+MAX_WORKERS = 8
+TRANSFER_SECONDS = 10.0
+COMPUTE_SECONDS = 120.0
 
 WORKER = (sys.executable, "-P", "-m", "failsim.playground.worker")
 """With -P, Python files in the current folder cannot replace modules."""
@@ -49,7 +51,8 @@ class Workers:
     """Processes that run `command`. Each computes one request at a time, so a long check does not delay a click."""
 
     def __init__(self, command: Sequence[str]) -> None:
-        self._command, self._slots = command, BoundedSemaphore(MAX_WORKERS)
+        self._command = command
+        self._slots = BoundedSemaphore(MAX_WORKERS)
         self._running: list[subprocess.Popen[bytes]] = []
         self._idle = [self._start()]
 
@@ -100,7 +103,8 @@ class Server(ThreadingTCPServer):
     allow_reuse_address = sys.platform != "win32"  # on Windows, it would let two programs share the port
 
     def __init__(self, page: Page, workers: Workers, port: int = 0) -> None:
-        self.page, self.workers = page, workers
+        self.page = page
+        self.workers = workers
         super().__init__(("127.0.0.1", port), _Handler)
         port = self.server_address[1]
         self.host = "127.0.0.1" if port == 80 else f"127.0.0.1:{port}"  # browsers omit the default port

@@ -58,7 +58,8 @@ class VoteCounter:
                 return "forced", f"{node} forms a cluster by force. Its copy of the checkpoint now counts."
             # A node that joins receives the cluster database, and the checkpoints with it (assumed: wsfc-images).
             case events.NodeState(state="Up") if self.copies[node] != checkpoint:
-                old, self.copies[node] = self.copies[node], checkpoint
+                old = self.copies[node]
+                self.copies[node] = checkpoint
                 if self.has_forced_old_copy:
                     self.has_forced_old_copy = False
                     return "revert", f"{node} joins, so the forced checkpoint, {checkpoint}, overwrites your {old}."
@@ -76,7 +77,8 @@ class VoteCounter:
         outage_time = measure_downtime(self.outages, time)
         if not self.runs_elsewhere:
             self.downtime += outage_time - self.outage_time
-        self.outage_time, self.runs_elsewhere = outage_time, runs_elsewhere
+        self.outage_time = outage_time
+        self.runs_elsewhere = runs_elsewhere
         return Quorum(self.voters, self.witness, dict(self.copies), self.downtime / 1e6)
 
 

@@ -30,7 +30,8 @@ def reply(
 
 
 if __name__ == "__main__":
-    loaded, own = None, None
+    loaded = None
+    own = None
     if sys.argv[1:-1] == [CLUSTER]:
         from failsim.playground.own_game import OwnGame
 

@@ -48,7 +48,8 @@ class WithFolders:
     """A module, function or class of failsim that also looks in `folders` for a file that is not in the current one."""
 
     def __init__(self, wrapped: Any, folders: Sequence[Path]) -> None:
-        self.__wrapped__, self._folders = wrapped, folders
+        self.__wrapped__ = wrapped
+        self._folders = folders
 
     def __getattr__(self, name: str) -> Any:
         found = getattr(self.__wrapped__, name)

@@ -12,7 +12,8 @@ from failsim.syntax.sequences import distinct
 if TYPE_CHECKING:
     from failsim.judge.verdict import Verdict
 
-DECIDING, COUNTED = "failsim deciding assumption", "failsim other assumption"
+DECIDING = "failsim deciding assumption"
+COUNTED = "failsim other assumption"
 RELEVANT = "failsim relevant assumption"
 """An assumption that a single run shows, but that is not known to decide its result."""
 
@@ -23,7 +24,8 @@ def list_properties(verdict: Verdict, *, verbose: bool = False) -> Iterator[tupl
     from failsim.history.notes import ACCEPTED_WARNING, DEFAULT_RELEASE  # noqa: PLC0415
     from failsim.report.result_summary import summarize_run  # noqa: PLC0415
 
-    summary, file = summarize_run(verdict), verdict.file or verdict.begin.scenario
+    summary = summarize_run(verdict)
+    file = verdict.file or verdict.begin.scenario
     deciding = {"choices", *(note.key for note in getattr(verdict, "deciding", ()))}
     yield from ((COUNTED, f"{file}: {note.text}") for note in summary.counted)
     if not verdict.passed:

@@ -34,7 +34,8 @@ class Selection:
     """The scenario files and scripts to test. Raises `pytest.UsageError` for an ini entry that matches none."""
 
     def __init__(self, config: pytest.Config) -> None:
-        self._config, self._root = config, config.rootpath
+        self._config = config
+        self._root = config.rootpath
         self._named: set[Path] = set()  # the files that an ini entry matches, unlike those in a folder that it matches
         self._skipped: dict[Path, str] = {}  # the files that an ini entry leaves out, with the reason
         self.scenarios = {file for entry in config.getini("failsim_scenarios") for file in self._find_scenarios(entry)}

@@ -30,7 +30,8 @@ class UsedSimulations:
             if not example.is_final:
                 return
             if example is not self._example:
-                self._used, self._example = [], example
+                self._used = []
+                self._example = example
         if hasattr(simulation, "crash_point"):  # the timelines of points that passed would only mislead
             self._used = [each for each in self._used if not hasattr(each, "crash_point")]
         if simulation not in self._used:
@@ -57,7 +58,8 @@ def _render(simulation: Simulation) -> str:
     from failsim.report.availability.run import describe_availability  # noqa: PLC0415 - only for a failure
     from failsim.report.console import terminal  # noqa: PLC0415
 
-    result, out = simulation.result(), terminal.console(StringIO())
+    result = simulation.result()
+    out = terminal.console(StringIO())
     with out.capture() as captured:
         terminal.show_timeline(result, out)
     timeline = captured.get().splitlines()

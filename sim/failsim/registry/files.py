@@ -102,7 +102,8 @@ def differences(before: RegistryFile, after: RegistryFile) -> Iterator[Change]:
     """
     exported = before.key is not None or after.key is not None
     for change in diff(without_classes(before.tree), without_classes(after.tree)):
-        was, now = change.before, change.after
+        was = change.before
+        now = change.after
         if not (exported and was is not None and now is not None and with_end(was) == with_end(now)):
             yield change
 

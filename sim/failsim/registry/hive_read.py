@@ -47,7 +47,8 @@ def read_header(data: bytes | memoryview) -> HiveHeader:
     if len(data) < 2 * PAGE:
         raise DamagedHiveError(len(data), f"the file is truncated; a hive has at least {2 * PAGE} bytes")
     _, first, second, written, major, minor, kind, layout, root, size, _, _ = hive.HEADER.unpack_from(data)
-    stored, computed = struct.unpack_from("<I", data, 508)[0], hive.checksum(bytes(data[:508]))
+    stored = struct.unpack_from("<I", data, 508)[0]
+    computed = hive.checksum(bytes(data[:508]))
     if stored != computed:
         raise DamagedHiveError(508, f"{_CORRUPT}the header checksum is {stored:#010x}; expected {computed:#010x}")
     if kind != 0:
@@ -147,12 +148,15 @@ class _Reader:
         """Read the whole tree. Keys are numbered level by level, so a key's subkeys are consecutive."""
         self.places.append(self.root)
         self.hints.append(b"")
-        parents, start, depth = [hive.NIL], 0, 0
+        parents = [hive.NIL]
+        start = 0
+        depth = 0
         while parents:
             if depth > hive.DEPTH_LIMIT:
                 self._fail(self.places[start], f"keys are nested more than {hive.DEPTH_LIMIT} levels deep")
             level = self.places[start:]
-            start, depth = start + len(level), depth + 1
+            start = start + len(level)
+            depth = depth + 1
             parents = self._level(level, parents)
         self._check_security()
         return self._built()
@@ -181,8 +185,13 @@ class _Reader:
 
     def _level(self, level: list[int], parents: list[int]) -> list[int]:
         """Read one level of keys and queue their subkeys. Return the parent of each queued subkey."""
-        data, marks, last_start = self.data, self.marks, self.end - hive.NK.size
-        places, names, rows, security = self.places, self.names, self.rows, self.security
+        data = self.data
+        marks = self.marks
+        last_start = self.end - hive.NK.size
+        places = self.places
+        names = self.names
+        rows = self.rows
+        security = self.security
         next_parents: list[int] = []
         for cell, parent in zip(level, parents, strict=True):
             if cell & 7 or cell >> 3 >= len(marks) or marks[cell >> 3] != _IN_USE:
@@ -264,10 +273,15 @@ class _Reader:
 
     def _values(self, where: int, count: int, key: int) -> NameMap[Value]:
         self._reach(where, f"a list of {count} values", key, 4 * count)
-        data, marks, last_start = self.data, self.marks, self.end - hive.VK.size
-        mark_count, unpack_record, record_size = len(marks), hive.VK.unpack_from, hive.VK.size
+        data = self.data
+        marks = self.marks
+        last_start = self.end - hive.VK.size
+        mark_count = len(marks)
+        unpack_record = hive.VK.unpack_from
+        record_size = hive.VK.size
         entries: dict[str, tuple[str, Value]] = {}
-        folded, shared = self.folded, self.shared
+        folded = self.folded
+        shared = self.shared
         for cell in struct.unpack_from(f"<{count}I", data, where + PAGE + 4):
             if cell & 7 or cell >> 3 >= mark_count or marks[cell >> 3] != _IN_USE:
                 self._unreachable(cell, "a value", where)
@@ -352,7 +366,8 @@ class _Reader:
 
     def _built(self) -> KeyTree:
         """Build the tree bottom-up."""
-        names, rows = self.names, self.rows
+        names = self.names
+        rows = self.rows
         trees: list[KeyTree] = [EMPTY] * len(rows)
         for number in range(len(rows) - 1, -1, -1):
             values, first, count, class_name = rows[number]
@@ -371,7 +386,9 @@ class _Reader:
         """Check that the subkeys are sorted by uppercased UTF-16 unit and that their hashes match."""
         before = b""
         for number, name in enumerate(folded, first):
-            cell, written, units = self.places[number], self.names[number], hive.by_units(name)
+            cell = self.places[number]
+            written = self.names[number]
+            units = hive.by_units(name)
             if units <= before:
                 self._fail(cell, f"the subkey {written!r} is out of order")
             before = units
@@ -411,6 +428,7 @@ class _Reader:
             after = hive.SK.unpack_from(self.data, cell + PAGE)[2]
             if hive.SK.unpack_from(self.data, after + PAGE)[3] != cell:
                 self._fail(after, f"a security record does not link back to its predecessor at {cell + PAGE}")
-            cell, length = after, length + 1
+            cell = after
+            length = length + 1
         if length != len(self.security):
             self._fail(start, f"the list of security records has {length} entries; expected {len(self.security)}")

@@ -36,7 +36,9 @@ def _sid(authority: int, *numbers: int) -> bytes:
 
 def _descriptor() -> bytes:
     """Return a self-relative security descriptor: owner Administrators, group SYSTEM, three entries of access."""
-    system, administrators, everyone = _sid(5, 18), _sid(5, 32, 544), _sid(1, 0)
+    system = _sid(5, 18)
+    administrators = _sid(5, 32, 544)
+    everyone = _sid(1, 0)
     # 0xF003F is KEY_ALL_ACCESS, and 0x20019 is KEY_READ.
     entries = b"".join(
         struct.pack("<BBHI", 0, 2, 8 + len(sid), mask) + sid  # allowed, inherited by subkeys
@@ -108,7 +110,8 @@ class _Writer:
             keys += 1
 
         # Only now is the number of keys known. The one security record is its own successor and predecessor.
-        own, size = self.security, (SK.size + len(_DESCRIPTOR) + 7) & -8
+        own = self.security
+        size = (SK.size + len(_DESCRIPTOR) + 7) & -8
         SK.pack_into(self.out, own + PAGE, -size, b"sk", own, own, keys, len(_DESCRIPTOR))
         self._close()
         return self._with_header(root)

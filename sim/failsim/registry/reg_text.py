@@ -325,7 +325,8 @@ class _Reader:
                 reason, self.why = self.why, ""  # report it only for the first such value
                 self._fail(start, reason)
             return None
-        line, self.single = self.number, None
+        line = self.number
+        self.single = None
         name, at = ("", start + 1) if self.line[start] == "@" else self._quoted(start)
         at = self._blanks(at)
         if not self.line.startswith("=", at):
@@ -483,7 +484,8 @@ def apply_reg(tree: KeyTree, file: RegFile) -> KeyTree:
             here = here.with_value((), entry.name, entry.value)
             continue
         if open_key is not None:
-            tree, open_key = tree.with_key(open_key, here), None
+            tree = tree.with_key(open_key, here)
+            open_key = None
         match entry:
             case RegCreate(key):
                 tree = tree if tree.at(key) is not None else tree.with_key(key)
@@ -565,7 +567,9 @@ def _in_quotes(text: str) -> str:
 
 
 def _value_lines(entry: RegSet, version: int) -> list[str]:
-    name, value, plain = _name_text(entry), entry.value, entry.value.plain()
+    name = _name_text(entry)
+    value = entry.value
+    plain = entry.value.plain()
     if value.type == Type.SZ and isinstance(plain, str) and _quotable(plain, version):
         return [f"{name}={_in_quotes(plain)}"]
     if value.type == Type.DWORD and isinstance(plain, int):
@@ -591,11 +595,13 @@ def _ansi_data(entry: RegSet) -> bytes:
 def _wrapped(head: str, data: bytes) -> list[str]:
     """Format bytes as wrapped lines of hex, at least one byte per line."""
     lines: list[str] = []
-    at, room = 0, max((_LINE_LENGTH - len(head)) // 3, 1)
+    at = 0
+    room = max((_LINE_LENGTH - len(head)) // 3, 1)
     while len(data) - at > room:
         lines.append(head + data[at : at + room].hex(",") + ",\\")
         at += room
-        head, room = "  ", (_LINE_LENGTH - 2) // 3
+        head = "  "
+        room = (_LINE_LENGTH - 2) // 3
     return [*lines, head + data[at:].hex(",")]
 
 

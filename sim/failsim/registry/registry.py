@@ -76,7 +76,8 @@ class Registry:
     __slots__ = ("_handles", "_last", "_signals", "_watches", "large_values", "root")
 
     def __init__(self, root: KeyTree = EMPTY, *, large_values: bool = False) -> None:
-        self.root, self.large_values = root, large_values
+        self.root = root
+        self.large_values = large_values
         self._handles: dict[int, KeyPath | None] = {}  # None: the key is gone
         self._watches: dict[int, Watch] = {}
         self._signals: list[int] = []
@@ -289,7 +290,8 @@ class Registry:
         """Return and clear the pending signals, sorted by watch number."""
         if not self._signals:
             return ()
-        signals, self._signals = tuple(sorted(set(self._signals))), []
+        signals = tuple(sorted(set(self._signals)))
+        self._signals = []
         return signals
 
     def _watch(self, watch: int) -> Watch:

@@ -200,7 +200,8 @@ class NameMap(Generic[T]):
                 if mine is not theirs:
                     yield from (mine or nothing)._differing(theirs or nothing)
             return
-        before, after = self._leaf or dict(self._entries()), other._leaf or dict(other._entries())
+        before = self._leaf or dict(self._entries())
+        after = other._leaf or dict(other._entries())
         for folded, (name, item) in before.items():
             there = after.get(folded)
             if there is None or (there[1] is not item and there[1] != item):
@@ -416,7 +417,8 @@ class KeyTree:
             keys = tree.keys
             entry = keys.entry(folded) if keys._branches else keys._leaf.get(folded)
             tree = EMPTY if entry is None else entry[1]
-        before, tree = tree, change(tree)
+        before = tree
+        tree = change(tree)
         if tree is before and before is not EMPTY:  # EMPTY may stand for a key that must be created
             return self
         for depth in range(len(above) - 1, -1, -1):

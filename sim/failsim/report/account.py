@@ -108,7 +108,8 @@ def note_assumptions(entries: Iterable[Entry]) -> dict[Entry, ScenarioNote]:
 
 
 def _describe_alike(entries: list[Entry]) -> str:
-    first, places = entries[0], {entry.location for entry in entries}
+    first = entries[0]
+    places = {entry.location for entry in entries}
     texts = distinct(entry.text for entry in entries)
     if get_kind(first.why) in (ARGUMENTS.kind, CALL.kind):
         return f"{as_variant(first.why, 'lead')}: {', '.join(texts)}"
@@ -144,7 +145,8 @@ def summarize_no_writes(verdict: Verdict) -> str:
 
 def describe_condition(condition: OwnerCondition, *, passed: bool = True) -> str:
     """The text of an owner condition, without its guard. `passed`: whether the overall result is a pass."""
-    role, untried = condition.role, summarize_names(list(condition.untried)) if condition.untried else ""
+    role = condition.role
+    untried = summarize_names(list(condition.untried)) if condition.untried else ""
     if not condition.others:
         return f"Not checked with {untried} as the owner of {role}. Add --any-owner to check every node."
 

@@ -2,9 +2,17 @@
 
 from failsim.history.fates import Fate
 
-ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
-BLUE, VERMILLION, PURPLE = "#0072B2", "#D55E00", "#CC79A7"
-GREY, PALE, FAINT, AMBER = "#6E6E6E", "#E4E4E4", "#F6F6F6", "#8A5A00"
+ORANGE = "#E69F00"
+SKY = "#56B4E9"
+GREEN = "#009E73"
+YELLOW = "#F0E442"
+BLUE = "#0072B2"
+VERMILLION = "#D55E00"
+PURPLE = "#CC79A7"
+GREY = "#6E6E6E"
+PALE = "#E4E4E4"
+FAINT = "#F6F6F6"
+AMBER = "#8A5A00"
 
 PHASE_COLORS = {"detecting": PURPLE, "waiting": ORANGE, "starting": BLUE, "stays down": VERMILLION}
 """The phases of an outage, as in outage-bar.css."""

@@ -14,7 +14,8 @@ _POLICIES = {
 
 def list_evidence(verdict: Verdict) -> Iterator[str]:
     """Yield the policy unless it is that of Windows, wrong clocks, and what was read before the last write."""
-    history, policy = verdict.history, verdict.begin.policy
+    history = verdict.history
+    policy = verdict.begin.policy
     if policy in _POLICIES:
         yield f"The policy is '{policy}', which Windows does not have: a restore {_POLICIES[policy]}."
     offsets = {event.node: event.stamp - event.at for event in history if isinstance(event, events.EventLog)}

@@ -13,7 +13,8 @@ from failsim.judge.wording import format_count, inflect, name_result
 # A known failure may need another timing, or be a warning, so a plain pass does not prove that it is gone.
 _OBSOLETE = "It passes, so remove its 'expected_failure' if it also passes with --check --strict."
 
-PROVED, SAMPLED = "proved", "sampled"
+PROVED = "proved"
+SAMPLED = "sampled"
 
 
 class MarkedResult(NamedTuple):

@@ -32,7 +32,8 @@ NO_WARNINGS = "no warnings"
 def join_suites(suites: Sequence[ElementTree.Element]) -> bytes:
     """Give each scenario its own class name. CI services group tests by it, and GitLab drops tests with equal names."""
     files = [suite.attrib["file"] for suite in suites]
-    stems, taken = Counter(map(stem_with_variant, files)), set[str]()
+    stems = Counter(map(stem_with_variant, files))
+    taken = set[str]()
     for suite, file in zip(suites, files, strict=True):
         stem = stem_with_variant(file)
         name = make_unique((stem if stems[stem] == 1 else file.replace("\\", "/")) or "scenario", taken)
@@ -43,7 +44,8 @@ def join_suites(suites: Sequence[ElementTree.Element]) -> bytes:
 
 def make_unique(stem: str, taken: set[str]) -> str:
     """Add a number to a name that is already taken, in any case, and record the result."""
-    name, number = stem, 1
+    name = stem
+    number = 1
     while name.lower() in taken:
         number += 1
         name = f"{stem}-{number}"
@@ -75,7 +77,8 @@ def serialize_suites(suites: Sequence[ElementTree.Element]) -> str:
 
 def build_suite(verdict: Verdict) -> ElementTree.Element:
     """The class names are left to `join_suites`."""
-    summary, result = summarize_run(verdict), mark_run(verdict)
+    summary = summarize_run(verdict)
+    result = mark_run(verdict)
     cases = _cases(verdict, summary.unresolved)
     failed = sum(bool(failures) for failures in cases.values())
     skipped = failed if result.is_expected_failure else 0

@@ -55,7 +55,8 @@ def _longest_run(text: str) -> int:
 
 
 def _lines(verdict: Verdict) -> Iterator[str]:
-    begin, summary = verdict.begin, summarize_run(verdict)
+    begin = verdict.begin
+    summary = summarize_run(verdict)
     title = verdict.file if verdict.file and begin.scenario.startswith(DEFAULT_TITLE) else begin.scenario
     yield from (f"# {escape_markdown(title)}", "", *_outcome(summary, mark_run(verdict)))
     where = f"{inline_code(verdict.file)}: " if verdict.file else ""

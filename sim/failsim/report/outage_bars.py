@@ -89,7 +89,8 @@ def _build_bar(
     estimate: Estimate,
     as_limited: bool,
 ) -> OutageBar:
-    expected, slow = verdict.begin.expect.roles.get(role, ExpectedRole()), estimate.ranges.get(role)
+    expected = verdict.begin.expect.roles.get(role, ExpectedRole())
+    slow = estimate.ranges.get(role)
     longest = max(outages, key=lambda each: (each.end is None, each.length))
     # Rounded up, an outage could seem to exceed a limit that it meets.
     is_exact = any(limit % SECOND for limit in expected.time_limits)

@@ -53,7 +53,8 @@ def list_witness_states(history: Sequence[events.AnyEvent]) -> Iterator[tuple[in
     restarted = 0  # a share on a clustered file server can return before the node that served it
     resource = _find_witness_resource(stops.begin)
     is_stopped = resource is not None and stops.begin.resources[resource].state != "Online"
-    links, is_unreachable = Links(stops.begin, get_context(history)), False
+    links = Links(stops.begin, get_context(history))
+    is_unreachable = False
     node_states: dict[str | None, str] = {}
     for index, event in enumerate(history):
         if isinstance(event, events.QuorumOwner):
@@ -101,7 +102,8 @@ class Links:
     """
 
     def __init__(self, begin: events.Begin, context: RunContext | None = None) -> None:
-        self._begin, self._ends = begin, frozenset((*begin.nodes, WITNESS))
+        self._begin = begin
+        self._ends = frozenset((*begin.nodes, WITNESS))
         self._has_disk = "disk" in name_witness(begin)
         self._networks = begin.networks or {"": "mixed"}
         remote = context.setup.networks_without_witness if context else ()
@@ -185,7 +187,9 @@ def count_votes(history: Sequence[events.AnyEvent], initial: InitialVotes | None
     assert isinstance(begin, events.Begin)
     assumed = initial_voters(begin)
     nodes, has_witness = initial or (assumed, WITNESS in assumed)
-    state, view, links = ServiceState(begin), begin.nodes, Links(begin, get_context(history))
+    state = ServiceState(begin)
+    view = begin.nodes
+    links = Links(begin, get_context(history))
     waiting: set[str | None] = set()
 
     for index, witness in list_witness_states(history):
@@ -193,7 +197,8 @@ def count_votes(history: Sequence[events.AnyEvent], initial: InitialVotes | None
         state.take(event, ())
         match event:
             case events.Votes():
-                nodes, has_witness = event.nodes, event.witness
+                nodes = event.nodes
+                has_witness = event.witness
             case events.View():
                 view = event.members
             case events.NodeState():

@@ -40,7 +40,8 @@ def _clip(corners: Sequence[Point], across: float, up: float, most: float) -> li
     """Clip a convex polygon to the half-plane `across * x + up * y <= most`."""
     kept: list[Point] = []
     for (x, y), (next_x, next_y) in zip(corners, [*corners[1:], *corners[:1]], strict=True):
-        here, there = across * x + up * y - most, across * next_x + up * next_y - most
+        here = across * x + up * y - most
+        there = across * next_x + up * next_y - most
         if here <= 0:
             kept.append((x, y))
         if here * there < 0:

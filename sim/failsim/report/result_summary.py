@@ -274,7 +274,8 @@ def _label_regression_limits(summary: Summary, keys: Sequence[str]) -> Summary:
 def summarize_run(verdict: Verdict) -> Summary:
     """Summarize a run. For a `Run`, this tries its other chances and assumed settings."""
     expect = verdict.begin.expect
-    deciding, chances = getattr(verdict, "deciding", ()), getattr(verdict, "chances", ())
+    deciding = getattr(verdict, "deciding", ())
+    chances = getattr(verdict, "chances", ())
     sole_reasons = verdict.all_warnings if verdict.failure_lines == verdict.strict_failures != () else ()
     notes = [
         *(note for note in verdict.scenario_notes if not note.is_warning),
@@ -360,7 +361,8 @@ def summarize_search(
     summary = _omit_retold(summary.with_notes(notes, deciding), warnings)
     if expect and (expect.depends_on_delays or not document.get("writes")):
         # A role that can stay down has no worst downtime.
-        roles, ranges = get_roles(document), read_ranges(document)
+        roles = get_roles(document)
+        ranges = read_ranges(document)
         ranges = {name: each for name, each in ranges.items() if not _can_stay_down(roles.get(name, {}))}
         summary = _add_estimates(summary, ranges, "worst total", expect)
     return _qualify_pass(summary, expect, deciding)
@@ -442,7 +444,8 @@ def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, run
             return replace(summary, reason=f"{state_write(run, write)}; {summary.reason}")
     if expect.stated:
         return summary
-    roles, ranges = get_roles(document), sorted(read_ranges(document).items(), key=lambda each: -each[1].top)
+    roles = get_roles(document)
+    ranges = sorted(read_ranges(document).items(), key=lambda each: -each[1].top)
     for name, worst in ranges:
         if not _can_stay_down(roles.get(name, {})):
             return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")

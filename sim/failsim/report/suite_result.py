@@ -17,7 +17,9 @@ from failsim.report.result_block import ResultBlock, Section
 from failsim.scenario.matrix import split_variant
 from failsim.syntax.sequences import distinct
 
-_MAX_ROLES, _MIN_ROWS, _MAX_LINES = 8, 3, 3
+_MAX_ROLES = 8
+_MIN_ROWS = 3
+_MAX_LINES = 3
 
 _CRASH = "its node crashes"
 _EVENTS = {
@@ -136,7 +138,8 @@ def build_block(
     outcomes: Sequence[Outcome], changes: Sequence[Changes], advice: Iterable[str] = (), invalid: Collection[str] = ()
 ) -> ResultBlock:
     """`invalid`: the files that could not be loaded, which prevent a pass."""
-    failed, results = list_failed(outcomes), [each.result for each in outcomes]
+    failed = list_failed(outcomes)
+    results = [each.result for each in outcomes]
     is_explained = bool(failed) and sum(each.explained for each in changes) == len(failed)
     undecided = (f"{each.file}: {each.problem}" for each in outcomes if each.result.passed is None and outcomes[1:])
     sections = (
@@ -188,7 +191,8 @@ def _list(heading: str, lines: Iterable[str], most: int = _MAX_LINES) -> Section
 
 
 def _describe_changes(changes: Changes, failed: int) -> Iterator[Section]:
-    heading, others = "Changed since the suite was accepted", [x for x in changes.lines if x not in changes.deciding]
+    heading = "Changed since the suite was accepted"
+    others = [x for x in changes.lines if x not in changes.deciding]
     if others and changes.deciding:
         yield _list(f"{heading}, and causing failures:", changes.deciding, _MAX_ROLES)
         is_complete = changes.explained + changes.unexplained == failed

@@ -34,7 +34,9 @@ Stored = dict[tuple[int, str, KeyPath], str]
 """The stored values in words, by position in the history, resource and key."""
 
 
-VOTES, NETWORK, CUT_OFF = "votes", "network", "cut off"
+VOTES = "votes"
+NETWORK = "network"
+CUT_OFF = "cut off"
 
 CLUSTER_ROW = "", "the cluster"
 """The row of the outages in which quorum is lost."""
@@ -126,7 +128,9 @@ class Timeline(Frozen, omit_defaults=True):
 
 
 def timeline(verdict: Verdict) -> Timeline:
-    reading, history, end = verdict.reading, verdict.history, find_settled_end(verdict.history)
+    reading = verdict.reading
+    history = verdict.history
+    end = find_settled_end(verdict.history)
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
     quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
@@ -232,7 +236,8 @@ def list_resource_states(reading: HistoryIndex) -> dict[tuple[str, str], list[Ro
     """Return a row for each node and resource, with the resource's states while that node owns it."""
     rows: dict[tuple[str, str], list[RowChange]] = {}
     for resource, states in reading.states.items():
-        hosts, exists = reading.hosts[resource], reading.exists[resource]
+        hosts = reading.hosts[resource]
+        exists = reading.exists[resource]
         positions = sorted({at for track in (states, hosts, exists) for at, _ in track.changes(-1)})
         for node in reading.nodes:
             rows[node, resource] = [

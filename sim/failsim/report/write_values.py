@@ -49,7 +49,8 @@ def format_value(event: Write, data: Value) -> str:
 
 def may_have_existed(verdict: Verdict, event: Write) -> bool:
     """Whether the real node may have the written key or value at the start, although the cluster file does not."""
-    key, tree = event.key, verdict.begin.registry[str(event.node)]
+    key = event.key
+    tree = verdict.begin.registry[str(event.node)]
     while (listed := tree.at(key)) is None:
         key = key.parent
     # A history does not record which keys the cluster file describes fully, so this errs toward "may".

@@ -104,7 +104,8 @@ def check_registry_keys(section: YamlNode) -> None:
     earlier: dict[tuple[str, str], object] = {}
     for key, values in section.items():
         for name in values.keys:
-            value, identity = values.value[name], (HKLM_PREFIX.sub("", key).rstrip("\\").lower(), name.lower())
+            value = values.value[name]
+            identity = (HKLM_PREFIX.sub("", key).rstrip("\\").lower(), name.lower())
             if earlier.setdefault(identity, value.data()) != value.data():
                 problem = f"key {quoted(key)} is listed twice, and the later {quoted(name)} is used"
                 value.warn("registry", f"{problem}; remove one of them")

@@ -46,11 +46,13 @@ def with_built_in_keys(scenario: Scenario) -> Scenario:
             for text in MANAGED_KEYS.get(resource.type, ()):
                 holders.setdefault(KeyPath.parse(text), []).append(name)
 
-    registry, open_keys = dict(scenario.machines), scenario.open_keys
+    registry = dict(scenario.machines)
+    open_keys = scenario.open_keys
     assumed = list(scenario.assumed_checkpoints)
     listed = plan.list_checkpointed_keys()
     for key, names in holders.items():
-        root, first = physical(key), resources[names[0]]
+        root = physical(key)
+        first = resources[names[0]]
         # A listed checkpoint on the key, or above it, leaves nothing to assume.
         if is_covered(root, listed):
             continue

@@ -26,11 +26,16 @@ from failsim.scenario.unlisted_entries import with_unlisted_entries
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_writer import write
 
-OWNER, CHECKPOINT, EXISTS, FAILOVER = "owner/", "checkpoint/", f"{QuestionKind.EXISTS}/", "failover"
-INITIAL, ROLE = f"{QuestionKind.INITIAL}/", "role "
+OWNER = "owner/"
+CHECKPOINT = "checkpoint/"
+EXISTS = f"{QuestionKind.EXISTS}/"
+FAILOVER = "failover"
+INITIAL = f"{QuestionKind.INITIAL}/"
+ROLE = "role "
 NO_HOLDER = "none"
 
-OTHERS, ALL = "others", "all"
+OTHERS = "others"
+ALL = "all"
 
 _SECTION = re.compile(r"^cases:.*(?:\n .*)*\n?\Z", re.MULTILINE)
 """The line `cases:` and the indented lines below it, if they end the text."""
@@ -107,7 +112,8 @@ def list_possible_owners(plan: ClusterPlan, role: str) -> list[str]:
 
 def with_owner(scenario: Scenario, role: str, node: str) -> Scenario:
     """The scenario after the role has moved to this node, where its checkpoints were restored."""
-    plan, tree = scenario.cluster, scenario.machines[node]
+    plan = scenario.cluster
+    tree = scenario.machines[node]
     for resource in plan.list_members(role):
         for key in map(physical, resource.checkpoints):
             image = scenario.machines[plan.first_owner(role)].at(key)

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType, per_plan
 from failsim.history.notes import ClientWait
 
-DEFAULT_TTL, TCP_TIMEOUT = 1200, 21
+DEFAULT_TTL = 1200
+TCP_TIMEOUT = 21
 _SQL_TYPES = (ResourceType.SQL_SERVER, ResourceType.SQL_SERVER_AVAILABILITY_GROUP)
 
 
@@ -30,7 +31,8 @@ def read_name_settings(plan: ClusterPlan, name: ResourcePlan) -> tuple[int, int]
 
 def list_client_waits(plan: ClusterPlan, role: str, old_owner: str, owner: str) -> Iterator[ClientWait]:
     """Yield the wait for each name of a role that comes online on `owner`, which may be its old owner."""
-    settings, limits = read_dns_settings(plan), plan.get_limits(role).resources
+    settings = read_dns_settings(plan)
+    limits = plan.get_limits(role).resources
     for name in filter(settings.get, limits):
         registers_all, ttl = settings[name]
         addresses = [each for each in plan.resources[name].depends_on if each in plan.address_networks]

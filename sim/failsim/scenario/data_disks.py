@@ -72,7 +72,8 @@ def _read_data_root(sql: SqlInstance, registry: KeyTree, cluster: JsonObject | N
 def _has_real_data_root(cluster: JsonObject, sql: SqlInstance) -> bool:
     """Only an entry of `sql_server:` without `data_root` generates an example."""
     declared = cluster.get("sql_server") or []
-    entries, name = declared if isinstance(declared, list) else [declared], sql.name.upper()
+    entries = declared if isinstance(declared, list) else [declared]
+    name = sql.name.upper()
     return all("data_root" in each for each in entries if each.get("instance", DEFAULT_INSTANCE).upper() == name)
 
 
@@ -130,7 +131,8 @@ def _check_other_instances(
     plan: ClusterPlan, sql: SqlInstance, roots: dict[SqlInstance, _DataRoot]
 ) -> tuple[str, str] | None:
     """A disk moves with one role, so two roles that can run on one node cannot use the same drive letter."""
-    drive, nodes = roots[sql].drive, list(filter(plan.get_limits(sql.group).can_run_on, plan.nodes))
+    drive = roots[sql].drive
+    nodes = list(filter(plan.get_limits(sql.group).can_run_on, plan.nodes))
     rivals = (other for other, root in roots.items() if drive and root.drive == drive and other.group != sql.group)
     for other in rivals:
         if any(map(plan.get_limits(other.group).can_run_on, nodes)):

@@ -17,7 +17,8 @@ _GUESSED = (Value.sz(""), Value.dword(0))
 
 def without_example_data(scenario: Scenario) -> Scenario:
     """Return the scenario with a placeholder for each value that its cluster file does not settle. Idempotent."""
-    examples, is_guessed = scenario.assumed_values, bool(scenario.inferred)
+    examples = scenario.assumed_values
+    is_guessed = bool(scenario.inferred)
     if examples == EMPTY and not is_guessed:
         return scenario
     own = scenario.own_assumed_values

@@ -177,7 +177,8 @@ def suggest_key(key: str, described: Schema, item: YamlNode | None = None) -> st
 
 
 def _find_hint(key: str, described: Schema, value: str) -> str:
-    known, word = described["properties"], fold(key)
+    known = described["properties"]
+    word = fold(key)
     guesses = {
         "expect": "make it a step, or move it to the top level, where it is checked at the end",
         "within": "write it beside the 'expect' of a step, as in '- {expect: {...}, within: 2min}'",

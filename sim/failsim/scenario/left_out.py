@@ -27,7 +27,8 @@ def list_undeclared(plan: ClusterPlan) -> Iterator[str]:
 
 def list_unrated(scenario: Scenario) -> Iterator[str]:
     """Yield the components that have no failure rate of their own."""
-    plan, faults = scenario.cluster, [rate.act for rate in scenario.failure_rates]
+    plan = scenario.cluster
+    faults = [rate.act for rate in scenario.failure_rates]
     crashes = [fault for fault in faults if fault.kind is FaultKind.CRASH]
     kinds = {fault.kind for fault in faults}
     everywhere = [fault for fault in faults if not fault.target]

@@ -92,7 +92,8 @@ def load(path: str | Path) -> Scenario:
 def load_variants(path: str | Path, *, only_one: bool = False) -> list[Scenario]:
     """Load every variant of a file's matrix, or its only scenario. Raises ScenarioError."""
     file, variant = split_variant(str(path))
-    path, data = Path(file), None
+    path = Path(file)
+    data = None
     try:
         data = read_bytes(path, file)
         variants = loads_variants(data, file, path.parent, variant if variant or only_one else None)
@@ -144,7 +145,8 @@ def load_suite_test(source: Source, name: str, test: Test) -> Scenario:
     scenario = _load_variant(SuiteSource(source.file, source.folder), test.document, "", data)
     if not KEEPS_TEXT.get() and source.folder and os.path.isfile(source.file):
         scenario = replace(scenario, text="")
-    file, remarks = scenario.file and f"{scenario.file}{SEPARATOR}{name}", (*source.remarks, *scenario.remarks)
+    file = scenario.file and f"{scenario.file}{SEPARATOR}{name}"
+    remarks = (*source.remarks, *scenario.remarks)
     scenario = scenario.as_regression_test() if test.has_generated_limits else scenario
     limits = replace(scenario.limits, objectives=test.objectives, outage_objectives=test.outage_objectives)
     return replace(
@@ -191,7 +193,8 @@ def _load_variant(source: Source, document: YamlNode, name: str, data: bytes) ->
     except ScenarioError as error:
         raise explain_missing_role(error, document) from None
     if name:
-        title, file = f"{scenario.title} [{name}]", scenario.file and f"{scenario.file}{SEPARATOR}{name}"
+        title = f"{scenario.title} [{name}]"
+        file = scenario.file and f"{scenario.file}{SEPARATOR}{name}"
         scenario = replace(scenario, variant=name, title=title, file=file)
 
     # The text alone cannot reproduce a scenario that reads other files.
@@ -254,7 +257,8 @@ def _check_scripts(source: Source, place: YamlNode, scenario: Scenario, replaced
     """Reject a replaced resource that a script names, because otherwise only a run would report it."""
     if PROCEDURE_TITLE.search(scenario.title):  # a procedure must not change the cluster that it is checked on
         return
-    plan, text = scenario.cluster, "".join(script.text for script in scenario.scripts)
+    plan = scenario.cluster
+    text = "".join(script.text for script in scenario.scripts)
     for name in replaced:
         is_known = find_name(name, (*plan.resources, *plan.groups, plan.stated_quorum.witness or ""))
         if not is_known and re.search(f"(?i)['\"]{re.escape(name)}['\"]", text):
@@ -285,7 +289,8 @@ def _load_cluster(source: Source, document: YamlNode, replaced: list[str] | None
     checkpointed(source, plan, cluster_item, registries)
     standard = StandardCheckpoints(source, cluster_item, plan, registries)
     standard.add_all(instances)
-    plan, registries = standard.plan, standard.registries
+    plan = standard.plan
+    registries = standard.registries
     healthy(source, plan, cluster_item, registries)
 
     inferred = tuple(entry.value for entry in entries(cluster_item.get("inferred")))
@@ -337,7 +342,8 @@ def _share_cluster(source: Source, document: YamlNode, replaced: list[str] | Non
 def _load_sections(source: Source, document: YamlNode, digest: str, replaced: list[str] | None) -> Scenario:
     """Load the sections of a valid document in order: the cluster, its registries, the steps and the expectations."""
     cluster = (_share_cluster if isinstance(source, SuiteSource) else _load_cluster)(source, document, replaced)
-    base, plan = cluster.scenario, cluster.scenario.cluster
+    base = cluster.scenario
+    plan = cluster.scenario.cluster
     document = resolve_node_references(source, plan, document)
     until_item = document.get("until")
     until = None if until_item is None else source.time(until_item)

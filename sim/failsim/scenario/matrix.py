@@ -44,7 +44,8 @@ def expand_matrix(source: Source, document: YamlNode) -> dict[str, YamlNode]:
 
     variants = {}
     for names in product(*axes.values()):
-        cluster, variant = copy(document.value["cluster"]), copy(document)
+        cluster = copy(document.value["cluster"])
+        variant = copy(document)
         cluster.value = cluster.value | {key: axes[key][name] for key, name in zip(axes, names, strict=True)}
         cluster.keys = cluster.keys | matrix.keys
         for key in axes:

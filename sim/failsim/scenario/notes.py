@@ -342,7 +342,8 @@ def list_risky_settings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
 
     # Microsoft gives no ranges for the settings between sites, so those between subnets are assumed (fact 215).
     for name in (*SAME_SUBNET, *CROSS_SUBNET, *CROSS_SITE):
-        value, allowed = effective_value(plan, name), HEARTBEAT_RANGES[name.replace("Site", "Subnet")]
+        value = effective_value(plan, name)
+        allowed = HEARTBEAT_RANGES[name.replace("Site", "Subnet")]
         if name in plan.properties and value not in allowed:
             source = "documented" if name in HEARTBEAT_RANGES else "assumed"
             problem = f"{name} is {value}, which is outside its {source} range of {allowed[0]} to {allowed[-1]}."
@@ -371,7 +372,8 @@ def list_heartbeat_conflicts(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     if not (roles and crosses_subnets(plan)):
         return
     for near, far in zip(SAME_SUBNET, CROSS_SUBNET, strict=True):
-        within, between = effective_value(plan, near), effective_value(plan, far)
+        within = effective_value(plan, near)
+        between = effective_value(plan, far)
         if within > between:
             source = "" if far in plan.properties else " by default"
             problem = (

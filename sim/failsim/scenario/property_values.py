@@ -32,10 +32,12 @@ def read_property(name: str, typed: YamlNode, kind: str | None) -> YamlNode:
         case "list", list() | str():
             _read_names(name, item)
         case "text", int() | float() if name == "Description":
-            item.value, item.padded = item.padded or str(item.value), ""
+            item.value = item.padded or str(item.value)
+            item.padded = ""
         case "text", dict() if name == "Description" and "type" not in item.value:  # such as `{Owner: Sales}`
             entries = ", ".join(f"{key}: {each}" for key, each in item.data().items())
-            item.value, item.keys = f"{{{entries}}}", {}
+            item.value = f"{{{entries}}}"
+            item.keys = {}
         case None, bool():
             item.value = int(item.value)
         case None, float():  # such as a version
@@ -62,7 +64,8 @@ def _read_powershell(typed: YamlNode, kind: str | None) -> YamlNode:
         case str(text) if typed.plain and kind != "text":
             item.value = _POWERSHELL_CONSTANTS.get(text.lower(), text)
         case dict(entries) if all(each.value is None for each in entries.values()):
-            item.value, item.keys = list(typed.keys.values()), {}
+            item.value = list(typed.keys.values())
+            item.keys = {}
     return item
 
 

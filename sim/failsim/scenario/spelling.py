@@ -116,7 +116,8 @@ def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> Ya
 
 def _warn_if_ambiguous(typed: YamlNode, item: YamlNode, described: Schema, key: str) -> None:
     """Attach warnings to a normalized item, which is not validated yet."""
-    nodes, sites = CLUSTER["properties"]["nodes"], CLUSTER["properties"]["sites"]
+    nodes = CLUSTER["properties"]["nodes"]
+    sites = CLUSTER["properties"]["sites"]
     match item.value:
         case list() if described is nodes or described is sites["additionalProperties"]:
             ambiguities.check_node_names(item, is_complete=described is nodes)
@@ -173,12 +174,15 @@ def _keep_disk_named_cloud(cluster: YamlNode) -> None:
 
 def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
     """Replace the item's entries. If two keys mean the same, one stays as typed, so that neither is dropped."""
-    children, places = item.value, item.keys
-    item.value, item.keys = {}, {}
+    children = item.value
+    places = item.keys
+    item.value = {}
+    item.keys = {}
     is_fault = "fault" in map(fold, children)  # its `on` means `node`
     known = [word for word in described.get("properties", ()) if not (is_fault and word == "on")]
     for typed, child in children.items():
-        key, place = typed, places[typed]
+        key = typed
+        place = places[typed]
         meant = "nodes" if described is NETWORK and fold(typed) in ("site", "sites") else typed
         if values := described["additionalProperties"]:  # the keys are the user's own names
             child = normalize(child, described.get("properties", {}).get(typed, values))
@@ -187,7 +191,8 @@ def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
         elif word:
             key = word
             child = normalize(child, described["properties"][key], parent if key == "between" else key)
-        item.value[key], item.keys[key] = child, place
+        item.value[key] = child
+        item.keys[key] = place
 
 
 def _normalize_text(text: str, described: Schema, key: str) -> str:

@@ -115,7 +115,8 @@ def _sql_server(starter: Starter) -> list[str]:
 
 
 def _service(starter: Starter) -> list[str]:
-    name, keys = starter.resource or starter.service, starter.checkpoints or ()
+    name = starter.resource or starter.service
+    keys = starter.checkpoints or ()
     resources: JsonObject = {}
     if starter.network_name:
         title = f"Network Name ({starter.network_name})"

@@ -80,7 +80,8 @@ def normalize_time(text: str, *, is_length: bool = False) -> str:
 
 
 def _normalize_part(part: re.Match[str]) -> str:
-    number, typed = part[1].replace(",", "."), part[2]
+    number = part[1].replace(",", ".")
+    typed = part[2]
     for unit, spellings in UNIT_SPELLINGS.items():
         if typed != "M" and re.fullmatch(f"(?i){unit}|{spellings}", typed):  # M can be months or millions
             return number + unit

@@ -51,7 +51,8 @@ def _list_subnet_settings(plan: ClusterPlan) -> Iterator[Unsimulated]:
         return
 
     for ending in "Delay", "Threshold":
-        name, between_sites = f"CrossSubnet{ending}", f"CrossSite{ending}"
+        name = f"CrossSubnet{ending}"
+        between_sites = f"CrossSite{ending}"
         if name not in plan.properties:
             continue
         if plan.fault_domains:

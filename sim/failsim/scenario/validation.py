@@ -158,7 +158,8 @@ def _has_type(item: YamlNode, described: Schema) -> bool:
 
 
 def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> Iterator[ScenarioError]:
-    known, others = described.get("properties", {}), described["additionalProperties"]
+    known = described.get("properties", {})
+    others = described["additionalProperties"]
     required = described.get("required", ())
     for key, child in item.items():
         place = item.keys[key]

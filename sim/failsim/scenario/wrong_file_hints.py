@@ -15,7 +15,8 @@ _SCENARIO_KEY = re.compile(rb"""(?m)^\W*scenario["']?:|\bcluster["']?:\s*(?:[{#]
 
 def suggest_command(name: str) -> str:
     """Suggest the command that takes this path, judging by its name, as the end of an error message."""
-    path, typed = Path(name), quote_path(name)
+    path = Path(name)
+    typed = quote_path(name)
     suffix = path.suffix.lower()
     for pattern in ("*.yaml", "*.yml"):
         if os.path.isdir(path) and any(path.glob(f"[!.]{pattern}")):

@@ -26,7 +26,8 @@ from failsim.sql_server.instance import SqlInstance, find_instances
 def find_groups(view: ClusterView, connection: Connection, name: str = "") -> list[Connection]:
     """Return the connection for this group of the instance, or for each if `name` is empty. Raises ConnectError."""
     note_lookup("availability group", name)
-    sql, instance_of_group = connection.instance, view.plan.availability_groups
+    sql = connection.instance
+    instance_of_group = view.plan.availability_groups
     connections = []
     for group, instance in instance_of_group.items():
         role = view.plan.resources[group].group
@@ -47,8 +48,10 @@ def find_groups(view: ClusterView, connection: Connection, name: str = "") -> li
 
 def _list_replicas(view: ClusterView, connection: Connection) -> dict[str, str]:
     """Map each replica's server name to its node, or to the resource of its failover cluster instance."""
-    plan, sql = view.plan, connection.instance
-    engines, owners = plan.clustered_replicas.get(sql.group, ()), plan.resources[sql.availability_group].possible_owners
+    plan = view.plan
+    sql = connection.instance
+    engines = plan.clustered_replicas.get(sql.group, ())
+    owners = plan.resources[sql.availability_group].possible_owners
     clustered = (each for each in find_instances(plan, connection.registry) if each.resource in engines)
     standalone = replace(sql, name=plan.availability_groups[sql.availability_group]) if engines else sql
     return {each.server_name: each.resource for each in clustered} | {
@@ -112,7 +115,8 @@ def set_modes(
     if server is None:
         raise ConnectError(f"the cluster file has no replica {show(replica)}", "correct the name")
 
-    node, changes = nodes[server], {}
+    node = nodes[server]
+    changes = {}
     for typed in modes:
         mode = spell_mode(typed)
         if mode not in MODES:
@@ -141,9 +145,11 @@ def set_health(view: ClusterView, connection: Connection, name: str, text: str, 
         why = f"cannot set {option} on {connection.node}, because it is not the primary replica"
         raise ConnectError(why, "connect to the primary replica or the listener", REJECTED)
     if option.lower().endswith("level"):
-        setting, is_valid = health.LEVEL, (1 if name else 0) <= value <= 5
+        setting = health.LEVEL
+        is_valid = (1 if name else 0) <= value <= 5
     else:
-        setting, is_valid = health.HEALTH_CHECK, value >= health.MIN_HEALTH_CHECK
+        setting = health.HEALTH_CHECK
+        is_valid = value >= health.MIN_HEALTH_CHECK
     if not is_valid:
         remedy = "use a timeout of at least 15000, or a level from 1 to 5"
         raise ConnectError(f"{option} cannot be {value}", remedy, REJECTED)

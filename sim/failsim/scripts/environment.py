@@ -126,7 +126,8 @@ class ScriptEnvironment(Frozen):
     def extend(self, path: str, disks: FileSystem, node: str, added: WrittenFile) -> FileSystem:
         """Append to a file. Unless the script has replaced or deleted it, the server may have had one before."""
         before = get_file_text(self.held(path, disks, node)) or WrittenFile("", varies=not disks.known(path, node))
-        why, varies = before.unknown or added.unknown, before.varies or added.varies
+        why = before.unknown or added.unknown
+        varies = before.varies or added.varies
         return disks.having(path, node, WrittenFile(before.text + added.text, why, varies=varies))
 
     def explain_variation(self, path: str, disks: FileSystem, node: str) -> str:
@@ -165,7 +166,8 @@ class ScriptEnvironment(Frozen):
         if isinstance(asked, CompareKeys):
             return self._judge_comparison(asked, found, node)
 
-        key, node = asked.target.key, asked.target.node or node
+        key = asked.target.key
+        node = asked.target.node or node
         has_more = self._has_more_for(key, node, asked)
         why = self.described(node).reason(physical(key), asked.name or "")
         # A search in data may miss a match in a masked value, so only a hit is certain.
@@ -206,7 +208,8 @@ class ScriptEnvironment(Frozen):
 
     def _hides_data(self, key: KeyPath, name: str | None, node: str | None) -> bool:
         """Whether a value of this name (None: any) in or below the key is a placeholder."""
-        known, case = self.described(node), RUNNING_CASE.get()
+        known = self.described(node)
+        case = RUNNING_CASE.get()
         tree = (known.listed if case is None else case.visible(known.current)).at(physical(key))
         return tree is not None and any(
             (is_placeholder(value) or contains_unknown(value)) and (name is None or name.lower() == value_name.lower())
@@ -222,7 +225,8 @@ class ScriptEnvironment(Frozen):
         if disks.known(path, node) is not None or self.data(path) is not None:
             return self.held(path, disks, node) is not None
 
-        typed, path = path, self.resolve(path)
+        typed = path
+        path = self.resolve(path)
         folder = path.strip('"').replace("/", "\\").rstrip("\\").lower()
         if has_file(folder) or self._has_folder(path):
             return True
@@ -259,7 +263,8 @@ class ScriptEnvironment(Frozen):
         """Return the bytes of a supplied file. A folder on the server is assumed to stand for the script's folder."""
         if not self.files:
             return None
-        label, folder = self.label(name), ntpath.dirname(PROVIDER.sub("", self.resolve(name).strip('" ')))
+        label = self.label(name)
+        folder = ntpath.dirname(PROVIDER.sub("", self.resolve(name).strip('" ')))
         # The path names another folder than the script's. A relative folder, a subfolder and a folder with supplied
         # files are known to be other places. Any other folder is on the server, and may stand for the script's.
         if "/" not in label and not is_same_path(folder, "."):

@@ -51,7 +51,8 @@ def run_file_command(
         exit_code = 0
         for name in names[2:] or ["*"]:
             if copied := copy_files(f"{source}\\{name}", target, around, disks, node, folder=True):
-                disks, exit_code = copied, 1
+                disks = copied
+                exit_code = 1
         return disks, exit_code
 
     if tool in ("ren", "rename"):

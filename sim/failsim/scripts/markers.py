@@ -89,8 +89,10 @@ class _Comment(NamedTuple):
 
 def _split_comments(text: str, shell: str = ANY_SHELL) -> tuple[str, list[_Comment]]:
     """Return the text without comments and the contents of strings, and the comments. Line numbers are kept."""
-    syntax, comments = SYNTAX[shell], []
-    line, counted_to = 1, 0
+    syntax = SYNTAX[shell]
+    comments = []
+    line = 1
+    counted_to = 0
 
     def blank_out(match: re.Match[str]) -> str:
         nonlocal line, counted_to
@@ -260,7 +262,8 @@ def _read_suppressions(text: str, shell: str, file: str, called: str) -> Iterato
         return
 
     code, comments = _split_comments(text, shell)
-    starts, lines = _find_statement_starts(code, shell), code.split("\n")
+    starts = _find_statement_starts(code, shell)
+    lines = code.split("\n")
     for comment in comments:
         assume = _ASSUME.match(comment.text)
         if assume and assume["answer"].lower() not in _ANSWERS:

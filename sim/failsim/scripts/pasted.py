@@ -119,7 +119,8 @@ def read_typed_lines(text: str) -> Iterator[TypedLine]:
     is_shown = False  # the last prompt has named a node
 
     for line in lines:
-        command, shown = line, None
+        command = line
+        shown = None
         if prompt := PROMPT.match(line.value):
             command = line.cut(prompt.end())
             if prompt["node"]:
@@ -134,7 +135,8 @@ def read_typed_lines(text: str) -> Iterator[TypedLine]:
 
         node = shown or (sessions[-1] if sessions else None)
         if entered := transcript.SESSION.fullmatch(command.value):
-            node, command = command.cut(*entered.span("nodes")), command.cut(0, 0)
+            node = command.cut(*entered.span("nodes"))
+            command = command.cut(0, 0)
             sessions.append(node)
         elif node and (end := transcript.SESSION_END.fullmatch(command.value)):
             command = command.cut(0, len((end["before"] or "").rstrip("; ")))

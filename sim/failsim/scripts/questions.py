@@ -93,7 +93,8 @@ def ask_condition(
     """
     if (current := _CURRENT.get()) is None:
         return None
-    inquiry, location = current.inquiry, current.locate(location)
+    inquiry = current.inquiry
+    location = current.locate(location)
     holds = current.assumed(location)
     if holds is not None:
         why = f"assumed to be {TRUE if holds else FALSE} by a comment"
@@ -199,7 +200,8 @@ def ask_query_failure(location: Location, text: str, callers: object = ()) -> bo
 
 
 def _ask_once(location: Location, text: str, place: str) -> bool:
-    current, identity = _CURRENT.get(), f"{place}/{text}"
+    current = _CURRENT.get()
+    identity = f"{place}/{text}"
     if current is None or current.inquiry.case is None or recall_condition(identity):
         return False
     remember_condition(identity, True)

@@ -67,7 +67,8 @@ class Connection(Frozen):
     @property
     def has_more_parameters(self) -> bool:
         """Whether the instance may have other startup parameters than `startup_parameters` returns."""
-        case, key = RUNNING_CASE.get(), self._key(startup_parameter(0))
+        case = RUNNING_CASE.get()
+        key = self._key(startup_parameter(0))
         is_open = case is not None and case.known_registry(self.node).is_open(key)
         return is_open or unknown_parameters.has_unknown_entries(self.parameters)
 
@@ -98,7 +99,8 @@ class Connection(Frozen):
         """Return the commands to execute on `node`. `text`: the command as the user wrote it."""
         result = []
         for edit in edits:
-            target, name = Target(self._key(edit.setting)), edit.setting.value
+            target = Target(self._key(edit.setting))
+            name = edit.setting.value
             request: Request = DeleteValue(target, name) if edit.value is None else SetValue(target, name, edit.value)
             # A value that cannot exist needs no deletion.
             if edit.value is not None or edit.setting.read(self.root) is not None or self.may_have(edit.setting):

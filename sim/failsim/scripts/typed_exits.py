@@ -127,13 +127,15 @@ def _parse_statements(text: str) -> ast.Nodes | None:
 def _find_batch_starts(lines: Sequence[str]) -> Iterator[int]:
     """Yield the index of each line whose command cannot be reached from above."""
     code = [_to_batch_code(line) for line in lines]
-    first, has_ended = 0, False
+    first = 0
+    has_ended = False
     for at, line in enumerate(code):
         if _LABEL.match(line):  # a subroutine or an error handler of the same script
             has_ended = False
         elif has_ended and line.strip() and not _BATCH_EXIT.match(line):
             yield at
-            first, has_ended = at, False
+            first = at
+            has_ended = False
         if _find_batch_exit(line) and _is_whole_batch_file("\n".join(code[first : at + 1])):
             has_ended = True
 

@@ -99,7 +99,8 @@ class SimulatedClock:
 
     def wake(self, flight: PendingEffect, answer: object) -> None:
         self._order += 1
-        flight.order, flight.answer = self._order, answer
+        flight.order = self._order
+        flight.answer = answer
         self.land(flight)
 
     def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
@@ -128,7 +129,9 @@ class SimulatedClock:
         if self._transfers and self._transfers[0].due is None:
             self.drain()
 
-        peek, step, before = self.env.peek, self.env.step, self.now
+        peek = self.env.peek
+        step = self.env.step
+        before = self.now
         while not self.ready:
             instant: Any = peek()
             if instant > until:
@@ -153,7 +156,8 @@ class SimulatedClock:
 
     def drain(self) -> None:
         """Start the next transfer and process SimPy's other events of this instant, so the clock can be copied."""
-        env, transfers = self.env, self._transfers
+        env = self.env
+        transfers = self._transfers
         while True:
             if transfers and transfers[0].due is None:
                 transfers[0].order = self._order = self._order + 1

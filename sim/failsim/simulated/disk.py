@@ -204,7 +204,8 @@ class QuorumDisk(QuorumStore):
     def _unshare_files(self) -> None:
         """Copy the shared files before a change."""
         if self._cache is not None:
-            self.files, self._cache = _copy_files(self.files), None
+            self.files = _copy_files(self.files)
+            self._cache = None
 
     def _perform(self, effect: object) -> object:
         files = self.files

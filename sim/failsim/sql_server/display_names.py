@@ -80,7 +80,8 @@ class Box(Frozen):
         return (address_setting(address, setting.value) if address and self.accepts == _PORTS else None) or setting
 
 
-_MANAGER, _SSMS = SqlTool.MANAGER, SqlTool.SSMS
+_MANAGER = SqlTool.MANAGER
+_SSMS = SqlTool.SSMS
 _MODES = (
     (r"(?:sql server|sql) and windows(?: authentication)?(?: mode)?|mixed(?:[ -]mode)?(?: authentication)?", 2),
     (r"windows(?: authentication)?(?: mode| only|-only)|windows authentication", 1),

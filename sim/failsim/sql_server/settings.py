@@ -76,7 +76,8 @@ class SettingEdit(Frozen):
     value: Value | None
 
 
-ENGINE, AGENT = "MSSQLServer", "SQLServerAgent"
+ENGINE = "MSSQLServer"
+AGENT = "SQLServerAgent"
 PARAMETERS = rf"{ENGINE}\Parameters"
 NETWORK = rf"{ENGINE}\SuperSocketNetLib"
 TCP = rf"{NETWORK}\Tcp"
@@ -205,7 +206,8 @@ def read_startup_parameters(root: KeyTree) -> list[str]:
     """
     parameters: list[str] = []
     while (value := startup_parameter(len(parameters)).read(root)) is not None:
-        unknown, option = read_unknown(value), "".join(STANDARD_OPTIONS[len(parameters) : len(parameters) + 1])
+        unknown = read_unknown(value)
+        option = "".join(STANDARD_OPTIONS[len(parameters) : len(parameters) + 1])
         parameters.append(option + unknown.identity if unknown else str(value.plain()))
     return parameters
 
@@ -231,7 +233,8 @@ def find_parameter_gap(key: KeyPath, name: str, registry: KeyTree) -> str:
         return ""
 
     parameters = read_startup_parameters(root)
-    count, standard_count = len(parameters), len(STANDARD_OPTIONS)
+    count = len(parameters)
+    standard_count = len(STANDARD_OPTIONS)
     has_only_examples = count == standard_count and any(map(UNKNOWN_TEXT.search, parameters))
     if has_only_examples or UNKNOWN_TEXT.search(name):
         return ""

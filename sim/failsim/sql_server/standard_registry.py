@@ -19,7 +19,8 @@ Keys = dict[str, dict[str, int | str | Value]]
 
 _PROGRAMS = r"C:\Program Files\Microsoft SQL Server"
 DATA_DRIVES = "STUVWXYZEFGHIJKLMNOPQR"
-_AUTOMATIC, _MANUAL = 2, 3
+_AUTOMATIC = 2
+_MANUAL = 3
 _KEYS_SINCE = {
     "ClusterState": 2008,
     "ConfigurationState": 2008,
@@ -90,14 +91,16 @@ def _product_keys(sql: Installation) -> Keys:
 def _instance_keys(sql: Installation) -> Keys:
     drive = DATA_DRIVES[sql.number % len(DATA_DRIVES)]
     data = "\\".join((sql.data_root.rstrip("\\") or f"{drive}:", sql.id, "MSSQL"))
-    build, net = sql.build, r"MSSQLServer\SuperSocketNetLib"
+    build = sql.build
+    net = r"MSSQLServer\SuperSocketNetLib"
     is_clustered = not sql.availability_group
     has_extended_protection = str(sql.version) not in ("2005", "2008")
     pipe = "" if sql.is_default else f"MSSQL${sql.instance}\\"
     if is_clustered:
         pipe = f"$$\\{sql.network_name}\\{pipe}"
 
-    ports, cluster_addresses = _ports(sql), sql.addresses or (sql.example_address,)
+    ports = _ports(sql)
+    cluster_addresses = sql.addresses or (sql.example_address,)
     per_address = ports | {"TcpDynamicPorts": "0" if ports["TcpDynamicPorts"] else ""}
     addresses: Keys = {
         rf"{net}\Tcp\IP{number}": {

@@ -53,7 +53,8 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Decod
     # `as_utf8`: no `chcp` applies to a UTF-8 file, so it is read as its author meant it (see the module's assumptions).
     is_utf8 = data.decode("utf-8", "ignore").encode() == data
     as_utf8 = is_utf8 and console is None and not any(pages)
-    texts, remark = [], ""
+    texts = []
+    remark = ""
     for number, (line, page) in enumerate(zip(lines, pages, strict=True), 1):
         try:
             texts.append(text := decode_ansi(line, UTF_8 if as_utf8 else page or first))

@@ -15,7 +15,8 @@ def parse_dependency_expression(text: str) -> tuple[tuple[str, ...], ...] | None
     """Return the requirements, each as its alternatives, or None if the text is not an expression."""
     # The split alternates between the text around the brackets and the names in them.
     parts = _NAME.split(text)
-    operators, names = parts[::2], iter(parts[1::2])
+    operators = parts[::2]
+    names = iter(parts[1::2])
 
     # The shape of `EXAMPLE` is "Rand(RorR)". Windows also prints parentheses around a single name, and around all.
     shape = "R".join("".join(operator.lower().split()) for operator in operators).replace("(R)", "R")

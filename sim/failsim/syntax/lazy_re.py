@@ -14,7 +14,8 @@ class _LazyPattern:
     __class__: Any = re.Pattern  # `re.sub` and the like accept whatever `isinstance` takes for a pattern
 
     def __init__(self, pattern: str | bytes, flags: int) -> None:
-        self.pattern, self._flags = pattern, flags
+        self.pattern = pattern
+        self._flags = flags
 
     def __getattr__(self, name: str) -> Any:
         """Keep the compiled pattern's attribute, so that later calls go straight to it."""

@@ -71,7 +71,9 @@ def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_C
     is_powershell = suffix in (".ps1", ".psm1")
     is_batch = suffix in BATCH_SUFFIXES or (not suffix and _BATCH_START.match(data) is not None)
 
-    console, remarks, is_mail = None, list[str](), False
+    console = None
+    remarks = list[str]()
+    is_mail = False
     try:
         if is_batch and not was_decoded:
             decoded, console, assumption = read_batch(data, code_page)
@@ -96,7 +98,8 @@ def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_C
 
     # The patterns capture, so lines and their endings alternate.
     parts = (_POWERSHELL_END if is_powershell else _END).split(decoded.text)
-    text, endings = "\n".join(parts[::2]), tuple(parts[1::2])
+    text = "\n".join(parts[::2])
+    endings = tuple(parts[1::2])
     return ProcedureFile(
         text, endings, decoded.encoding, decoded.marked, console, is_powershell, is_mail, tuple(remarks)
     )

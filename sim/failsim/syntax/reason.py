@@ -35,7 +35,8 @@ class Reason(str):
         """Return a reason with the wording and the standard remedy of its kind."""
         remedy = REMEDIES.get(kind, "").format_map(arguments)
         reason = Reason(WORDINGS[kind].format_map(arguments), remedy, kind.partition(".")[0])
-        reason.kind, reason.arguments = kind, arguments
+        reason.kind = kind
+        reason.arguments = arguments
         return reason
 
 
@@ -50,7 +51,8 @@ class HarmlessOffer(str):
 
     def __new__(cls, text: str, program: str = "", is_alone: bool = True) -> HarmlessOffer:
         offer = super().__new__(cls, text)
-        offer.program, offer.is_alone = program, is_alone
+        offer.program = program
+        offer.is_alone = is_alone
         return offer
 
     def among(self, *choices: str) -> HarmlessOffer:

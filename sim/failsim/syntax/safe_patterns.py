@@ -93,7 +93,8 @@ class Pattern:
     """
 
     def __init__(self, pattern: str, flags: int, error: _Error) -> None:
-        self.pattern, self.error = pattern, error
+        self.pattern = pattern
+        self.error = error
         self._real = re.compile(pattern, flags)
         tree = _parser.parse(pattern, flags)
         self.first = _link_parts(tree, self._real.flags, (), 0)
@@ -195,7 +196,8 @@ class _Search:
     """Tries the ways to match one text in the order in which `re` tries them, and counts the steps."""
 
     def __init__(self, pattern: Pattern, text: str) -> None:
-        self.pattern, self.text = pattern, text
+        self.pattern = pattern
+        self.text = text
         self.limit = MAX_STEPS + STEPS_PER_CHARACTER * len(text)
         self.steps = 0
 
@@ -208,7 +210,8 @@ class _Search:
         """Yield the start of each match."""
         # Let `re` skip ahead to the next possible start, unless that scan could itself take too long.
         can_skip = len(self.pattern.pattern) * len(self.text) <= _SCANNED * self.limit * 4
-        at, was_empty_at = 0, -1
+        at = 0
+        was_empty_at = -1
         while at <= len(self.text):
             if can_skip:
                 if (candidate := self.pattern.prefix.search(self.text, at)) is None:
@@ -246,7 +249,8 @@ class _Search:
 
     def _list_ways(self, part: _Part, at: int, enclosing: Any, groups: dict[int, tuple[int, int]]) -> Iterator[_State]:
         """The states to which one part can lead, the preferred one first."""
-        text, then = self.text, part[-1]
+        text = self.text
+        then = part[-1]
         match part:
             case "plain", compiled, _:
                 if matched := compiled.match(text, at):

@@ -68,12 +68,15 @@ def parse_toml(data: bytes, file: str) -> YamlNode:
 
 
 def _tokenize(text: str) -> list[YamlNode]:
-    tokens, line, line_start = [], 1, 0
+    tokens = []
+    line = 1
+    line_start = 0
     for match in _TOKEN.finditer(f"{text}\n"):
         if not match[0].startswith("#"):
             tokens.append(YamlNode(match[0], line, match.start() - line_start + 1))
         if "\n" in match[0]:
-            line, line_start = line + match[0].count("\n"), match.start() + match[0].rindex("\n") + 1
+            line = line + match[0].count("\n")
+            line_start = match.start() + match[0].rindex("\n") + 1
     return tokens
 
 

@@ -13,7 +13,8 @@ _PDF = re.compile(rb"(?:\A(?:\xef\xbb\xbf)?|[\r\n])\s*%PDF-\d")
 _HEAD = 1024
 """PDF readers accept the signature anywhere in this many bytes."""
 
-_COMPOUND, _ZIP = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", b"PK\x03\x04"
+_COMPOUND = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
+_ZIP = b"PK\x03\x04"
 
 # The first tag of a text, after any comments and declarations such as `<?xml ...?>`
 _ROOT = re.compile(r"(?:\s|<!--.*?-->|<[?!][^>]*>)*+<(?P<tag>[\w:.-]+)", re.DOTALL)

@@ -78,7 +78,8 @@ class ScenarioError(ValueError):
 
     def split(self) -> list[ScenarioError]:
         """Detach the other errors, and return this one followed by them."""
-        others, self.others = self.others, ()
+        others = self.others
+        self.others = ()
         return [self, *others]
 
     def list_new(self, reported: set[object]) -> list[str]:
@@ -371,7 +372,8 @@ def _reject_unsupported(text: str, file: str, loader: type[yaml.SafeLoader]) -> 
     for event in yaml.parse(text, Loader=loader):
         mark = event.start_mark
         assert mark is not None
-        line, column = mark.line + 1, mark.column + 1
+        line = mark.line + 1
+        column = mark.column + 1
         if isinstance(event, yaml.DocumentStartEvent):
             documents += 1
             if documents > 1:
@@ -401,7 +403,8 @@ def _reject_unsupported(text: str, file: str, loader: type[yaml.SafeLoader]) -> 
 
 
 def _convert_node(node: yaml.Node, text: str, file: str) -> YamlNode:
-    line, column = node.start_mark.line + 1, node.start_mark.column + 1
+    line = node.start_mark.line + 1
+    column = node.start_mark.column + 1
     if isinstance(node, yaml.ScalarNode):
         plain = not node.style  # libyaml says "" where pure Python says None
         scalar = YamlNode(_parse_scalar(node.value) if plain else node.value, line, column, plain=plain)
@@ -482,7 +485,8 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
     names = distinct(known)
     if not names:
         return "; none are defined"
-    guess, listed = suggest_closest(word, names), ", ".join(f"'{name}'" for name in names)
+    guess = suggest_closest(word, names)
+    listed = ", ".join(f"'{name}'" for name in names)
     if len(names) == 1:
         return guess or f"; expected {listed}"
     return f"{guess} Expected one of: {listed}" if guess else f"; expected one of: {listed}"

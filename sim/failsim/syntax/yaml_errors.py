@@ -19,7 +19,8 @@ _BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 
 def explain_yaml_error(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
     """Return the line, column and message for a parser error."""
-    at, begun = error.problem_mark or error.context_mark, error.context_mark
+    at = error.problem_mark or error.context_mark
+    begun = error.context_mark
     if at is None:
         return 1, 1, f"{error.problem or error.context}; check quotes, brackets and indentation"
     lines = [*_BREAK.split(text), ""]
@@ -51,8 +52,10 @@ def explain_no_break(char: str) -> str:
 
 
 def _diagnose(error: yaml.MarkedYAMLError, at: yaml.Mark, begun: yaml.Mark | None, line: str) -> tuple[yaml.Mark, str]:
-    problem, context = str(error.problem), str(error.context)
-    before, char = line[: at.column], line[at.column : at.column + 1]
+    problem = str(error.problem)
+    context = str(error.context)
+    before = line[: at.column]
+    char = line[at.column : at.column + 1]
     opened = at if begun is None else begun
     if "nesting" in problem:
         return at, f"{problem}; check for unclosed brackets"

@@ -10,7 +10,8 @@ import yaml
 
 from failsim.syntax import lazy_re as re
 
-_SINGLE, _DOUBLE = "\u2018\u2019\u201a", "\u201c\u201d\u201e"
+_SINGLE = "\u2018\u2019\u201a"
+_DOUBLE = "\u201c\u201d\u201e"
 CURLY_QUOTES = _SINGLE + _DOUBLE
 
 _CURLY_QUOTED = re.compile(
@@ -91,11 +92,13 @@ def _split_at_blocks(text: str) -> Iterator[tuple[str, bool]]:
     for line in text.splitlines(keepends=True):
         if indent is not None and line.strip() and len(line) - len(line.lstrip()) <= indent:
             yield part, True
-            part, indent = "", None
+            part = ""
+            indent = None
         part += line
         if indent is None and (start := _BLOCK_START.fullmatch(line)):
             yield part, False
-            part, indent = "", len(start[1]) if ":" in line else line.find("-")
+            part = ""
+            indent = len(start[1]) if ":" in line else line.find("-")
     yield part, indent is not None
 
 

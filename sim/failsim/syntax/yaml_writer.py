@@ -52,7 +52,8 @@ def write(document: JsonObject) -> str:
 def _format_map(entries: JsonObject, path: Path) -> Iterator[str]:
     pad = "  " * len(path)
     for key, value in entries.items():
-        head, below = f"{pad}{_format_scalar(key)}:", _extend_path(path, key)
+        head = f"{pad}{_format_scalar(key)}:"
+        below = _extend_path(path, key)
         if key == "about" and not path and isinstance(value, str):
             yield f"{head} >"
             yield from _fold(value)

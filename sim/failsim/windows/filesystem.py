@@ -190,7 +190,8 @@ class FileSystem(Frozen):
         machine, text = self.place(path, node)
         folder, _, pattern = text.rpartition("\\")
         if set("*?").isdisjoint(pattern):
-            folder, pattern = text, "*"
+            folder = text
+            pattern = "*"
         prefix = f"{folder}\\" if folder else ""
 
         matches: dict[str, FileContent] = {}

@@ -112,7 +112,8 @@ def SetValue(key: Handle, sub_key: str | None, type: int, value: str, /) -> None
 
 
 def SetValueEx(key: Handle, value_name: str | None, reserved: object, type: int, value: Any, /) -> None:
-    name, stored = to_name(value_name), to_value(type, value)
+    name = to_name(value_name)
+    stored = to_value(type, value)
     opened = resolve(key, constants.KEY_SET_VALUE)
     current_process().write(requests.SetValue(_target(opened), name, stored))
 

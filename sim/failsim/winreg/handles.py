@@ -79,7 +79,8 @@ class HKEYType:
 
     def Detach(self) -> int:  # noqa: N802
         """Return the handle's number, which stays open until it is passed to `CloseKey`."""
-        number, self.handle = self.handle, 0
+        number = self.handle
+        self.handle = 0
         return number
 
     __del__ = Close

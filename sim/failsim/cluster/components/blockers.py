@@ -53,7 +53,8 @@ def find_volume_owner(cluster: ClusterState, resource: str, node: str) -> str | 
     """
     if resource not in find_volume_users(cluster.plan) or not _find_path_blocker(cluster, resource, node):
         return None
-    name, site = cluster.plan.storage_of[resource], cluster.plan.sites.get(node)
+    name = cluster.plan.storage_of[resource]
+    site = cluster.plan.sites.get(node)
     is_destination = site in cluster.plan.storage[name].sites and site not in cluster.usable_copies(name, resource)
     if is_destination or node not in cluster.members():
         return None

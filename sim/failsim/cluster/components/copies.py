@@ -130,7 +130,8 @@ class EitherRuns(Condition):
     copy: Replica
 
     def holds(self, cluster: ClusterState) -> bool:
-        name, node = self.copy.name, self.copy.place
+        name = self.copy.name
+        node = self.copy.place
         if name not in cluster.resources or cluster.has_replica(node, name):
             return True
         return any(map(cluster.answers, self.copy.list_sources(cluster)))
@@ -157,7 +158,9 @@ class Resynchronize(CopyOperation):
     """Let a copy catch up. A replica that has stopped needs that only if a primary runs before it does."""
 
     def run(self) -> Op[None]:
-        copy, name, place = self.copy, self.copy.name, self.copy.place
+        copy = self.copy
+        name = self.copy.name
+        place = self.copy.place
         if isinstance(copy, Replica):
             cluster = yield from effects.wait_for(EitherRuns(copy))
             if name not in cluster.resources:

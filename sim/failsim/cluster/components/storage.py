@@ -20,7 +20,8 @@ MOST_NODES_LOST = 2
 def find_storage_blocker(cluster: ClusterState, resource: str, node: str) -> Blocker | None:
     """Return why the node cannot use the resource's storage, which has no fault of its own; None if it can."""
     name = cluster.plan.storage_of[resource]
-    storage, site = cluster.plan.all_storage[name], cluster.plan.sites.get(node)
+    storage = cluster.plan.all_storage[name]
+    site = cluster.plan.sites.get(node)
     if cluster.nodes[node].frozen:
         return None  # it makes no requests, and its site's storage may resume with it
     copies = cluster.usable_copies(name, resource)
@@ -48,7 +49,8 @@ def reaches_drives(cluster: ClusterState, name: str, node: str, server: str) -> 
 
 
 def _list_servers(cluster: ClusterState, name: str, site: str | None) -> list[str]:
-    plan, storage = cluster.plan, cluster.plan.storage[name]
+    plan = cluster.plan
+    storage = cluster.plan.storage[name]
     sites = (site,) if storage.replication else storage.sites  # each copy is a pool of its own
     return [server for server in plan.nodes if not sites or plan.sites.get(server) in sites]
 
@@ -64,7 +66,8 @@ def _has_pool_quorum(
 
 def list_awaited_members(cluster: ClusterState, name: str, node: str) -> list[str]:
     """Return the members of a pool that do not answer the node, if too few current ones remain without them."""
-    storage, site = cluster.plan.all_storage[name], cluster.plan.sites.get(node)
+    storage = cluster.plan.all_storage[name]
+    site = cluster.plan.sites.get(node)
     if not storage.pool:
         return []
     networks = storage.networks or cluster.plan.internal_networks
@@ -80,7 +83,8 @@ def can_repair(cluster: ClusterState, name: str, node: str) -> bool:
     is_failed = any(("storage", name, where) in cluster.unavailable for where in (None, site))
     if is_failed or not (reaches_drives(cluster, name, node, node) and _has_pool_quorum(cluster, name, node, site)):
         return False
-    servers, connected = _list_servers(cluster, name, site), cluster.touched(node)
+    servers = _list_servers(cluster, name, site)
+    connected = cluster.touched(node)
     current = [each for each in servers if each in connected and (name, each) not in cluster.stale_copies]
     has_data = sum(reaches_drives(cluster, name, node, each) for each in current) >= max(
         1, len(servers) - MOST_NODES_LOST
@@ -124,7 +128,8 @@ def list_stale_copies(cluster: ClusterState, name: str, node: str) -> list[str]:
     if not stale:
         return []
     if cluster.plan.storage[name].pool:
-        site, silent = cluster.plan.sites.get(node), cluster.nodes.keys() - cluster.touched(node)
+        site = cluster.plan.sites.get(node)
+        silent = cluster.nodes.keys() - cluster.touched(node)
         servers = (each for each in _list_servers(cluster, name, site) if each in stale)
         present = [each for each in servers if reaches_drives(cluster, name, node, each)]
         if present and not _has_pool_quorum(cluster, name, node, site, stale | silent):

@@ -64,7 +64,8 @@ def is_served(cluster: ClusterState, volume: str) -> bool:
     It works on a member, or it has worked until now and the cluster is restarting or moving it. After any other gap,
     which `ClusterState.lost_volumes` remembers, it must come Online again first.
     """
-    seen, owner = cluster.resources[volume], cluster.owner(volume)
+    seen = cluster.resources[volume]
+    owner = cluster.owner(volume)
     if not seen.wanted or seen.hung:
         return False
     if (
@@ -79,8 +80,10 @@ def is_served(cluster: ClusterState, volume: str) -> bool:
 
 def _is_under_way(cluster: ClusterState, volume: str) -> bool:
     """Return whether the cluster is about to bring the volume Online, without a command or a repair."""
-    seen, owner = cluster.resources[volume], cluster.owner(volume)
-    group, members = cluster.plan.resources[volume].group, cluster.members()
+    seen = cluster.resources[volume]
+    owner = cluster.owner(volume)
+    group = cluster.plan.resources[volume].group
+    members = cluster.members()
     if not seen.wanted or (seen.state is State.FAILED and not seen.failed):  # the latter is Failed from the start
         return False
 

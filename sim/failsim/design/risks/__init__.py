@@ -70,7 +70,8 @@ def _list_other_risks(design: Design) -> list[Risk]:
 
 def _prepare_reviews(survival: Survival) -> ListRisks:
     """Return the test of a changed design. It must also spare the roles that the review leaves out."""
-    design, review_like = survival.design, partial(_review_singles, survival, Budget(REMEDIES_BUDGET))
+    design = survival.design
+    review_like = partial(_review_singles, survival, Budget(REMEDIES_BUDGET))
     review_others = cache(partial(review_like, design, design.excluded_roles))
 
     def list_risks(before: Survival, changed: Design) -> list[Risk] | None:

@@ -102,7 +102,8 @@ def _find_failed_resources(scenario: Scenario) -> Iterator[Risk]:
     down = {role for role, seen in served.items() if seen.outages and role.lower() != AVAILABLE_STORAGE}
     for is_down in (True, False):
         if alike := [each for each in failed if is_down == (each.group in down)]:
-            names, roles = tuple(each.name for each in alike), distinct(each.group for each in alike)
+            names = tuple(each.name for each in alike)
+            roles = distinct(each.group for each in alike)
             effect = f", so {_state(roles, 'is', 'are')} down" if is_down else f" in {summarize_names(roles)}"
             text = f"{_state(names, 'has', 'have')} failed{effect}."
             yield Risk("resource-failed", Urgency.NOW, roles, names, text)
@@ -110,7 +111,8 @@ def _find_failed_resources(scenario: Scenario) -> Iterator[Risk]:
 
 def _lose_quorum(scenario: Scenario, down: Sequence[str] = ()) -> _Effect:
     """Return the effect of the smallest failure that ends quorum, if any is found."""
-    plan, part = scenario.cluster, find_quorum_part(scenario).scenario
+    plan = scenario.cluster
+    part = find_quorum_part(scenario).scenario
     voters = [node for node in plan.nodes if node not in (*down, *plan.quorum.without_vote)]
     singles = {node: [node] for node in voters[:4]}  # a cluster with more votes can lose any one
     sites = {
@@ -131,11 +133,13 @@ def _lose_quorum(scenario: Scenario, down: Sequence[str] = ()) -> _Effect:
 
 def _lose_owners(scenario: Scenario, down: Sequence[str], paused: Sequence[str]) -> _Effect:
     """Return the roles that can stay down if their owner fails."""
-    plan, parts = scenario.cluster, split_design(scenario)
+    plan = scenario.cluster
+    parts = split_design(scenario)
     answers: dict[Hashable, Answer] = {}
     lost: dict[str, Answer] = {}
     for role in list_running_roles(plan):
-        part, owner = parts[role], plan.first_owner(role)
+        part = parts[role]
+        owner = plan.first_owner(role)
         shape, names = part.identify(Combination((Failure(Kind.NODE, (owner,), frozenset({owner})),)))
         key = shape, *map(names.index, (role, *down, *paused))
         if key not in answers:

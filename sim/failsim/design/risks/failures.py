@@ -71,7 +71,8 @@ class _Loss(NamedTuple):
 
 def list_failure_risks(survival: Survival, *, with_causes: bool = True) -> Iterator[Risk]:
     """The subjects of each finding are the names of its failures. Local failures come last."""
-    design, plan = survival.design, survival.design.plan
+    design = survival.design
+    plan = survival.design.plan
     find_blame = vars(design).setdefault("blame", cache(partial(_find_blame, design)))  # for all its reviews
     with_causes &= not survival.is_interrupted
     groups: dict[tuple[str, bool, Hashable], list[_Loss]] = {}
@@ -165,7 +166,8 @@ def _make_risk(plan: ClusterPlan, rule: str, losses: list[_Loss]) -> Risk:
     if rule in COMPONENT_RULES.values():
         brief = text if losses[0].blame.text or first.place else f"If {event}, {effect}.{recovery}"
         brief += f' If {first.names[0]} is redundant, add --redundant "{first.names[0]}".'
-    blame, down = losses[0].blame, (each.role for each in losses if each.failure == first and each.role in plan.groups)
+    blame = losses[0].blame
+    down = (each.role for each in losses if each.failure == first and each.role in plan.groups)
     sections = Combination((first,)).to_sections(plan) | expect_recovery(plan, down)
     evidence = Evidence(sections, blame.cause, blame.is_only_cause)
     return Risk(rule, Urgency.ONE_FAULT, roles, tuple(map(str, failures)), text, evidence=evidence, brief=brief)

@@ -23,7 +23,8 @@ from failsim.judge.wording import format_count, format_duration
 from failsim.scenario.model import Scenario
 from failsim.scenario.suite.subjects import list_resources, list_roles
 
-STALL, FAILOVERS = "stall-margin", "failover-margin"
+STALL = "stall-margin"
+FAILOVERS = "failover-margin"
 _LINKS = {
     "SameSubnetThreshold": " within a subnet",
     "CrossSubnetThreshold": " between subnets",
@@ -51,7 +52,8 @@ class Limit(Frozen, order=True):
 
 def find_margins(scenario: Scenario) -> Iterator[Risk]:
     plan = scenario.cluster
-    cluster, roles = initial_cluster(plan), list_roles(plan)
+    cluster = initial_cluster(plan)
+    roles = list_roles(plan)
     alike: dict[tuple[str, str, str], list[str]] = {}
     for rule, describe in ((STALL, _describe_stalls), (FAILOVERS, _describe_failovers)):
         for role in roles:
@@ -109,7 +111,8 @@ def node_limit(plan: ClusterPlan, role: str) -> Limit | None:
 
 def _describe_stalls(cluster: ClusterState, role: str) -> Iterator[tuple[str, str]]:
     plan = cluster.plan
-    node, instance = node_limit(plan, role), list_instance_limits(plan, role)
+    node = node_limit(plan, role)
+    instance = list_instance_limits(plan, role)
     if node and node not in instance:
         yield node.setting, f"can outlast a node stall {node}"
         if period := properties.isolation_period(plan, role):
@@ -131,7 +134,8 @@ def _describe_failovers(cluster: ClusterState, role: str) -> Iterator[tuple[str,
         for each in list_resources(plan, role)
         if effective_value(plan, "RestartAction", each.name) == RESTART_THEN_FAIL_OVER
     }
-    allowed, hours = properties.failover_threshold(plan, role), effective_value(plan, "FailoverPeriod", role)
+    allowed = properties.failover_threshold(plan, role)
+    hours = effective_value(plan, "FailoverPeriod", role)
     is_limited = hours or not allowed  # without a period, each failover expires at once
     if retries and is_limited and cluster.candidates(role, besides=plan.first_owner(role)):
         wait = "until started (FailoverThreshold)"

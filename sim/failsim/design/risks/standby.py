@@ -51,7 +51,8 @@ def find_blocked_services(scenario: Scenario) -> Iterator[Risk]:
 
 def find_start_risks(scenario: Scenario) -> Iterator[Risk]:
     """Yield the roles that a node cannot start now, and then those that depend on one standby."""
-    cluster, running = initial_cluster(scenario.cluster), list_running_roles(scenario.cluster)
+    cluster = initial_cluster(scenario.cluster)
+    running = list_running_roles(scenario.cluster)
     blocked: dict[tuple[str, tuple[str, ...]], dict[str, str]] = {}
     trials: dict[Hashable, bool | None] = {}
     moves_back: dict[str, bool] = {}

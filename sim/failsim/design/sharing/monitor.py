@@ -28,7 +28,8 @@ class Sharing(Struct):
     failed: set[str] = set()
 
     def make_monitor(self, plan: ClusterPlan) -> type[AvailabilityMonitor]:
-        sharing, tracking = self, self.tracking
+        sharing = self
+        tracking = self.tracking
 
         class PartMonitor(AvailabilityMonitor):
             service: PartState
@@ -38,7 +39,8 @@ class Sharing(Struct):
                 self.service = PartState(begin)
 
             def take(self, event: events.AnyEvent) -> events.AnyEvent:
-                event, state = super().take(event), self.service
+                event = super().take(event)
+                state = self.service
                 if tracking:
                     tracking.record(state, event, self.begin)
                 if sharing.is_queued and isinstance(event, TRANSFERS):
@@ -47,7 +49,8 @@ class Sharing(Struct):
                 if isinstance(event, events.ResourceState) and event.state == State.FAILED:
                     sharing.failed.add(event.resource)
                 if isinstance(event, events.View):
-                    sites, online = set(map(plan.sites.get, event.members)), state.online
+                    sites = set(map(plan.sites.get, event.members))
+                    online = state.online
                     state.ended |= {
                         name for name in online.keys() & sharing.shared if plan.sites.get(online[name]) not in sites
                     }

@@ -39,7 +39,8 @@ class Proxy(Part):
     """The part in which a proxy replaces `role`. `real`: the plan of its own part. `rivals`: also indirect ones."""
 
     def __init__(self, own: Part, role: str, start_times: dict[str, int]) -> None:
-        self.role, self.real = role, own.plan
+        self.role = role
+        self.real = own.plan
         real = own.plan
         slower = {
             name: replace(real.resources[name], timing=real.resources[name].timing | {START: time})
@@ -116,7 +117,8 @@ class Proxy(Part):
 
         `is_together`: those rivals have stopped at the same time as the role, so all are placed now.
         """
-        real, role = self.real, self.role
+        real = self.real
+        role = self.role
         cluster = with_group(initial_cluster(real), role, owner=owner)
         cluster = replace(cluster, view=replace(cluster.view, members=tuple(sorted(members))))
         if owner in members:  # a resource has failed
@@ -155,7 +157,8 @@ def _describe_peer(plan: ClusterPlan, node: str, combination: Combination) -> Ha
 
 def _find_serial_starts(plan: ClusterPlan, role: str) -> dict[str, int]:
     """Return the fixed start times of the resources that start either before or after each other one of the role."""
-    cluster, names = initial_cluster(plan), plan.groups[role].resources
+    cluster = initial_cluster(plan)
+    names = plan.groups[role].resources
     return {
         name: time
         for name in names

@@ -17,7 +17,8 @@ def find_shared_resources(whole: ClusterPlan, part: ClusterPlan) -> dict[str, bo
     """Return the part's resources on such storage, and whether a split alone lets another role write first."""
     shared = {}
     for name, resource in part.resources.items():
-        storage, role = whole.storage.get(whole.storage_of.get(name, "")), resource.group
+        storage = whole.storage.get(whole.storage_of.get(name, ""))
+        role = resource.group
         if (
             storage
             and storage.replication == "synchronous"

@@ -151,7 +151,8 @@ class ChangeList(Operation):
     def run(self) -> Op[None]:
         if self.adds:
             cluster = yield from look()
-            plan, here = cluster.plan, self.online_here
+            plan = cluster.plan
+            here = self.online_here
             error = yield from add_checkpoint(self.resource, self.key, plan.policy, plan.obligations, online_here=here)
         else:
             error = yield from remove_checkpoint(self.resource, self.key)
@@ -190,7 +191,8 @@ def run_cluster_command(
 ) -> IssuedCommand:
     """Record a cluster command and its response, and start the operations that it requests."""
     request = command.request
-    before, location = world.cluster, location or Location(world.steps[index].place.line)
+    before = world.cluster
+    location = location or Location(world.steps[index].place.line)
     if world.bystanders is not None:
         world.bystanders.check_request(world, request, location.main_line)
     if assumes_healthy_cluster(world, index):
@@ -199,7 +201,8 @@ def run_cluster_command(
 
     response = compute_response(world, node, command, index)
     track_command(world, index, command, node, location, before, accepted=response.error is None)
-    status, output = 0, response.output or listings.format_progress(command.shell, request)
+    status = 0
+    output = response.output or listings.format_progress(command.shell, request)
     if response.error is not None:
         status = exit_code_for(command.shell, response.error)
         output = format_error_output(command.shell, response.error)
@@ -289,7 +292,9 @@ def _shut_down(world: World, index: int, call: Call, shutdown: Shutdown, command
 
 def compute_response(world: World, node: str, command: Command, index: int | None = None) -> ClusterResponse:
     """Return the response to a command that the step with this index runs on `node`."""
-    request, shell, call = command.request, command.shell, _plan_call(node, command)
+    request = command.request
+    shell = command.shell
+    call = _plan_call(node, command)
     target = call.route[-1]
     if not (command.shutdown and command.shutdown.is_scheduled) and (error := check_call(world, index, call)):
         # A start or stop that does not arrive counts as if it had not been written.
@@ -368,11 +373,14 @@ LISTING = (
 
 
 def _resource(world: World, request: OnResource, shell: Shell) -> ClusterResponse:
-    cluster, name = world.cluster, request.resource
+    cluster = world.cluster
+    name = request.resource
     if request.verb in LISTING:
         return ClusterResponse(output=listings.describe_resource(cluster, shell, request, world.database.root))
     assert name is not None
-    resource, owner, group = cluster.resources[name], cluster.owner(name), world.plan.resources[name].group
+    resource = cluster.resources[name]
+    owner = cluster.owner(name)
+    group = world.plan.resources[name].group
     if not cluster.answers(owner):
         return ClusterResponse(Win32.HOST_NODE_NOT_AVAILABLE)
     if cluster.groups[group].moving:
@@ -462,11 +470,13 @@ def _list(world: World, node: str, request: AddCheckpoints | RemoveCheckpoints, 
 
 
 def _group(world: World, request: OnGroup, shell: Shell) -> ClusterResponse:
-    cluster, name = world.cluster, request.group
+    cluster = world.cluster
+    name = request.group
     if request.verb in (GroupVerb.STATUS, GroupVerb.OWNERS, GroupVerb.COMMON):
         return ClusterResponse(output=listings.describe_group(cluster, shell, request))
     assert name is not None
-    group, names = cluster.groups[name], world.plan.groups[name].resources
+    group = cluster.groups[name]
+    names = world.plan.groups[name].resources
     if request.migration and (error := _check_migration(cluster, name, request.migration)):
         return ClusterResponse(error)
     # An availability group that cannot fail over by itself stays on its lost primary until a command moves it.
@@ -671,7 +681,8 @@ def _cluster_service(world: World, name: str, request: OnNode, shell: Shell) -> 
 
 
 def _start_cluster_service(world: World, name: str, request: OnNode, shell: Shell) -> ClusterResponse:
-    node, started = world.cluster.nodes[name], NodeStarted(name, or_down=True)
+    node = world.cluster.nodes[name]
+    started = NodeStarted(name, or_down=True)
     if request.mode is not Mode.NORMAL and not world.cluster.counts_votes:
         return ClusterResponse(Win32.NOT_SUPPORTED)  # a quorum disk cannot be overruled; the number is assumed
     if request.clears_quarantine:

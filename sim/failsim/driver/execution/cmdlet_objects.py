@@ -173,7 +173,8 @@ def _make_owner_list(cluster: ClusterState, owned: CmdletObject, nodes: NodeName
 
 def make_resource_object(cluster: ClusterState, name: str) -> CmdletObject:
     """Return a resource as `Get-ClusterResource` does."""
-    planned, owner = cluster.plan.resources[name], cluster.owner(name)
+    planned = cluster.plan.resources[name]
+    owner = cluster.owner(name)
     properties = {
         "Name": name,
         "State": str(cluster.resources[name].state),

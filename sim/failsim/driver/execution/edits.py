@@ -209,7 +209,8 @@ def _write_file(request: requests.ExportKey | requests.SaveKey, root: KeyTree, *
 
 
 def _restore(request: requests.RestoreKey, root: KeyTree, file: SavedKeyFile | RegFile | None) -> RegistryOutcome:
-    key, tree = request.target.key, request.content
+    key = request.target.key
+    tree = request.content
     if isinstance(file, RegFile) or (isinstance(file, SavedKeyFile) and file.text):
         return failure(Shell.REG, (), Win32.NOT_REGISTRY_FILE)
     if file is not None:
@@ -235,7 +236,8 @@ def _copy(request: requests.CopyKey, root: KeyTree, source: KeyTree) -> Registry
 
 def _copy_value(request: requests.CopyValue, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     """Rename, copy or move one value. Only a rename fails if the target value exists."""
-    value, target_key = source.value_at(request.source.key, request.name), root.at(request.target.key)
+    value = source.value_at(request.source.key, request.name)
+    target_key = root.at(request.target.key)
     deletions = (Edit(Change.DELETE, request.source.key, request.name),) if request.moves else ()
     if value is None:
         text = f"Property {request.name} does not exist at path HKLM:\\{request.source.key}."
@@ -275,7 +277,8 @@ def _clear_value(request: requests.ClearValue, shell: Shell, root: KeyTree) -> R
 
 def _copy_item(request: requests.CopyItem, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     """Copy, move or rename a key. A key copied or moved to an existing key becomes its subkey, as with folders."""
-    old, new = request.source.key, request.target.key
+    old = request.source.key
+    new = request.target.key
     tree = source.at(old)
     deletions = tuple(plan_tree_deletions(old, tree or EMPTY)) if request.moves else ()
     if tree is None:

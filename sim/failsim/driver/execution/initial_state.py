@@ -91,6 +91,7 @@ def note_needless_start(world: World, index: int, command: requests.Command, loc
     for name in to_start:
         roots = [physical(key).folded for key in world.plan.resources[name].checkpoints]
         if any(key[: len(root)] == root for root in roots for key in written_keys):
-            text, why = f"{name} is online before the first command", INITIAL_STATE
+            text = f"{name} is online before the first command"
+            why = INITIAL_STATE
             remedy = f"if that is wrong, give {name} 'state: Offline' or 'state: Failed' in the cluster file"
             ledger.note(Entry(Status.ASSUMED, location, text, why, remedy, index + 1))

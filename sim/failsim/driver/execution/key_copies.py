@@ -58,7 +58,8 @@ def record_copy(
     world: World, command: int, node: str, request: Request, outcome: RegistryOutcome, derived: tuple[DerivedWrite, ...]
 ) -> None:
     """Record where the data of a successful command comes from, if that is a checkpointed key."""
-    ledger, source = world.ledger, outcome.source
+    ledger = world.ledger
+    source = outcome.source
     if source and outcome.copied and source.key != outcome.copied[0]:
         # Under another name, the data is not the service's settings until it is copied back.
         ledger.learn_more(backup_keys={(node, outcome.copied[0]): source})
@@ -142,13 +143,15 @@ def _list_covering(world: World, setting: Setting) -> list[events.CheckpointAtSt
 
 def list_outdated_data(world: World, node: str, key: KeyPath) -> Iterator[OutdatedData]:
     """Yield the data in and below a key in which a node is behind the one that the service last used."""
-    ledger, begin = world.ledger, world.recorder.begin
+    ledger = world.ledger
+    begin = world.recorder.begin
     checkpoints = _list_checkpoints(world, key) if node in begin.nodes else []
     for checkpoint in checkpoints:
         # If the checkpoint was never read, what the service has is not known.
         if checkpoint.resource in begin.assumed or _is_in_use(world, node, checkpoint):
             continue
-        here, latest = ledger.nodes[node], ledger.nodes[ledger.latest_nodes[checkpoint]]
+        here = ledger.nodes[node]
+        latest = ledger.nodes[ledger.latest_nodes[checkpoint]]
         original = begin.registry[begin.resources[checkpoint.resource].node]
         is_unused = ledger.may_be_outdated(checkpoint.resource, checkpoint.key, node)
         for setting in list_differences(checkpoint, latest.tree, here.tree):
@@ -165,7 +168,8 @@ def _is_in_use(world: World, node: str, checkpoint: events.CheckpointAtStart) ->
 
 def _describe_source(world: World, node: str, key: KeyPath) -> KeySource | None:
     """Return None unless the key has checkpointed data and is read on a node of the cluster."""
-    ledger, begin = world.ledger, world.recorder.begin
+    ledger = world.ledger
+    begin = world.recorder.begin
     checkpoints = _list_checkpoints(world, key)
     if not checkpoints or node not in begin.nodes:
         return None

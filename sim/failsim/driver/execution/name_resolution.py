@@ -21,7 +21,8 @@ FileRequest = ImportFile | ExportKey | SaveKey | RestoreKey
 
 def get_file_system(world: World) -> FileSystem:
     """Return the current virtual file system, including the owners of network names and clustered disks."""
-    cluster, disks = world.cluster, world.plan.drive_letters
+    cluster = world.cluster
+    disks = world.plan.drive_letters
     online = {letter: cluster.owner(name) for letter, name in disks if cluster.state_of(name) is State.ONLINE}
     clustered = _guarded(world, online, lambda: disks)
     down = tuple(name for name, node in cluster.nodes.items() if not node.system)
@@ -35,7 +36,8 @@ def _guarded(world: World, mapping: dict[str, T], sources: Callable[[], Iterable
 
 def network_name_owners(world: World) -> dict[str, str]:
     """Map each online network name to the owner node of its group (fact 191)."""
-    cluster, names = world.cluster, world.plan.network_names.items()
+    cluster = world.cluster
+    names = world.plan.network_names.items()
     online = {name: cluster.owner(resource) for name, resource in names if cluster.state_of(resource) is State.ONLINE}
     return _guarded(world, online, lambda: names)
 
@@ -45,7 +47,8 @@ def _allow_read(key: KeyPath) -> None:
 
 
 def view_cluster(world: World) -> ClusterView:
-    plan, cluster = world.plan, world.cluster
+    plan = world.plan
+    cluster = world.cluster
     up = tuple(name for name, state in cluster.nodes.items() if state.is_running)
     programs = (*plan.resources, *plan.replica_services)
     running = {name: tuple(node for node in up if is_running(world, node, name)) for name in programs}
@@ -95,7 +98,8 @@ def resolve_file(
     Return the request (without the contents of the scenario's own file if that was deleted), the file or None, and the
     name of the other node that has the file if this node does not.
     """
-    file_system, content = files or get_file_system(world), getattr(request, "content", None)
+    file_system = files or get_file_system(world)
+    content = getattr(request, "content", None)
     place = file_system.known(request.file, node, beside=content is not None)
     if place is not None:
         if file_system.files[place] is None and content is not None:

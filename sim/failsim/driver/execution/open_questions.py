@@ -39,7 +39,8 @@ def suggest_search(script: RunningScript, entry: Entry) -> Entry:
 
 def track_open_changes(script: RunningScript, asked: ShellRequest) -> None:
     """Take a script's next request, and record the first line on which it could notice that a change has failed."""
-    inquiry, line = script.inquiry, script.machine.reached
+    inquiry = script.inquiry
+    line = script.machine.reached
     if script.open_change:
         return
     if inquiry.checks_result:
@@ -49,7 +50,8 @@ def track_open_changes(script: RunningScript, asked: ShellRequest) -> None:
     if not isinstance(asked, Execute | Query):
         return
 
-    command, is_change = asked.command, not is_read_only(asked.command)
+    command = asked.command
+    is_change = not is_read_only(asked.command)
     if is_change or command.shell is not Shell.POWERSHELL:  # a cmdlet keeps the exit code of an earlier program
         inquiry.may_have_failed = is_change or may_fail(command)
     if is_change:

@@ -93,7 +93,8 @@ class FailOver(Duty):
         )
 
     def list_targets(self, cluster: ClusterState) -> list[str]:
-        role, group = self.name, cluster.groups[self.name]
+        role = self.name
+        group = cluster.groups[self.name]
         if cluster.answers(group.owner):
             has_failed = State.FAILED in map(cluster.state_of, cluster.plan.groups[role].resources)
             is_stuck = (has_failed or group.resolving) and Hosted(role).holds(cluster)
@@ -105,7 +106,9 @@ class FailOver(Duty):
         return [node for node in cluster.plan.nodes if is_stuck and self._can_take(cluster, node)]
 
     def _can_take(self, cluster: ClusterState, node: str) -> bool:
-        role, group, needed = self.name, cluster.groups[self.name], self._list_needed(cluster)
+        role = self.name
+        group = cluster.groups[self.name]
+        needed = self._list_needed(cluster)
         after = with_group(with_source_at(cluster, node, needed), role, owner=node)
         if any(cluster.list_node_obstacles(node, role)) or node in group.stopped_replicas:
             return False
@@ -126,7 +129,8 @@ class FailOver(Duty):
 
     def act(self, world: World, targets: list[str]) -> None:
         # Prefer the former primary, then the replicas that were synchronized before quorum was forced.
-        role, cluster = self.name, with_group(world.cluster, self.name, resolving=False)
+        role = self.name
+        cluster = with_group(world.cluster, self.name, resolving=False)
         node = min(targets, key=lambda each: (each != cluster.groups[role].owner, cluster.failover_to(each, role)))
         if role not in world.plan.replica_modes:
             _issue(world, node, f'cluster group "{role}" /online:{node}', OnGroup(GroupVerb.ONLINE, role, node))
@@ -138,7 +142,8 @@ class FailOver(Duty):
 
 def _is_recovering(cluster: ClusterState, instance: str) -> bool:
     """Whether the cluster is starting, moving or taking over a failover cluster instance."""
-    role, owner = cluster.plan.resources[instance].group, cluster.owner(instance)
+    role = cluster.plan.resources[instance].group
+    owner = cluster.owner(instance)
     if not cluster.answers(owner):
         return cluster.best_owner(role, besides=owner) is not None
     return cluster.groups[role].moving or not Hosted(role).holds(cluster)

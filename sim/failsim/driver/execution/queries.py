@@ -17,13 +17,15 @@ from failsim.syntax.safe_patterns import simple_wildcard_to_regex
 
 def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> RegistryOutcome:
     """List the matches and differences between two keys."""
-    left, right = left_root.at(request.left.key), right_root.at(request.right.key)
+    left = left_root.at(request.left.key)
+    right = right_root.at(request.right.key)
     if left is None or right is None:
         return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
     if request.name is not None and None in (left.value(request.name), right.value(request.name)):
         return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
 
-    lines, same = [], True
+    lines = []
+    same = True
     for equal, line in _compare_trees(request, left, right):
         same = same and equal
         if request.show is Show.ALL or request.show is (Show.MATCHES if equal else Show.DIFFERENCES):
@@ -40,7 +42,8 @@ def _compare_trees(request: CompareKeys, left: KeyTree, right: KeyTree) -> Itera
         for name in _merge_names(left.values.items(), right.values.items()):
             if request.name is not None and upcase(name) != upcase(request.name):
                 continue
-            left_value, right_value = left.value(name), right.value(name)
+            left_value = left.value(name)
+            right_value = right.value(name)
             if left_value == right_value:
                 yield True, _value_line("=", left_path, name, left_value)
                 continue
@@ -52,7 +55,8 @@ def _compare_trees(request: CompareKeys, left: KeyTree, right: KeyTree) -> Itera
         if not request.recurse or request.name is not None:
             return
         for name in _merge_names(left.keys.items(), right.keys.items()):
-            left_key, right_key = left.at((name,)), right.at((name,))
+            left_key = left.at((name,))
+            right_key = right.at((name,))
             if right_key is None:
                 yield False, f"< Key:  {left_path}\\{name}"
             elif left_key is None:

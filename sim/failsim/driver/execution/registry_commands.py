@@ -166,7 +166,8 @@ def _apply_first_call(
     world: World, command: Command, issued: IssuedCommand, outcome: RegistryOutcome, by: str
 ) -> IssuedCommand:
     """Make the command's immediate changes, and return the remaining work."""
-    number, node = issued.command, issued.node
+    number = issued.command
+    node = issued.node
     if outcome.file is not None:
         world.progress.files = get_file_system(world).having(getattr(command.request, "file"), node, outcome.file).files  # noqa: B009
     if outcome.restored is not None:  # one call makes all the writes, and no watch sees it
@@ -194,7 +195,8 @@ def resolve_outcome(
     world: World, node: str, act: Do | App, command: Command, index: int | None = None
 ) -> RegistryOutcome:
     """Return the outcome of a step's command, including a refusal by the node, the process or the registry."""
-    request, shell = command.request, command.shell
+    request = command.request
+    shell = command.shell
     if isinstance(request, SetParameters):
         if world.bystanders is not None:
             world.bystanders.check_request(world, request)

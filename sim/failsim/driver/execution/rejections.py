@@ -39,14 +39,17 @@ ERRORS_OF_A_FAILING_ROLE = frozenset(
 
 def track_result(world: World, index: int) -> None:
     """Take the result of a script's last request, and note which intended states have been reached."""
-    ledger, script = world.ledger, world.scripts[index]
+    ledger = world.ledger
+    script = world.scripts[index]
     if ledger.is_disturbed:  # a disturbed run accepts every rejection
         return
 
     succeeded = None  # the node and request of the last command, if it succeeded
     if isinstance(script.ask, Execute) and script.command is not None and script.answer is not None:
-        command, error = script.ask.command, script.answer.error
-        node, request = world.recorder.typed_on[script.command], command.request
+        command = script.ask.command
+        error = script.answer.error
+        node = world.recorder.typed_on[script.command]
+        request = command.request
         may_find_role_busy = script.is_late or script.timed_out
         if error is None:
             succeeded = node, request
@@ -105,11 +108,13 @@ def track_script_end(world: World) -> None:
 
 def _make_doubt(world: World, index: int, error: str) -> Entry | None:
     """The entry for the command that was just rejected, if an earlier line was not analyzed."""
-    script, earlier = world.scripts[index], world.ledger.facts.unanalyzed
+    script = world.scripts[index]
+    earlier = world.ledger.facts.unanalyzed
     if earlier is None:
         return None
     assert isinstance(script.ask, Execute)
-    location, text = script.ask.location or script.location, script.ask.command.text
+    location = script.ask.location or script.location
+    text = script.ask.command.text
     is_blocked = error == "ERROR_DEPENDENT_SERVICES_RUNNING"
     how = "because a dependent service is still running" if is_blocked else f"with {error}"
     why = Reason.of(MAYBE_REJECTED, how=how, earlier=earlier)
@@ -141,7 +146,8 @@ def _is_reached(world: World, rejection: Rejection) -> bool:
 
     Of the registry commands, that applies only to deletions: scripts often delete a value in order to create it.
     """
-    cluster, plan = world.cluster, world.plan
+    cluster = world.cluster
+    plan = world.plan
     match rejection.request:
         case None:  # a registry command
             writes = world.ledger.attempts.get(rejection.command, ())
@@ -185,7 +191,8 @@ def _is_node_state_reached(world: World, verb: NodeVerb, name: str) -> bool:
 
 def _stays_in_state(world: World, name: str, verb: ResourceVerb | GroupVerb) -> bool:
     """Whether a resource is in the requested state. One that is offline only for a move will start again."""
-    resource, group = world.cluster.resources[name], world.cluster.group_of(name)
+    resource = world.cluster.resources[name]
+    group = world.cluster.group_of(name)
     if verb in (ResourceVerb.ONLINE, GroupVerb.ONLINE):
         return resource.state is State.ONLINE
     return resource.state is State.OFFLINE and not (group.moving and resource.wanted)

@@ -44,7 +44,8 @@ def _is_other_instance(world: World, server: str) -> bool:
 
 def _list_covered(world: World, server: _Server) -> list[_Server]:
     """Return the server. With clustered replicas, whose names differ, add each node that can host no other replica."""
-    plan, node = world.plan, server.node
+    plan = world.plan
+    node = server.node
     if not (node and plan.clustered_replicas):
         return [server]
     others = {

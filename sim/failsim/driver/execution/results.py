@@ -98,7 +98,8 @@ def from_issuer(world: World, index: int | None, call: Call) -> Call | None:
     """Return the call with the step's issuing computer at its start; None if that or its session has ended."""
     if index not in world.progress.issuers:
         return call
-    issuer, script = world.progress.issuers[index], world.scripts.get(index)
+    issuer = world.progress.issuers[index]
+    script = world.scripts.get(index)
     if issuer is None or (script and getattr(script.ask, "session", None) not in script.sessions):
         return None
     return replace(call, route=(issuer, *call.route))
@@ -122,7 +123,8 @@ def record_command(
     edits: tuple[Edit, ...],
 ) -> int:
     """Record a command and its immediate output, and its intended writes if it failed. Return the event id."""
-    script, step = world.scripts.get(index), world.steps[index]
+    script = world.scripts.get(index)
+    step = world.steps[index]
     _pass_result(world, index, status, error, output)
     label = step.label or (None if script is None else script.label)
     repetition, _ = world.progress.repetitions.get(index, (step.repeat, 0))  # the last repetition has no entry
@@ -165,7 +167,9 @@ def _find_nodes(world: World, index: int, request: Request, node: str) -> Comman
     named = {getattr(request, "node", None), getattr(request, "to", None), *getattr(request, "nodes", ())}
     named.update(target.node for target in list_targets(request))
 
-    implied, paused, resumed = set(), None, None
+    implied = set()
+    paused = None
+    resumed = None
     if (group := getattr(request, "group", None)) in cluster.groups:
         implied.add(cluster.groups[group].owner)
     if (resource := getattr(request, "resource", None)) in cluster.resources:
@@ -290,7 +294,8 @@ def _find_shortfall(world: World, asked: IssuedCommand) -> Win32 | None:
 
 def _has_unreached_resource(world: World, asked: IssuedCommand, verb: GroupVerb, group: str) -> bool:
     """Return whether a resource is not in the state that the command on its group asks for."""
-    cluster, names = world.cluster, world.plan.groups[group].resources
+    cluster = world.cluster
+    names = world.plan.groups[group].resources
     if verb is GroupVerb.OFFLINE:
         return any(cluster.state_of(name) is not State.OFFLINE for name in names)
     if verb is GroupVerb.ONLINE:

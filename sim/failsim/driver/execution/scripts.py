@@ -138,7 +138,8 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     inquiry = Inquiry(answers, loader.find_routine_lines(act.text))
 
     # A procedure that runs one script on each node has a step for each, and later ones continue the same inquiry.
-    previous_act, previous_script = world.steps[effect.index - 1].act, world.scripts.get(effect.index - 1)
+    previous_act = world.steps[effect.index - 1].act
+    previous_script = world.scripts.get(effect.index - 1)
     is_repeated = isinstance(previous_act, Script) and previous_act.text == act.text and previous_act.node != act.node
     if is_repeated and previous_script:
         inquiry = previous_script.inquiry.on_next_node()
@@ -223,8 +224,10 @@ def _next_request(
     world: World, index: int, answer: Answer | None, previous: ShellRequest | None = None
 ) -> ShellRequest:
     """Resume a script, and record the questions that it asks on the way to its next request."""
-    script, ledger = world.scripts[index], world.ledger
-    asked, inquiry = tracing.resume(script, answer, index, world.now), script.inquiry
+    script = world.scripts[index]
+    ledger = world.ledger
+    asked = tracing.resume(script, answer, index, world.now)
+    inquiry = script.inquiry
     shadow_scripts.follow_request(world, script, asked)
     record_request(world, script.node, asked)
     track_polling(world, script, asked)
@@ -253,7 +256,10 @@ def _next_request(
         note_unhandled_error(world, index, previous.text, previous.output)
     elif inquiry.failed_query:
         note_unhandled_error(world, index, *inquiry.failed_query)
-    inquiry.asked, inquiry.assumed, inquiry.handled, inquiry.failed_query = [], [], False, None
+    inquiry.asked = []
+    inquiry.assumed = []
+    inquiry.handled = False
+    inquiry.failed_query = None
     if isinstance(asked, protocol.ScriptEnd):
         # A batch file that jumps to its end still has the failed command's ERRORLEVEL.
         if asked.status not in protocol.SUCCESS_CODES:
@@ -273,7 +279,8 @@ def _next_request(
 
 def _interrupted(world: World, index: int) -> None:
     """Note that a script died with its node, if it is a procedure. Other scenarios state their expectations."""
-    script, act = world.scripts[index], _get_script(world, index)
+    script = world.scripts[index]
+    act = _get_script(world, index)
     if act.resource:  # an application's child dies with its parent
         return
     why = f"{script.node} loses power while the script runs, so the remaining lines do not run"
@@ -324,7 +331,8 @@ def _answer_query(world: World, _: RunningOperation, effect: AnswerQuery) -> Non
 
 
 def _query(world: World, index: int, asked: protocol.Query) -> Answer:
-    script, request = world.scripts[index], asked.command.request
+    script = world.scripts[index]
+    request = asked.command.request
     node = _serving_node(world, asked.node or script.node, asked.command)
     if world.bystanders is not None and not (asked.objects_only or isinstance(request, RegistryRequest)):
         world.bystanders.check_request(world, request, script.machine.reached)
@@ -399,7 +407,8 @@ def started_without_power(world: World) -> bool:
 
 def _tell(world: World, running: RunningOperation, index: int, text: str, status: int, output: str) -> None:
     """Record the script's output as a command event."""
-    script, step = world.scripts[index], world.steps[index]
+    script = world.scripts[index]
+    step = world.steps[index]
     world.report(
         running,
         events.Command,
@@ -438,7 +447,8 @@ def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> Iss
 
 
 def _rest(world: World, running: RunningOperation, effect: AwaitPace) -> object:
-    script, act = world.scripts[effect.index], _get_script(world, effect.index)
+    script = world.scripts[effect.index]
+    act = _get_script(world, effect.index)
     if act.shell == "commands" and (lines := _find_compound_line(act.text, script.machine.reached)):
         # Nobody types between the commands of one line, and a pause there could hide a race. `_delay` adds it later.
         script.unpaced_lines = lines

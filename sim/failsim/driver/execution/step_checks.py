@@ -58,7 +58,8 @@ def _list_unmet(world: World, index: int) -> tuple[Mismatch, ...]:
 
 
 def _check_state(world: World, _: RunningOperation, effect: CheckState) -> bool:
-    unmet, within = _list_unmet(world, effect.index), world.steps[effect.index].within
+    unmet = _list_unmet(world, effect.index)
+    within = world.steps[effect.index].within
     if unmet and within and world.now < effect.deadline:
         return False
     world.emit(Checked, None, step=effect.index + 1, within=within / 1e6, unmet=unmet)

@@ -193,7 +193,8 @@ def find_period(world: World) -> Period:
     pending = *world.clock.flights.under(AwaitStep), *world.clock.ready
     scheduled = [each.running.operation for each in pending if isinstance(each.effect, AwaitStep)]
     for index in left:
-        step, is_running = world.steps[index], RunStep(None, index) not in scheduled
+        step = world.steps[index]
+        is_running = RunStep(None, index) not in scheduled
         if isinstance(step.when, After):
             is_wait = step.act == Do(()) and step.expect is None
             is_running = index - 1 not in left and (is_running or is_wait or step.when.delay == 0)
@@ -247,7 +248,8 @@ def _issue_command(world: World, running: RunningOperation, effect: IssueCommand
     node = choose_command_node(world, act, command)
     why = _other_cluster(world, effect) if command.cluster else ""
     if why:
-        line, number = step.place.line, effect.index + 1
+        line = step.place.line
+        number = effect.index + 1
         entry = Entry(Status.UNRESOLVED, Location(line), command.text, why, OTHER_CLUSTER_REMEDY, number, UNKNOWN_NAME)
         world.ledger.note(entry)
         skipped = world.emit(events.PassedOver, node, step=number, line=line, text=command.text, why=why)
@@ -276,7 +278,8 @@ def _issue_command(world: World, running: RunningOperation, effect: IssueCommand
 
 def _other_cluster(world: World, effect: IssueCommand) -> str:
     """Return why a command is for another cluster, or "". The first name in any step counts as this cluster."""
-    act, names = world.steps[effect.index].act, collect_cluster_names(world.plan)
+    act = world.steps[effect.index].act
+    names = collect_cluster_names(world.plan)
     assert isinstance(act, Do)
     used = (command.cluster for step in world.steps if isinstance(step.act, Do) for command in step.act.commands)
     first = next((name for name in used if not is_simulated_cluster(name, names)), "")
@@ -285,7 +288,8 @@ def _other_cluster(world: World, effect: IssueCommand) -> str:
 
 def _is_awaited(world: World, effect: IssueCommand) -> bool:
     """Return whether another command waits for this one, or its result is judged. If not, its wait changes nothing."""
-    step, after = world.steps[effect.index], effect.index + 1
+    step = world.steps[effect.index]
+    after = effect.index + 1
     if effect.index in world.progress.repetitions or (
         isinstance(step.act, Do) and effect.command + 1 < len(step.act.commands)
     ):
@@ -327,7 +331,8 @@ def _inject_fault(world: World, running: RunningOperation, effect: InjectFault) 
 
 def _note_struck(world: World, node: str, kind: FaultKind, *, is_optional: bool) -> None:
     """Before a fault of a node, note whether it is an optional one that takes the node down."""
-    ledger, seen = world.ledger, world.cluster.nodes[node]
+    ledger = world.ledger
+    seen = world.cluster.nodes[node]
     if not is_optional:
         if ledger.facts.has_disturbance_begun:
             ledger.annotate(TakenDown(node, is_optional=False))

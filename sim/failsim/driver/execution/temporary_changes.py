@@ -44,7 +44,8 @@ def track_command(
     """Record what a command changes or undoes. `before`: the cluster before the command."""
     if not _is_tracked(world, index):
         return
-    ledger, request = world.ledger, command.request
+    ledger = world.ledger
+    request = command.request
 
     # What was offline or paused before is not this command's change. A command may fail and yet take effect.
     new_targets = [
@@ -129,7 +130,8 @@ def _is_set(cluster: ClusterState, target: Target) -> bool:
 
 
 def _is_in_effect(world: World, target: Target) -> bool:
-    cluster, name = world.cluster, target.name
+    cluster = world.cluster
+    name = target.name
     if target.condition is Condition.PAUSED:
         return _is_set(cluster, target)
     if name not in cluster.resources:
@@ -142,6 +144,7 @@ def _is_in_effect(world: World, target: Target) -> bool:
         return is_being_changed or not any(key.covers(target.key) for key in world.list_checkpointed_keys(name))
 
     # A resource that went offline only with its dependency comes online after a move or a failover.
-    resource, group = cluster.resources[name], cluster.group_of(name)
+    resource = cluster.resources[name]
+    group = cluster.group_of(name)
     stays_on_owner = not group.moving and cluster.answers(group.owner)
     return not resource.wanted or (stays_on_owner and resource.state in (State.OFFLINE, State.OFFLINE_PENDING))

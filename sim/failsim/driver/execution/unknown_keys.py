@@ -42,7 +42,8 @@ def flag_unknown_keys(
     world: World, node: str, command: Command, root: KeyTree, run: Callable[[KeyTree], RegistryOutcome]
 ) -> RegistryOutcome:
     """Return the outcome, with `doubt` set if it touches undescribed keys. `run` computes the outcome on a tree."""
-    outcome, request = run(root), command.request
+    outcome = run(root)
+    request = command.request
 
     # What is missing here may exist on the real node. If the command reads it, the writes are unknown. If the
     # command only needs the key to exist, it is repeated with an empty key.
@@ -103,7 +104,8 @@ def _unknown_input(world: World, node: str, command: Command) -> tuple[Status, s
         case _:
             return None
     node = at.node or node
-    described, tree = _described(world, node), world.machines[node].registry.root.at(at.key)
+    described = _described(world, node)
+    tree = world.machines[node].registry.root.at(at.key)
     listed = described.listed.at(at.key)
     if tree is None:
         is_unknown = _is_left_out(world, node, at.key)

@@ -63,7 +63,8 @@ def advise_on_program(world: World, asked: Skipped, script: str) -> Skipped:
     is_on_passive_node = node in world.plan.nodes and mentioned and not owned
     # A change could be lost here. Say so, and do not offer to declare the program harmless.
     if stopped or (is_on_passive_node and not _SQL_PATCH.search(asked.text)):
-        state, where = f"{node} does not own {resource}", f"on {cluster.owner(resource)}"
+        state = f"{node} does not own {resource}"
+        where = f"on {cluster.owner(resource)}"
         if stopped:
             state = f"{resource} is not online"
             where = f"while {resource} is online" if resource in idle else f"before {resource} is stopped"
@@ -91,7 +92,8 @@ def _advise_by_text(world: World, asked: Skipped, script: str, arguments: set[st
             why = Reason.of("exposed.controls", cause=asked.why, resource=resource)
             return replace(asked, why=why, remedy=REWRITE_EDIT, code=EXPOSED)
 
-    offer, text = asked.remedy, asked.text.lower()
+    offer = asked.remedy
+    text = asked.text.lower()
     if not isinstance(offer, HarmlessOffer):
         return asked if can_declare_writes(asked) else replace(asked, remedy=REWRITE_EDIT)
     if not offer.is_alone or not can_declare_writes(asked) or text.startswith(("get-", "test-", "write-")):

@@ -49,7 +49,8 @@ def compute_case_outcome(
     look: Callable[[requests.Target], KeyTree],
 ) -> RegistryOutcome:
     """Return a command's outcome on `node`. The last three arguments are as for `compute_outcome`."""
-    request, shell = command.request, command.shell
+    request = command.request
+    shell = command.shell
     assert isinstance(request, requests.RegistryRequest)
 
     # A read must not reveal a stand-in, and asks nothing here.
@@ -57,7 +58,9 @@ def compute_case_outcome(
         seen = world.visible(look(request.target) if isinstance(request, requests.QueryKey) else root)
         return compute_outcome(request, shell, seen, look=lambda other: world.visible(look(other)))
 
-    request, visible, known = with_earlier_expressions(world, request), world.visible(root), world.known_registry(node)
+    request = with_earlier_expressions(world, request)
+    visible = world.visible(root)
+    known = world.known_registry(node)
     if (undecided := find_undecided_write(world, request)) is not None:
         return replace(make_success(shell, ()), doubt=(Status.UNRESOLVED, undecided, undecided.remedy))
     if isinstance(request, requests.SetValue):
@@ -109,7 +112,8 @@ def check_checkpoint_key(world: World, node: str, key: KeyPath, shell: requests.
     A key that may exist needs a stand-in, so that the image and every restore carry its unknown contents. If no other
     run can supply one, the outcome's `edits` name the key for `add_assumed_key`.
     """
-    known, outcome = world.known_registry(node), make_success(shell, ())
+    known = world.known_registry(node)
+    outcome = make_success(shell, ())
     if world.visible(known.current).at(key) is not None:
         return outcome
     if known.current.at(key) is not None:

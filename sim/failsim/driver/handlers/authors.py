@@ -31,7 +31,8 @@ def note_query(world: World, script: RunningScript, asked: Query) -> None:
     query = asked.command.request
     if not isinstance(query, QueryKey) or query.target.node or query.search:
         return
-    key, selected = query.target.key, asked.selected or query.name
+    key = query.target.key
+    selected = asked.selected or query.name
     if selected is not None:
         note_reads(world, script, [cell(key, selected)])
     elif asked.command.shell is Shell.REG and (tree := read_registry(world, script.node, key).at(key)) is not None:

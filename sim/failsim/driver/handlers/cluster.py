@@ -52,7 +52,8 @@ def _sleep(world: World, running: RunningOperation, effect: effects.Sleep) -> ob
 
 def _await_beat(world: World, running: RunningOperation, effect: effects.AwaitBeat) -> object:
     """Wait for the first beat at which the condition holds."""
-    series, matters = (effect.timer, effect.subject), effect.condition.holds(world.cluster)
+    series = (effect.timer, effect.subject)
+    matters = effect.condition.holds(world.cluster)
     pending = PendingEffect(running, effect, series=series, condition=effect.condition, matters=matters)
     world.beats.launch(pending, world.cluster)
     return IN_FLIGHT
@@ -68,7 +69,8 @@ def _lapse(world: World, running: RunningOperation, effect: effects.Lapse) -> ob
 
 
 def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHour) -> object:
-    start, end = effect.start * HOUR, effect.end * HOUR
+    start = effect.start * HOUR
+    end = effect.end * HOUR
     local = (world.plan.starts_at + world.plan.clock(effect.node).shows(world.now)) % DAY
     opened = (local - start) % DAY
     if opened < ((end - start) % DAY or DAY):  # a window from an hour to the same hour is the whole day (assumed)

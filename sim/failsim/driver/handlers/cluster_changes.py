@@ -28,7 +28,8 @@ from failsim.registry.names import is_covered
 
 def intended_edits(world: World, change: ConfigChange, here: str) -> tuple[Edit, ...]:
     """Return the writes of a change, whether or not the cluster accepts it."""
-    before, after = world.cluster, change.applied(world.cluster, here)
+    before = world.cluster
+    after = change.applied(world.cluster, here)
     old, new = (
         database.database_from_plan(each.plan, reconfiguration.list_unevicted_nodes(each)) for each in (before, after)
     )
@@ -79,7 +80,8 @@ def finish_config_change(world: World, change: object, because: EventIds) -> Non
     if isinstance(change, reconfiguration.EvictNode) and world.cluster.nodes[change.node].state is not NodeStatus.DOWN:
         world.start(LeaveCluster(change.node, change.node), because)
     for pending in tuple(world.clock.flights.under(AwaitHour)):  # a failback that is waiting follows its new window
-        failback, window = pending.running.operation, (pending.effect.start, pending.effect.end)
+        failback = pending.running.operation
+        window = (pending.effect.start, pending.effect.end)
         if failback.subject in world.plan.groups and failback_window(world.plan, failback.subject) != window:
             world.kill((failback,).__contains__)
             world.start(failback, because)
@@ -96,7 +98,8 @@ def record_changes(world: World, before: ClusterState, because: EventIds) -> Non
         elif was.group != planned.group:
             world.emit(events.ResourceMoved, after.owner(name), because, resource=name, group=planned.group)
         if planned.off_subnet != (was.off_subnet if was else ()):
-            subnet, outside = planned.subnet, planned.off_subnet
+            subnet = planned.subnet
+            outside = planned.off_subnet
             world.emit(events.SubnetChanged, None, because, resource=name, subnet=subnet, off_subnet=outside)
         or_groups = after.plan.list_or_groups(name)
         if or_groups != (() if was is None else before.plan.list_or_groups(name)):
@@ -111,8 +114,10 @@ def adopt_database(world: World, node: str, because: EventIds) -> None:
 
     Objects missing from that copy are removed, and deleted ones that it still lists return. Images are not changed.
     """
-    databases, before = world.database, world.cluster
-    old, new = databases.root, databases.copies[node].root
+    databases = world.database
+    before = world.cluster
+    old = databases.root
+    new = databases.copies[node].root
     if old == new:
         return
     databases.root = new

@@ -58,7 +58,8 @@ def checkpoint(world: World, trigger: str, because: EventIds) -> None:
     if world.database.underway is not None:
         world.database.owed = trigger  # a checkpoint never contains half an update
         return
-    log, copy = world.disk.log, world.database.copies[owner]
+    log = world.disk.log
+    copy = world.database.copies[owner]
     if log is not None and not log.records and is_log_current(world, copy):
         return
     try:

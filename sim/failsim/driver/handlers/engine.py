@@ -50,8 +50,10 @@ def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey | 
 
 
 def _restore_key(world: World, running: RunningOperation, effect: engine.RestoreKey) -> Win32 | None:
-    checkpoint, node = effect.checkpoint, require_host(running)
-    registry, key = world.machines[node].registry, physical(checkpoint.key)
+    checkpoint = effect.checkpoint
+    node = require_host(running)
+    registry = world.machines[node].registry
+    key = physical(checkpoint.key)
     fields = event_fields(checkpoint)
     try:
         registry.create_key(key)  # RegCreateKeyEx opens or creates: a node may never have had the key
@@ -76,7 +78,8 @@ def _base_key(world: World, checkpoint: Checkpoint) -> KeyPath:
 
 def _keep_base(world: World, running: RunningOperation, effect: engine.KeepBase) -> None:
     node = require_host(running)
-    registry, key = world.machines[node].registry, _base_key(world, effect.checkpoint)
+    registry = world.machines[node].registry
+    key = _base_key(world, effect.checkpoint)
     with suppress(Win32Error):  # the base would be nested too deep; having no base is safe
         if effect.tree is not None:
             registry.create_key(key)
@@ -87,8 +90,10 @@ def _keep_base(world: World, running: RunningOperation, effect: engine.KeepBase)
 
 
 def _watch(world: World, running: RunningOperation, effect: engine.Watch) -> None:
-    checkpoint, node = effect.checkpoint, require_host(running)
-    machine, key = world.machines[node], physical(checkpoint.key)
+    checkpoint = effect.checkpoint
+    node = require_host(running)
+    machine = world.machines[node]
+    key = physical(checkpoint.key)
     if (node, checkpoint.resource, checkpoint.key) in world.checkpoints.unmonitored:
         node_registries.end_watch(world, node, checkpoint, running.because)  # the judge assumes a watch otherwise
     elif checkpoint not in machine.watches and machine.registry.root.at(key) is not None:

@@ -18,7 +18,9 @@ from failsim.history.events import EventIds
 
 NOT_STARTED = 5
 """Our own event, because no event is documented for a service that Windows does not try to start."""
-NO_CONNECTION, NO_CONNECTIVITY, FAILED_TO_FORM = 1652, 1653, 5398
+NO_CONNECTION = 1652
+NO_CONNECTIVITY = 1653
+FAILED_TO_FORM = 5398
 
 
 class JoinStalls(MembershipCondition):
@@ -27,7 +29,8 @@ class JoinStalls(MembershipCondition):
     awaited: Condition
 
     def holds(self, cluster: ClusterState) -> bool:
-        seen, members = cluster.nodes[self.node], cluster.active()
+        seen = cluster.nodes[self.node]
+        members = cluster.active()
         if seen.frozen or self.awaited.holds(cluster):
             return True
         if not seen.waits or cluster.forming or MayStart(self.node).holds(cluster):

@@ -199,7 +199,8 @@ def damage_database(world: World, name: str, because: EventIds) -> None:
     log = world.disk.log
     file = name if log is None or name.lower() == quorum_log.LOG else log.checkpoint
     if world.disk.damage_database(file):
-        world.database.disk, world.disk.log = None, None
+        world.database.disk = None
+        world.disk.log = None
         if underway := world.database.underway:
             world.database.underway = replace(underway, logged=False)
         world.emit(events.DatabaseDamaged, None, because, file=file)

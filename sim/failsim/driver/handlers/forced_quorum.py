@@ -26,7 +26,8 @@ from failsim.syntax.sequences import distinct
 
 def _prevail(world: World, running: RunningOperation, effect: effects.Prevail) -> bool:
     """Return whether the forming nodes become the cluster. The one with the newest database represents them."""
-    cluster, databases = world.cluster, world.database
+    cluster = world.cluster
+    databases = world.database
     node = max(effect.nodes, key=lambda name: databases.copies[name].sequence)
     is_forced = cluster.nodes[node].mode is Mode.FORCED
 
@@ -83,12 +84,14 @@ def list_lost_images(world: World) -> Iterator[dict[str, Any]]:
 
     The previous image counts if a node still has it. Older ones are not tracked, so their writes count as lost.
     """
-    outdated, ledger = world.database.outdated_images, world.ledger
+    outdated = world.database.outdated_images
+    ledger = world.ledger
     if world.plan.quorum.has_disk:
         return
     for checkpoint in distinct(checkpoint for _, checkpoint in outdated):
         resource, key = place = checkpoint.resource, checkpoint.key
-        newest, previous = ledger.newest.get(place), ledger.previous.get(place)
+        newest = ledger.newest.get(place)
+        previous = ledger.previous.get(place)
         if newest is None:
             continue
         copies = [outdated.get((node, checkpoint), newest.tree) for node in world.plan.nodes]
@@ -137,7 +140,8 @@ def note_persistent_change(world: World, *, paused: Sequence[str] = (), wanted: 
 
 def reset_persistent_states(world: World, node: str) -> None:
     """Record that the node has the initial database again, so it lacks every pause, start and stop so far."""
-    cluster, initial = world.cluster, state.initial_cluster(world.database.setup_plan).resources
+    cluster = world.cluster
+    initial = state.initial_cluster(world.database.setup_plan).resources
     missed = {each for each in world.database.missed_states if each[0] != node}
     missed |= {(node, "paused", name) for name, record in cluster.nodes.items() if record.paused}
     for name, resource in cluster.resources.items():
@@ -149,7 +153,8 @@ def reset_persistent_states(world: World, node: str) -> None:
 
 def _adopt_persistent_states(world: World, forming: NodeNames) -> None:
     """Undo the pauses, resumes, starts and stops that all of these nodes have missed."""
-    cluster, missed = world.cluster, world.database.missed_states
+    cluster = world.cluster
+    missed = world.database.missed_states
     for flag, name in sorted({(flag, name) for _, flag, name in missed}):
         if not missed.issuperset((node, flag, name) for node in forming):
             continue

@@ -62,7 +62,8 @@ def _entry(edit: Edit) -> RegEntry:
 
 def _listing(world: World, effect: engine.EnterList | engine.LeaveList) -> RegEntry:
     checkpoint = effect.checkpoint
-    key, name = database.checkpoint_list_key(world.plan, checkpoint.resource), database.format_file_number(checkpoint)
+    key = database.checkpoint_list_key(world.plan, checkpoint.resource)
+    name = database.format_file_number(checkpoint)
     if isinstance(effect, engine.EnterList):
         return RegSet(key, name, Value.sz(str(checkpoint.key)))
     return RegDeleteValue(key, name)
@@ -76,7 +77,8 @@ def _ask(world: World, running: RunningOperation, effect: global_update.Ask) -> 
 
     Assumed: a majority of the votes continues with the next locker instead, so that no single node can block it.
     """
-    databases, cluster = world.database, world.cluster
+    databases = world.database
+    cluster = world.cluster
     if databases.underway is not None:
         return world.park(running, effect)
     if not cluster.answers(effect.sender) or (cluster.counts_votes and not in_majority(cluster, effect.sender)):
@@ -95,7 +97,8 @@ def _ask(world: World, running: RunningOperation, effect: global_update.Ask) -> 
 
 
 def _write_ahead(world: World, _: RunningOperation, effect: global_update.WriteAhead) -> Win32 | None:
-    underway, owner = _underway(world, effect.ticket), world.cluster.quorum_owner
+    underway = _underway(world, effect.ticket)
+    owner = world.cluster.quorum_owner
     if not database_disk.is_logging(world) or owner is None:
         return None  # the disk's next owner checkpoints its own copy
     error = None
@@ -108,7 +111,8 @@ def _write_ahead(world: World, _: RunningOperation, effect: global_update.WriteA
 
 
 def _apply(world: World, running: RunningOperation, effect: global_update.Apply) -> Win32 | None:
-    databases, node = world.database, effect.node
+    databases = world.database
+    node = effect.node
     underway = _underway(world, effect.ticket)
     if node in underway.has:
         return None
@@ -160,7 +164,8 @@ def conclude(world: World, ticket: int, error: Win32 | None, because: EventIds, 
 
 
 def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveUpdate) -> None:
-    databases, sender = world.database, underway.sender
+    databases = world.database
+    sender = underway.sender
     nodes = tuple(node for node in world.plan.nodes if node in underway.has)
     plan_before = world.plan
     match purpose.request:
@@ -280,7 +285,8 @@ def _wake_next(world: World) -> None:
 def _checkpoint_if_due(world: World, because: EventIds) -> None:
     """After an update, take or schedule a checkpoint if the log is full or the disk is behind (fact 85)."""
     if world.database.owed is not None:
-        owed, world.database.owed = world.database.owed, None
+        owed = world.database.owed
+        world.database.owed = None
         database_disk.checkpoint(world, owed, because)
     log = world.disk.log
     if log is not None and quorum_log.size(log) >= world.plan.timing.counts["quorum_log_size"]:
@@ -304,7 +310,8 @@ def roll_back_node(world: World, node: str) -> None:
 
 def handle_node_loss(world: World, because: EventIds) -> None:
     """Complete or drop the update of a node now known to be down, and take a checkpoint (fact 85)."""
-    databases, view = world.database, world.cluster.view.members
+    databases = world.database
+    view = world.cluster.view.members
     if databases.underway is not None:
         ticket = databases.underway.ticket  # ignore a frozen sender that is no longer a member
         world.kill(lambda each: _carries(each, ticket) and each.host not in view)

@@ -90,7 +90,8 @@ def _abandon_saves(world: World, killed: OperationKilled) -> None:
     save = world.checkpoints.saves.pop(killed.number, None)
     if save is None:
         return
-    checkpoint, saving = save.checkpoint, world.ledger.saving
+    checkpoint = save.checkpoint
+    saving = world.ledger.saving
     known = checkpoint in world.list_checkpoints(checkpoint.resource)
     claimed = world.checkpoints.claims.get((checkpoint.resource, checkpoint.number)) == checkpoint.key
     if (known or claimed) and world.disk.landed(checkpoint, saving[save.event].tree, save.version):
@@ -137,7 +138,8 @@ def _cut_off(world: World, running: RunningOperation, *, is_save: bool = False) 
 
     If images are stored with the database, only a save needs contact with a majority of the votes (assumed).
     """
-    cluster, host = world.cluster, require_host(running)
+    cluster = world.cluster
+    host = require_host(running)
     if not cluster.counts_votes:
         if cluster.is_cut_from_witness(cluster.quorum_owner or host):
             return Win32.NOT_READY
@@ -160,7 +162,9 @@ def _stale_owner_error(world: World, running: RunningOperation, effect: engine.S
 
 
 def _save_image(world: World, running: RunningOperation, effect: engine.SaveImage) -> object:
-    checkpoint, node, trigger = effect.checkpoint, require_host(running), Trigger(effect.trigger)
+    checkpoint = effect.checkpoint
+    node = require_host(running)
+    trigger = Trigger(effect.trigger)
     version = world.disk.next_version(checkpoint)
     event = world.report(
         running, events.SaveStarted, node, version=version, trigger=trigger, **event_fields(checkpoint)
@@ -171,7 +175,8 @@ def _save_image(world: World, running: RunningOperation, effect: engine.SaveImag
 
 def _image_saved(world: World, running: RunningOperation, pending: PendingEffect) -> object:
     effect: engine.SaveImage = pending.effect
-    checkpoint, node = effect.checkpoint, require_host(running)
+    checkpoint = effect.checkpoint
+    node = require_host(running)
     unblocked = SaveUnblocked(node, checkpoint.resource)
     if pending.condition is None and not unblocked.holds(world.cluster):  # it waits only once
         return world.park(running, effect, unblocked)
@@ -192,7 +197,9 @@ def _image_saved(world: World, running: RunningOperation, pending: PendingEffect
 
 
 def _save_impossible(world: World, running: RunningOperation, effect: engine.SaveImpossible) -> None:
-    checkpoint, trigger, error = effect.checkpoint, Trigger(effect.trigger), to_history_error(effect.error)
+    checkpoint = effect.checkpoint
+    trigger = Trigger(effect.trigger)
+    error = to_history_error(effect.error)
     fields = {**event_fields(checkpoint), "version": world.disk.next_version(checkpoint)}
     world.report(running, events.SaveFailed, require_host(running), trigger=trigger, error=error, **fields)
 
@@ -208,7 +215,8 @@ def _image_loaded(world: World, running: RunningOperation, pending: PendingEffec
 
 def _quarantined(world: World, running: RunningOperation, pending: PendingEffect) -> str | Win32:
     effect: engine.Quarantine = pending.effect
-    checkpoint, node = effect.checkpoint, require_host(running)
+    checkpoint = effect.checkpoint
+    node = require_host(running)
     entries = tuple(entries_of(effect.lost, physical(checkpoint.key)))
     name = _cut_off(world, running) or world.disk.quarantine(checkpoint, RegFile(5, entries), node)
     if isinstance(name, Win32):

@@ -17,7 +17,8 @@ from failsim.history.names import RoleNames
 
 def find_surviving_groups(world: World, node: str) -> RoleNames:
     """Return the node's groups that keep running if its Cluster service stops now."""
-    cluster, plan = world.cluster, world.plan
+    cluster = world.cluster
+    plan = world.plan
     if not plan.isolated_vms_run or not set(cluster.members()) - {node}:
         return ()
     owned = (name for name, group in cluster.groups.items() if group.owner == node)

@@ -40,7 +40,8 @@ def _form(world: World, running: RunningOperation, effect: effects.FormDatabase)
         copies = world.database.copies
         sources = (*effect.nodes, *_list_witness_sources(world, effect.nodes))
         newest = max(sources, key=lambda member: copies[member].sequence)
-        witness, world.database.witness = world.database.witness, world.database.setup
+        witness = world.database.witness
+        world.database.witness = world.database.setup
         is_newer = witness.sequence > copies[newest].sequence and world.cluster.reaches_witness(*effect.nodes)
         sponsor, copy = (None, witness) if is_newer else (newest, copies[newest])
         for member in effect.nodes:
@@ -71,7 +72,8 @@ def _list_witness_sources(world: World, forming: NodeNames) -> list[str]:
 
 def keep_witness_copy(world: World, node: str, because: EventIds) -> None:
     """Before a node loses its disk, record the changes that only it and a disk witness have."""
-    cluster, databases = world.cluster, world.database
+    cluster = world.cluster
+    databases = world.database
     copy = databases.copies[node]
     others = (databases.witness, *(each for name, each in databases.copies.items() if name != node))
     is_on_witness = 0 < cluster.nodes[node].revision <= cluster.witness_revision

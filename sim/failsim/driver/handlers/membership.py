@@ -71,7 +71,8 @@ def begin(world: World) -> None:
 def install_view(world: World, cluster: ClusterState, because: EventIds) -> int:
     """Install the cluster's new view and return the id of its event."""
     add_notes(world, *list_for_view(world.cluster, cluster.view.members))
-    old_votes, old_members = world.cluster.votes, world.cluster.view.members
+    old_votes = world.cluster.votes
+    old_members = world.cluster.view.members
     if not set(cluster.view.members) <= set(world.cluster.members()):
         note_situation(world, Situation.NODE_START)
     if not set(old_members) <= set(cluster.view.members):
@@ -135,7 +136,8 @@ def move_witness(world: World, node: str, because: EventIds) -> None:
 
     A witness that the members need stays with its holder if the node cannot reach it (assumed).
     """
-    cluster, holder = world.cluster, world.cluster.quorum_owner
+    cluster = world.cluster
+    holder = world.cluster.quorum_owner
     is_stable = all(cluster.nodes[each].stage is Stage.STABILIZED for each in cluster.view.members)
     can_hold = cluster.answers(node) and node in cluster.list_possible_holders(cluster.view.members)
     if holder is None or holder == node or not (is_stable and can_hold and cluster.is_active(holder)):
@@ -294,7 +296,8 @@ def _apart(world: World, running: RunningOperation, effect: effects.Apart) -> No
 
     Its operations are dropped, except for saves, which reach a disk that has another owner (assumed).
     """
-    node, cluster = effect.node, world.cluster
+    node = effect.node
+    cluster = world.cluster
     world.kill(lambda each: each.host == node and not isinstance(each, SaveOnChange | Flush))
     hosted = [name for name in cluster.resources if cluster.owner(name) == node]
     clings = {*cluster.nodes[node].clings, *(name for name in hosted if cluster.resources[name].process)}

@@ -242,7 +242,8 @@ def _sort_by_time(steps: Iterable[Step]) -> list[int]:
 
 
 def _list_start_times(steps: Iterable[Step], bound: Callable[[Span], int]) -> list[int]:
-    time, times = 0, []
+    time = 0
+    times = []
     for step in steps:
         time = bound(step.when.time) if isinstance(step.when, At) else time + bound(step.when.delay)
         times.append(time)

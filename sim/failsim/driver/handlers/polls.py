@@ -46,7 +46,9 @@ def restart_polls(world: World, resource: str, because: EventIds) -> None:
 
 def _start_or_defer(world: World, poll: PollResource | PollClosely, because: EventIds) -> None:
     """Start a poll if it could find a failure now, or if this run defers none. Otherwise record it as idle."""
-    idle, cluster, name = world.processes.idle_polls, world.cluster, poll.resource
+    idle = world.processes.idle_polls
+    cluster = world.cluster
+    name = poll.resource
     if idle is None or cluster.resources[name].is_unhealthy or cluster.nodes[cluster.owner(name)].frozen:
         world.start_idle_polls((name,))  # those that were deferred start first
         world.start(poll, because)

@@ -36,9 +36,11 @@ class PendingStop(Frozen):
 
     def finish(self, world: World, length: int) -> None:
         """Let the stop complete as if it had been known from the beginning to take this long."""
-        pending, length = world.clock.flights.of(self.running.number), max(length, self.usual)
+        pending = world.clock.flights.of(self.running.number)
+        length = max(length, self.usual)
         if pending is not None and isinstance(pending.effect, Overdue) and length <= self.patience:
-            pending.effect, pending.length = self.effect, length
+            pending.effect = self.effect
+            pending.length = length
             world.clock.reschedule(pending, self.began + length - world.now, pending.order)
 
 

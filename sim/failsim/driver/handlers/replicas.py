@@ -30,7 +30,8 @@ def is_instance_stopped(world: World, node: str, resource: str) -> bool:
     group = world.plan.resources[resource].group
     if world.plan.is_standalone(node, group):
         return (node, get_engine_service(world, resource)) in world.processes.by_hand
-    instance, record = world.cluster.find_instance(node, group), world.cluster.groups[group]
+    instance = world.cluster.find_instance(node, group)
+    record = world.cluster.groups[group]
     # Another instance does not become the primary by starting on the node that the primary's has left.
     return not instance or (node == record.owner and instance != record.instance)
 
@@ -40,7 +41,8 @@ def follow_instances(world: World) -> None:
     for name in world.plan.availability_groups if world.plan.clustered_replicas else ():
         group = world.plan.resources[name].group
         for node in world.plan.nodes:
-            is_stopped, record = is_instance_stopped(world, node, name), world.cluster.groups[group]
+            is_stopped = is_instance_stopped(world, node, name)
+            record = world.cluster.groups[group]
             if world.plan.is_standalone(node, group) or is_stopped == (node in record.stopped_replicas):
                 continue
             if not is_stopped:
@@ -114,7 +116,8 @@ def stop_engine(world: World, node: str, resource: str) -> None:
 
 def awaits_engine(world: World, node: str, resource: str) -> bool:
     """Return whether the availability group has failed on the node, and comes online there once its engine runs."""
-    cluster, seen = world.cluster, world.cluster.resources[resource]
+    cluster = world.cluster
+    seen = world.cluster.resources[resource]
     is_hosted = cluster.owner(resource) == node and cluster.is_up(node)
     is_moving = cluster.group_of(resource).moving
     return is_hosted and seen.state is state.State.FAILED and seen.wanted and not is_moving
@@ -180,7 +183,8 @@ def change_primary(world: World, node: str, group: str, because: EventIds) -> No
 def _carry_copy(world: World, resource: str, old: str, new: str) -> None:
     """A clustered replica is as current, or as suspended, on its instance's new node as it was on the old one."""
     group = world.plan.resources[resource].group
-    record, swap = world.cluster.groups[group], {old: new, new: old}
+    record = world.cluster.groups[group]
+    swap = {old: new, new: old}
     if any(world.plan.is_standalone(node, group) or node not in record.stopped_replicas for node in swap):
         return  # that node has another replica
     _set_suspended(world, group, ((swap.get(node, node), database) for node, database in record.suspended))
@@ -210,7 +214,8 @@ def start_catching_up(world: World, before: state.ClusterState) -> None:
 
 def _set_suspended(world: World, group: str, copies: Iterable[tuple[str, str]]) -> None:
     suspended = tuple(sorted(copies))
-    before, after = dict(world.cluster.groups[group].suspended), dict(suspended)
+    before = dict(world.cluster.groups[group].suspended)
+    after = dict(suspended)
     for node in sorted(before.keys() ^ after.keys()):
         world.emit(events.DataMovement, node, group=group, suspended=node in after)
     world.changed(state.with_group(world.cluster, group, suspended=suspended))

@@ -85,7 +85,8 @@ def hang(world: World, fault: Fault, because: EventIds) -> None:
 
 def _find_processes(world: World, fault: Fault) -> Iterator[tuple[str, str]]:
     """Yield the node and name of each resource that the fault hangs. The groups of one instance share its process."""
-    cluster, name = world.cluster, str(fault.resource)
+    cluster = world.cluster
+    name = str(fault.resource)
     if name not in cluster.resources:
         return
     node = fault.node or cluster.owner(name)
@@ -135,7 +136,8 @@ def start_timeouts(world: World, name: str, because: EventIds, *, is_frozen: boo
     """Start the health check timeout and the lease timeout of a resource that has stopped responding."""
     if not health.has_health_check(world.plan, name) or world.cluster.state_of(name) is not State.ONLINE:
         return
-    node, is_group = world.cluster.owner(name), health.is_group(world.plan, name)
+    node = world.cluster.owner(name)
+    is_group = health.is_group(world.plan, name)
     stated = health.read_settings(world.plan, name)
     settings = {each: effective_value(world.plan, each, name) for each in health.SETTINGS}
 
@@ -173,14 +175,17 @@ def _await_timeout(world: World, running: RunningOperation, effect: AwaitTimeout
 
 
 def _expire(world: World, running: RunningOperation, pending: PendingEffect) -> None:
-    timeout, node, name = pending.effect, require_host(running), pending.effect.resource
+    timeout = pending.effect
+    node = require_host(running)
+    name = pending.effect.resource
     if world.cluster.resources[name].process:
         world.report(running, events.TimeoutExpired, node, resource=name, setting=timeout.setting, value=timeout.value)
         processes.end_process(world, node, name, running.because, "terminated")
 
 
 def _lose_session(world: World, _: RunningOperation, pending: PendingEffect) -> None:
-    node, name = pending.effect.node, pending.effect.resource
+    node = pending.effect.node
+    name = pending.effect.resource
     is_hung = processes.is_hung(world, node, name)
     if name in world.plan.resources and (is_hung or world.cluster.nodes[node].frozen):
         add_notes(world, assumptions.SESSION_TIMEOUT.note(matters=node != world.cluster.owner(name)))

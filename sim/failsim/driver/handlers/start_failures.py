@@ -29,7 +29,8 @@ _NEVER_MET = (Need(KeyPath(("SYSTEM",)), "an assumed prerequisite", AnyBut(None)
 
 def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
     """Ask before a process starts, and apply the answer."""
-    planned, ledger = world.plan.resources.get(resource), world.ledger
+    planned = world.plan.resources.get(resource)
+    ledger = world.ledger
     if not world.progress.has_scripts or planned is None or planned.type in NEVER_ASKED:
         return
     if is_assumed_to_fail(world, resource):
@@ -83,8 +84,10 @@ def stop_saving(world: World, node: str, resource: str) -> None:
 
 def list_changed_values(world: World, node: str, group: str) -> Iterator[Need]:
     """Yield the values that writes have changed on the node, in keys that are or were checkpointed in the group."""
-    ledger, members = world.ledger, world.plan.groups[group].resources
-    begin, here = ledger.begin, ledger.nodes[node]
+    ledger = world.ledger
+    members = world.plan.groups[group].resources
+    begin = ledger.begin
+    here = ledger.nodes[node]
     initial = begin.registry[begin.groups[group].owner if group in begin.groups else node]
     checkpoints = (*((each.resource, each.key) for each in begin.checkpoints), *ledger.newest)
     for root in distinct(physical(key) for name, key in checkpoints if name in members):

@@ -45,7 +45,8 @@ def end_blocked_processes(world: World, because: EventIds = ()) -> None:
     if (lost := find_lost_volumes(world.cluster)) != world.cluster.lost_volumes:
         world.changed(replace(world.cluster, lost_volumes=lost))
 
-    before, cluster = world.processes.blockers_checked, world.cluster
+    before = world.processes.blockers_checked
+    cluster = world.cluster
     concerned = None if before is None else find_concerned(before, cluster, list_changed_parts(before, cluster))
     names = list(cluster.resources if concerned is None else filter(concerned.__contains__, cluster.resources))
     if world.processes.idle_polls is not None:  # a search edits its worlds, and a naive run takes no shortcuts
@@ -66,7 +67,9 @@ def _lose_volume(world: World, _: RunningOperation, effect: LoseVolume) -> None:
 
 
 def _start_process(world: World, running: RunningOperation, effect: StartProcess) -> object:
-    name, node, owner = effect.resource, require_host(running), world.cluster.owner(effect.resource)
+    name = effect.resource
+    node = require_host(running)
+    owner = world.cluster.owner(effect.resource)
     assert owner == node, f"{name} starts on {node}, its group is owned by {owner}"
     world.machines[node].start_process(name)
     world.processes.started_with.pop(name, None)

@@ -53,7 +53,8 @@ MAX_POLLS = 600
 
 def ask_whether_resource_has_failed(world: World, script: RunningScript, asked: Execute | Query | Inspect) -> str:
     """Ask the INITIAL and STATE questions for a request. Return the resource that fails now, or an empty string."""
-    cluster, shown = world.cluster, list_shown_names(world, asked)
+    cluster = world.cluster
+    shown = list_shown_names(world, asked)
     if not shown or script.is_in_routine:
         return ""
 
@@ -122,7 +123,8 @@ class Moved(Hosted):
 
 def ask_whether_role_has_moved(world: World, script: RunningScript, asked: Execute | Query) -> Condition | None:
     """Ask the MOVE question for each online role that a request shows. If one moves now, return what to wait for."""
-    cluster, shown = world.cluster, list_shown_names(world, asked)
+    cluster = world.cluster
+    shown = list_shown_names(world, asked)
     if not shown or script.is_in_routine:
         return None
 
@@ -130,7 +132,8 @@ def ask_whether_role_has_moved(world: World, script: RunningScript, asked: Execu
         is_shown = any(name.lower() in shown for name in (role, *group.resources))
         if not is_shown or _find_states(cluster, role) != {State.ONLINE}:
             continue
-        owner, target = cluster.groups[role].owner, _find_move_target(world, role)
+        owner = cluster.groups[role].owner
+        target = _find_move_target(world, role)
         if target and _ask_late_event(world, script, QuestionKind.MOVE, f"the owner of {role}"):
             script.awaits_move = True
             world.start(MoveGroup(owner, role, target), ())
@@ -140,7 +143,8 @@ def ask_whether_role_has_moved(world: World, script: RunningScript, asked: Execu
 
 def _find_move_target(world: World, role: str) -> str | None:
     """Return the first other node that can take the role."""
-    cluster, owner = world.cluster, world.cluster.groups[role].owner
+    cluster = world.cluster
+    owner = world.cluster.groups[role].owner
     others = (node for node in world.plan.nodes if node != owner and can_hand_over(cluster, role, owner, node))
     return next((node for node in others if cluster.may_own(node, role)), None)
 
@@ -194,7 +198,8 @@ def _is_shown_down(world: World, script: RunningScript, node: str) -> bool:
         return True
     is_member = node in world.cluster.view.members  # so of a loop's polls, only the last needs such a long run
     if is_member and _ask_late_event(world, script, QuestionKind.NODE, f"the long-term state of {node}"):
-        script.down_node, script.down_polls = node, MAX_POLLS
+        script.down_node = node
+        script.down_polls = MAX_POLLS
         return True
     return _ask_late_event(world, script, QuestionKind.NODE, f"the state of {node}")
 

@@ -38,7 +38,8 @@ def update_client_access(world: World, name: str, because: EventIds) -> None:
 
     Assumed: a virtual machine needs any one client network. Without one, it moves if it is protected (fact 235).
     """
-    cluster, node = world.cluster, world.cluster.owner(name)
+    cluster = world.cluster
+    node = world.cluster.owner(name)
     is_machine = world.plan.resources[name].is_machine
     networks = world.plan.client_networks_of(node) if is_machine else ()
     lost = [find_unavailable(cluster, "network", network, node) for network in networks]
@@ -58,7 +59,8 @@ def update_client_access(world: World, name: str, because: EventIds) -> None:
 
 def update_pause(world: World, name: str, minutes: int, because: EventIds) -> bool:
     """Pause or resume a resource that outlasts a loss of its storage by `minutes`. Return whether it is paused now."""
-    cluster, node = world.cluster, world.cluster.owner(name)
+    cluster = world.cluster
+    node = world.cluster.owner(name)
     current = next(
         (each.operation for each in world.operations.about(name) if isinstance(each.operation, AwaitStorage)), None
     )
@@ -107,7 +109,8 @@ def _await_storage(world: World, running: RunningOperation, effect: AwaitStorage
 
 
 def _turn_off(world: World, running: RunningOperation, pending: PendingEffect) -> None:
-    name, minutes = pending.effect.resource, pending.effect.minutes
+    name = pending.effect.resource
+    minutes = pending.effect.minutes
     node = world.cluster.owner(name)
     world.report(running, events.CriticalPause, node, resource=name, state="turned off", minutes=minutes)
     end_process(world, node, name, running.because, "died", blocker=find_blocker(world.cluster, name, node))

@@ -20,7 +20,8 @@ def set_witness_stopped(world: World, *, stopped: bool) -> None:
 
 def retry_failed_witness(world: World, because: EventIds) -> None:
     """If the witness has failed, have the core group's owner retry it (MSDN witnessrestartinterval)."""
-    cluster, owner = world.cluster, world.cluster.quorum_owner
+    cluster = world.cluster
+    owner = world.cluster.quorum_owner
     has_failed = cluster.counts_votes and cluster.plan.quorum.has_witness and not cluster.witness_online
     if has_failed and owner is not None and not cluster.reaches_witness(owner):
         world.start(RetryWitness(None, owner), because)

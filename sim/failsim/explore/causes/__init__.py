@@ -110,7 +110,8 @@ class _Reruns:
         needed = tuple(each for each in _list_removals(self.job) if each not in made)
         # Without a step that repairs something, a failure can have a new cause. Such steps are removed last.
         for allows_new_facts in (False, True):
-            pending, needed = [needed], ()
+            pending = [needed]
+            needed = ()
             while pending:
                 steps = pending.pop()
                 other = self._find(problem, made + steps) if steps else None
@@ -236,7 +237,9 @@ def _list_removals(job: Job) -> Iterator[Change]:
 def _apply(job: Job, changes: _Changes) -> Job:
     """A removed step stays as a wait, so that the others keep their numbers and their choices."""
     scenario = job.scenario
-    steps, may, rates = list(scenario.steps), list(scenario.may), dict(enumerate(scenario.failure_rates))
+    steps = list(scenario.steps)
+    may = list(scenario.may)
+    rates = dict(enumerate(scenario.failure_rates))
     plan = scenario.cluster
     for change in changes:
         index = change.value - 1

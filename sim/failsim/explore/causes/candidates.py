@@ -135,7 +135,8 @@ def _blame_order(problem: Problem, reasons: Sequence[str], node: str, others: Se
 def _explain_state(problem: Problem) -> Iterator[Cause]:
     """Name the dependencies of a resource, and the other resources of its role that are not Online."""
     assert problem.resource is not None
-    name, states = problem.resource.name, ObservedState(problem.run.begin, problem.past).resources
+    name = problem.resource.name
+    states = ObservedState(problem.run.begin, problem.past).resources
     stopped = [each for each in problem.members if each != name and states.get(each, ("Online",))[0] != "Online"]
     needs = " and ".join(f"[{' or '.join(each)}]" for each in problem.resource.requirements)
     if any(each in problem.resource.depends_on for each in stopped):
@@ -147,7 +148,8 @@ def _explain_state(problem: Problem) -> Iterator[Cause]:
 
 def _explain_votes(problem: Problem, *loss: Part) -> Cause:
     """Name the faults that took the votes away, and the weakness of the design that let them."""
-    plan, parts = problem.current_plan, list(walk_parts(loss))
+    plan = problem.current_plan
+    parts = list(walk_parts(loss))
     voters = {node for node in plan.nodes if node not in plan.quorum.without_vote}
     witness = (NEW_WITNESS,)
     claims = []

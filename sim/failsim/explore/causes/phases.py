@@ -57,7 +57,8 @@ def _blame_slowest(actions: Iterable[_Action], state: str) -> list[Claim]:
     if not completed:
         return []
     timer = f"resource_{state.lower()}"
-    slowest, last = max(completed), max(completed, key=lambda each: each.total)
+    slowest = max(completed)
+    last = max(completed, key=lambda each: each.total)
     blamed = [slowest] if slowest.length >= last.total * MAIN_SHARE else [*last.awaited, last]
     text = ", then ".join(f"{each.resource} needs {format_duration(each.length, exact=True)}" for each in blamed)
     change = Change(timer, _QUICK, tuple(each.resource for each in blamed))
@@ -215,7 +216,8 @@ def _list_actions(problem: Problem, events: Iterable[AnyEvent], pending: str) ->
             waiting.discard(event.resource)
         elif isinstance(event, ResourceState) and (name := event.resource) in (*needs, *volumes):
             if event.state == pending:
-                since[name], awaited[name] = event.at, ()
+                since[name] = event.at
+                awaited[name] = ()
                 waiting.add(name)
             elif name in since:
                 action = _Action(event.at - since.pop(name), name, event.state, awaited[name])

@@ -82,7 +82,10 @@ class Problem:
     def __init__(
         self, plan: ClusterPlan, run: Verdict, unmet: Failure, past: Sequence[AnyEvent], step: int = 0
     ) -> None:
-        self.plan, self.run, self.unmet, self.past = plan, run, unmet, past
+        self.plan = plan
+        self.run = run
+        self.unmet = unmet
+        self.past = past
         self.key = step, unmet.subject, unmet.name, unmet.kind, unmet.expected
         self.owner = unmet.found if unmet.finding is Found.OWNER else ""
         self.resource = plan.resources.get(unmet.name) if unmet.subject == Subject.RESOURCES else None
@@ -91,7 +94,8 @@ class Problem:
         self.is_about_placement = unmet.finding is Found.OWNER or unmet.kind is Wanted.FAILOVERS
 
         # A limit on downtime is about all outages, and any other expectation about the one that is in progress.
-        now, outages = past[-1].at, run.outages.get(self.role, ())
+        now = past[-1].at
+        outages = run.outages.get(self.role, ())
         self.begun = [each for each in outages if each.start <= now]
         self.outages = [each for each in self.begun if each.end is None or now < each.end]
         if unmet.kind is Wanted.FAILOVERS:
@@ -190,7 +194,8 @@ class Problem:
 
 def select_heartbeats(problem: Problem, events: Iterable[AnyEvent]) -> list[Setting]:
     """Select the settings between the nodes that went down and the others, which depend on site and subnet."""
-    plan, names = problem.plan, set[str]()
+    plan = problem.plan
+    names = set[str]()
     lost = {str(event.node) for event in events if isinstance(event, NodeState) and event.state == "Down"}
     for node, other in permutations(plan.nodes, 2):
         if node in lost or not lost:

@@ -149,7 +149,9 @@ class AvailabilitySearch:
     """
 
     def __init__(self, work: CheckJob, merges_at: int = MANY) -> None:
-        self.work, self.expect, self.merges_at = work, work.scenario.expect, merges_at
+        self.work = work
+        self.expect = work.scenario.expect
+        self.merges_at = merges_at
         self.examples: dict[Aspect, RunResult] = {}
         self.suspected: set[Aspect] = set()
         self.is_finished = False
@@ -157,7 +159,8 @@ class AvailabilitySearch:
         self.figures: Figures = {}
         self.worst: dict[str, RunResult] = {}
         self.endings: Endings | None = None
-        self.seeks_worst, self.has_loose_bounds = True, False
+        self.seeks_worst = True
+        self.has_loose_bounds = False
         self.graph: RecoveryGraph | None = None
         self.on_graph: Callable[[RecoveryGraph], None] = lambda _: None
         self.notes: dict[ScenarioNote, None] = {}
@@ -180,13 +183,15 @@ class AvailabilitySearch:
         if self.is_finished or is_brief:
             return
 
-        search, possible = self._search, None
+        search = self._search
+        possible = None
         may_merge = Reduction.JOINED in search.reductions
         for taken, leaf in enumerate(search.ways(), 1):
             if leaf is not None:
                 self._examine(leaf, working)
             if may_merge and search.left and taken + search.left >= self.merges_at:
-                may_merge, possible = False, self._merge_states(working)
+                may_merge = False
+                possible = self._merge_states(working)
             if possible is not None and possible <= self.examples.keys():
                 self.reasons.clear()  # merging has covered the branches that were skipped
                 break
@@ -216,7 +221,8 @@ class AvailabilitySearch:
 
     def _examine(self, leaf: Leaf, working: Callable[[], None]) -> None:
         """Find a run for each new problem of a path."""
-        monitor, region = leaf.monitor, leaf.region
+        monitor = leaf.monitor
+        region = leaf.region
         if leaf.broken:
             raise leaf.broken
         assert isinstance(monitor, AvailabilityMonitor)
@@ -288,7 +294,8 @@ class AvailabilitySearch:
             ahead = outcomes.get(state.gist) if state is not None and merged.covers(state) else None
             return ahead is None or not ahead <= self.examples.keys()
 
-        self._search.worth, self._search.deep = is_worth, True
+        self._search.worth = is_worth
+        self._search.deep = True
         return outcomes[START]
 
     def _follow_graph(self, graph: RecoveryGraph, working: Callable[[], None], branches: int) -> frozenset[Aspect]:
@@ -314,7 +321,8 @@ class AvailabilitySearch:
 
     def _seek_worst(self, graph: RecoveryGraph, working: Callable[[], None]) -> None:
         """Branch and bound. Each round accepts runs that are further below the bounds of the graph."""
-        self._sought, slack = [role for role, bound in graph.bounds.items() if bound], FIRST_SLACK
+        self._sought = [role for role, bound in graph.bounds.items() if bound]
+        slack = FIRST_SLACK
 
         def may_be_worst(ahead: Outlook) -> bool:
             return any(
@@ -336,7 +344,8 @@ class AvailabilitySearch:
 
     def _try_slowest_timers(self, working: Callable[[], None]) -> None:
         """Look for examples in which each timer takes longest. That search is small, and finds most long outages."""
-        scenario, timing = self.work.scenario, self.work.scenario.cluster.timing
+        scenario = self.work.scenario
+        timing = self.work.scenario.cluster.timing
         # The choices of a resource that has its own times are named like the cluster's, but have another range.
         own = {name for resource in scenario.cluster.resources.values() for name in resource.timing}
         slowest = {
@@ -361,7 +370,9 @@ class AvailabilitySearch:
 
     def result(self) -> CheckedAvailability:
         failing = {failure.name for failure in self.failures()}
-        bounds, longest, counts = {}, {}, {}
+        bounds = {}
+        longest = {}
+        counts = {}
         for role, expected in self.expect.roles.items():
             if role not in self.bounds or role in failing:
                 continue

@@ -92,7 +92,8 @@ class AvailabilityMonitor(Monitor):
 
     def availability(self, zone: Zone) -> Availability:
         """Return the worst figures in the zone. A role's ended outages count as one, without an explanation."""
-        service, roles = self.service, {}
+        service = self.service
+        roles = {}
         for role in service.counting:
             downtime, _ = longest_downtime(self.edges.get(role, ()), zone)
             roles[role] = summarize_role(service, role, as_outages(downtime))
@@ -131,7 +132,8 @@ class AvailabilityMerging(MergingSearch):
 
     def __init__(self, search: PathSearch, endings: Endings | None) -> None:
         super().__init__(search)
-        self.monitor, self._endings = search.monitor, endings
+        self.monitor = search.monitor
+        self._endings = endings
         self.path.is_maintenance = search.path.is_maintenance
         self.bounds: dict[str, int] = {}
         self.figures: Figures = {}
@@ -189,7 +191,8 @@ def longest_downtime(edges: Sequence[Instant], zone: Zone) -> tuple[int, tuple[t
     The total is a sum of ends minus a sum of starts. Every way to pair them gives an upper bound, and by the duality of
     linear programs the lowest of these bounds is reached.
     """
-    starts, ends = edges[:-1:2], edges[1::2]
+    starts = edges[:-1:2]
+    ends = edges[1::2]
     fixed = sum(offset for _, offset in ends) - sum(offset for _, offset in starts)
 
     varying = [(end, start) for (end, _), (start, _) in zip(ends, starts, strict=True) if end != start]
@@ -198,14 +201,16 @@ def longest_downtime(edges: Sequence[Instant], zone: Zone) -> tuple[int, tuple[t
 
     # A variable that is both an end and a start cancels out.
     end_counts, start_counts = (Counter(variable for variable, _ in instants) for instants in (ends, starts))
-    later, earlier = tuple((end_counts - start_counts).elements()), tuple((start_counts - end_counts).elements())
+    later = tuple((end_counts - start_counts).elements())
+    earlier = tuple((start_counts - end_counts).elements())
 
     @cache
     def lowest(unpaired: tuple[int, ...]) -> tuple[int, tuple[tuple[int, int], ...]]:
         """Return the lowest bound, and its pairs, if these starts are paired with the last ends."""
         if not unpaired:
             return fixed, ()
-        end, candidates = later[-len(unpaired)], []
+        end = later[-len(unpaired)]
+        candidates = []
         for place, start in enumerate(unpaired if len(later) <= MOST_MATCHED else unpaired[:1]):
             total, pairs = lowest(unpaired[:place] + unpaired[place + 1 :])
             candidates.append((total + zone.bound(end, start), (*pairs, (end, start))))

@@ -123,7 +123,8 @@ def drop_unread_state(recovery: Recover, answers: list[object]) -> list[object]:
 
     It remembers only the dependents that it first saw running. Its own resource and node tell which branches it took.
     """
-    name, reduced = recovery.resource, list[object]()
+    name = recovery.resource
+    reduced = list[object]()
     for seen in answers:
         if type(seen) is not ClusterState:
             reduced.append(seen)

@@ -189,7 +189,8 @@ class Fingerprints:
 
         A state reached with more deviations does not count as covering, so the shortest schedule is not lost.
         """
-        seen, bounds = self._seen.setdefault(found.key, []), found.bounds
+        seen = self._seen.setdefault(found.key, [])
+        bounds = found.bounds
         for earlier_departures, known in seen:
             if earlier_departures <= departures and all(map(ge, known, bounds)):
                 return False
@@ -297,7 +298,8 @@ class Fingerprints:
         # Add the fields that `IGNORED_FIELDS` leaves to this method, without their event ids and operation numbers.
         # Replies are kept only for the steps that have not ended.
         open_steps = frozenset([index + 1 for index in range(len(world.steps)) if index not in world.progress.done])
-        replies, saves = [], []
+        replies = []
+        saves = []
         for number, error in world.progress.replies.items():
             if command := self._commands.get(number):
                 step, _ = command
@@ -328,7 +330,8 @@ class Fingerprints:
         if known is not None:
             return known[1]
 
-        times_before, command = len(self._times), getattr(operation, "command", None)
+        times_before = len(self._times)
+        command = getattr(operation, "command", None)
         number = self._operation_ids[self._struct(operation)]
         # The id can be reused only if the operation has no symbolic time, and its command has been normalized.
         if len(self._times) == times_before and (command is None or command in self._commands):
@@ -340,7 +343,8 @@ class Fingerprints:
 
         A generator cannot be compared, so the results of its earlier effects (`answers`) stand for its state.
         """
-        flight, answers = clock.flights.of(running.number), running.answers
+        flight = clock.flights.of(running.number)
+        answers = running.answers
         kind = type(running.operation)
         if kind in RESET_BY_WAIT:
             answers = [answer.plan if type(answer) is ClusterState else answer for answer in answers]
@@ -380,7 +384,8 @@ class Fingerprints:
 
     def _flight(self, flight: PendingEffect) -> object:
         """Return the key of a pending effect. See `PendingEffect` for the fields."""
-        due, is_periodic = flight.due, flight.series is not None
+        due = flight.due
+        is_periodic = flight.series is not None
         may_be_times = (
             flight.effect,
             flight.answer,
@@ -432,7 +437,8 @@ class Fingerprints:
     def _machine(self, machine: SimulatedMachine) -> object:
         """Return the key of a machine's registry, watches and open keys, ignoring handle numbers."""
         registry = machine.registry
-        handles, watches = registry._handles, registry._watches
+        handles = registry._handles
+        watches = registry._watches
         flushed = (
             None
             if machine.name in self._never_reverting
@@ -466,7 +472,8 @@ class Fingerprints:
         if known is not None:
             return known[1]
 
-        times_before, kind = len(self._times), type(struct)
+        times_before = len(self._times)
+        kind = type(struct)
         id_fields = {"command"} if isinstance(struct, Operation) else COMMAND_ID_FIELDS.get(kind, ())
         if id_fields:
             fields = zip(_included_names(kind), _field_getter(kind)(struct), strict=True)

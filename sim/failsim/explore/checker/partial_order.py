@@ -226,7 +226,8 @@ def compute_footprint(world: World, operation: Operation, effect: object) -> Foo
 
 def _footprint_of_resource(world: World, operation: Operation, name: str, effect: object) -> Footprint | None:
     """Return the footprint of an operation on this resource. Where no smaller one is known, it is its whole role."""
-    cluster, footprint = world.cluster, None
+    cluster = world.cluster
+    footprint = None
     if name not in cluster.resources:
         return None
     if name in find_named_volumes(cluster.plan) and (
@@ -258,7 +259,9 @@ def _awaits_copy(world: World, resource: str) -> bool:
 
 def _footprint_of_step_end(world: World, index: int) -> Footprint | None:
     """Return the footprint of a step's end: it reads the cluster state, and the next step starts a nonzero wait."""
-    act, expect, plan = world.steps[index].act, world.steps[index].expect, world.plan
+    act = world.steps[index].act
+    expect = world.steps[index].expect
+    plan = world.plan
     following = [step.when for step in world.steps[index + 1 : index + 2]]
     if index in world.progress.repetitions or any(
         isinstance(when, After) and shortest(when.delay) <= 0 for when in following
@@ -282,7 +285,8 @@ def _footprint_of_online(world: World, name: str, effect: object) -> Footprint |
         return _make_footprint({name}) if resource.process and not resource.hung else None
     if isinstance(effect, engine.LoadImage) and _saves_plainly(world):
         # The restored key can decide whether another resource starts.
-        restored, plan = physical(effect.checkpoint.key), world.plan
+        restored = physical(effect.checkpoint.key)
+        plan = world.plan
         reads = ((each, physical(key)) for each in plan.resources for key in list_read_keys(plan, each))
         return _make_footprint({name, DISK, *(each for each, key in reads if overlap(restored, key))})
     if not isinstance(effect, Await):
@@ -327,7 +331,8 @@ def _footprint_of_offline(world: World, name: str, effect: object) -> Footprint 
 
 def _footprint_of_recovery(world: World, name: str) -> Footprint | None:
     """Return the footprint once the dependents have stopped: it waits to restart, or begins to stop its group."""
-    cluster, plan = world.cluster, world.plan
+    cluster = world.cluster
+    plan = world.plan
     group = {each: cluster.resources[each] for each in plan.groups[plan.resources[name].group].resources}
     stops_later = any(each.state is State.ONLINE and each.process for each in group.values())
     takes_time = stops_later and resource_property(plan, name, "RestartDelay") > 0
@@ -367,7 +372,8 @@ def _footprint_of_role(world: World, group: str) -> Footprint | None:
 
 def _is_any_holder_alike(world: World) -> bool:
     """Return whether all nodes are members that reach each other and the witness, so that its move changes no vote."""
-    cluster, nodes = world.cluster, world.plan.nodes
+    cluster = world.cluster
+    nodes = world.plan.nodes
     is_whole = cluster.active() == cluster.view.members == nodes and cluster.witness_online and not world.disk.offline
     return is_whole and all(cluster.reaches_witness(node) and cluster.touched(node) == nodes for node in nodes)
 

@@ -118,7 +118,8 @@ class SymbolicPath:
 
     def may(self, one: Instant, other: Instant, more: int = 0) -> bool:
         """Return whether `one <= other + more` in some run of the region."""
-        (i, offset), (j, other_offset) = one, other
+        (i, offset) = one
+        (j, other_offset) = other
         return self.region.zone.rows[j][i] + other_offset + more >= offset
 
     # --- beats --------------------------------------------------------------------------------------------
@@ -191,7 +192,8 @@ class SymbolicPath:
     def _begin_wait(self, variable: int) -> None:
         """Start the wait for a symbolic duration. If it was queued, move its start to now."""
         region = self.region
-        zone, drawn = region.zone, region.drawn[variable]
+        zone = region.zone
+        drawn = region.drawn[variable]
         if drawn.begun:
             return
         since = start, _ = drawn.since

@@ -116,7 +116,10 @@ class PathRegion:
         Bounds that come from its base lie on the grid, so the beat can sit on them. Any other pair of lower and upper
         bounds must leave a whole interval.
         """
-        rows, variable, base, interval = self.zone.rows, beat.variable, beat.base, beat.interval
+        rows = self.zone.rows
+        variable = beat.variable
+        base = beat.base
+        interval = beat.interval
         if rows[variable][base] % interval or rows[base][variable] % interval:
             return False
         # The variables whose bound with the beat is tighter than the one through its base, in each direction.
@@ -178,7 +181,8 @@ class PathRegion:
 
     def roundest(self) -> list[int]:
         """Return the times of a run with default durations where possible, else round ones; earlier draws first."""
-        zone, grids = self.zone.copy(), list(self.grids.values())
+        zone = self.zone.copy()
+        grids = list(self.grids.values())
         for defaults_only in (True, False):  # first keep every default that can be kept, then round the others
             for duration in self.drawn.values():
                 shortest, longest = duration.range_in(zone)
@@ -195,7 +199,8 @@ class PathRegion:
 
     def midmost(self) -> list[int]:
         """Return the times of a run as far from the region's boundaries as the grids allow."""
-        zone, grids = self.zone.copy(), list(self.grids.values())
+        zone = self.zone.copy()
+        grids = list(self.grids.values())
         for variable in self.drawn:
             trial = zone.copy()
             trial.fix(variable, 0, (zone.bound(variable, 0) - zone.bound(0, variable)) // 2)

@@ -204,14 +204,17 @@ class PathSearch:
     ) -> None:
         self.scenario = scenario
         self.path = SymbolicPath(borders=borders)
-        self.reductions, self.assumptions = reductions, assumptions
+        self.reductions = reductions
+        self.assumptions = assumptions
         self.fingerprints = Fingerprints(assumptions)
         self.worth: Callable[[Fingerprint | None, int], bool] | None = None
         self.deep = False
         self.compares_steps = only is not None
         self.monitor = Monitor
         self.reasons: dict[str, int] = {}
-        self.policy, self.until, self._only = policy, until, only
+        self.policy = policy
+        self.until = until
+        self._only = only
         self._open: list[tuple[int, int, OpenBranch]] = []  # a heap; see `_add`
         self._count = 0
         self._has_stepped = False
@@ -270,7 +273,8 @@ class PathSearch:
 
     def _follow(self, branch: OpenBranch) -> Leaf | None:
         """Run a branch to its end, queuing the alternatives on the branch."""
-        path, mark = self.path, branch.mark
+        path = self.path
+        mark = branch.mark
         path.follow(mark.region.copy(), 0 if mark.run is None else mark.run.world.now, branch.script)
         path.asleep, self._state = mark.asleep, mark.state
 
@@ -293,7 +297,8 @@ class PathSearch:
         try:
             run = self._begin() if mark.run is None else mark.run.copy()
             path.worth = lambda: self._is_worth(self._state, path.region)
-            path.world, path.forking = run.world, save_resume_point
+            path.world = run.world
+            path.forking = save_resume_point
             self._has_stepped = mark.run is None  # a new run has no snapshot yet
             has_ended = self._run_to_end(run, take_branch)
         finally:
@@ -305,8 +310,11 @@ class PathSearch:
 
     def _run_to_end(self, run: ActiveRun, take_branch: Callable[[], Callable[[], None]]) -> bool:
         """Step through the path. Return False if it is pruned before its end."""
-        path, world = self.path, run.world
-        forks, steps_done, checked_cluster = 0, len(world.progress.done), None
+        path = self.path
+        world = run.world
+        forks = 0
+        steps_done = len(world.progress.done)
+        checked_cluster = None
         may_converge = False  # at this instant; two orders can converge only after both operations have run
         while self._step(run):
             if world.recorder.last > LONG_RUN:
@@ -317,7 +325,8 @@ class PathSearch:
             if started_without_power(world):
                 return False
 
-            new_forks, forks = path.forks - forks, path.forks
+            new_forks = path.forks - forks
+            forks = path.forks
             write_runs = path.write_runs
             # A fork whose other branch `write_runs` holds back does not count.
             has_forked = new_forks > 0 if write_runs is None else write_runs.after_step(world, new_forks, take_branch)

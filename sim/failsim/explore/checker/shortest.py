@@ -84,7 +84,8 @@ class _RestrictedSearches:
     """A cache of searches that deviate in few choices, shared by all outcomes."""
 
     def __init__(self, work: CheckJob, working: Callable[[], None]) -> None:
-        self._work, self._working = work, working
+        self._work = work
+        self._working = working
         self._begun: dict[frozenset[str], tuple[Tally, Iterator[Leaf]]] = {}
 
     def witness(self, outcome: Outcome, names: Iterable[str], few: int) -> ExampleSchedule | None:

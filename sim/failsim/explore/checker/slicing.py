@@ -65,7 +65,8 @@ class GroupsNeeded(Exception):  # noqa: N818 - control flow, not an error
 
     def __init__(self, groups: frozenset[str], line: int = 0) -> None:
         super().__init__(groups, line)
-        self.groups, self.line = groups, line
+        self.groups = groups
+        self.line = line
 
 
 def describe_listings(needed: Iterable[GroupsNeeded]) -> tuple[str, ...]:
@@ -148,7 +149,8 @@ class SliceState(Frozen):
         if isinstance(operation, ChangeList):
             self.check_write(physical(operation.key))
 
-        group, is_poll = group_of(world.plan, operation), isinstance(operation, PollResource | PollClosely)
+        group = group_of(world.plan, operation)
+        is_poll = isinstance(operation, PollResource | PollClosely)
         # A command can make two groups rivals (point 2).
         if group in world.plan.rivals and not is_poll:
             _require_groups(self.of.removed.intersection(world.plan.rivals[group]))
@@ -265,7 +267,8 @@ class SliceState(Frozen):
         if not self.unknown:
             return thing
 
-        name, resources = thing.properties.get("Name"), world.plan.resources
+        name = thing.properties.get("Name")
+        resources = world.plan.resources
         group = name if thing.kind == "ClusterGroup" else None
         if thing.kind == "ClusterResource" and name in resources:
             group = resources[name].group
@@ -340,7 +343,8 @@ def remove_groups(world: World, sliced: Slice) -> None:
 
 def check_step(world: World, before: ClusterState | None = None) -> None:
     """Call this after each step of a run. `before`: the cluster at the last call. Raises GroupsNeeded."""
-    sliced, cluster = world.bystanders, world.cluster
+    sliced = world.bystanders
+    cluster = world.cluster
     if not isinstance(sliced, SliceState):
         return
     if world.clock.flights.under(AwaitHour):

@@ -112,7 +112,8 @@ def plan_unknown_groups(scenario: Scenario, groups: frozenset[str]) -> Slice:
 
 def _exposed_groups(scenario: Scenario) -> set[str]:
     """Return the groups with an expected resource, and those that can fail although their own node does not."""
-    plan, faults = scenario.cluster, select_instances(Fault, scenario.acts)
+    plan = scenario.cluster
+    faults = select_instances(Fault, scenario.acts)
     if any(fault.kind in BLOCKING and not fault.resource for fault in faults):
         return set(plan.groups)  # any group may need that storage or network
     exposed = set(plan.storage_of) if plan.has_local_storage else set()
@@ -132,7 +133,8 @@ def _exposed_groups(scenario: Scenario) -> set[str]:
 
 def _list_keys(scenario: Scenario, groups: frozenset[str]) -> tuple[GroupKey, ...]:
     """Return the service key and the checkpointed keys of each resource in these groups."""
-    plan, keys = scenario.cluster, []
+    plan = scenario.cluster
+    keys = []
     for resource in plan.resources.values():
         if resource.group not in groups:
             continue

@@ -46,7 +46,9 @@ class _ReplayingChoices(Choices):
 
     def __init__(self, pinned: Mapping[str, int], sliced: Slice, winners: Winners) -> None:
         super().__init__(self._decide)
-        self._pinned, self._removed, self._first = pinned, sliced.removed, 0
+        self._pinned = pinned
+        self._removed = sliced.removed
+        self._first = 0
         self._winners = {operation: iter(chosen) for operation, chosen in winners.items()}
 
     def _decide(self, name: str, low: int, high: int) -> int:
@@ -71,7 +73,8 @@ def _repeat(work: CheckJob, sliced: Slice, full: RunCache, choices: dict[str, in
     """Return a run of the full cluster that resembles this schedule of the slice."""
     if not choices:
         return full.made({})
-    pinned, winners = {**work.scenario.choices, **choices}, Winners()
+    pinned = {**work.scenario.choices, **choices}
+    winners = Winners()
     if any(name.startswith("order/") for name in choices):
         recorder = _RecordingChoices(pinned)
         work.run_with(recorder)
@@ -86,7 +89,8 @@ def confirm_outcomes(
 
     `thorough` is accepted, but without effect.
     """
-    tally, uncounted = Tally(), {}
+    tally = Tally()
+    uncounted = {}
     for outcome, count in rank_outcomes(found):
         uncounted[outcome] = count.schedules
         if tally.shows(outcome):

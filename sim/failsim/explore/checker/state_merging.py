@@ -153,7 +153,8 @@ class MergingSearch(PathSearch):
 
             *_, self._current, state = heapq.heappop(self._waiting)
             state.waits = False
-            region, done = self._resume(state), sum(index < steps for index in state.run.world.progress.done)
+            region = self._resume(state)
+            done = sum(index < steps for index in state.run.world.progress.done)
             self._add(OpenBranch(ResumePoint(state.run, region, asleep=frozenset())))
 
     def _resume(self, state: MergedState) -> PathRegion:

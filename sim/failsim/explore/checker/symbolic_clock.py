@@ -110,7 +110,8 @@ class SymbolicClock:
 
     def wake(self, flight: PendingEffect, answer: object) -> None:
         """End an effect's wait now, with this result."""
-        flight.order, flight.answer = self.next_order(), answer
+        flight.order = self.next_order()
+        flight.answer = answer
         self.land(flight)
 
     def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:

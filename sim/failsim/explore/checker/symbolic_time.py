@@ -106,7 +106,8 @@ class SymbolicTime:
     def _plus(self, other: int | SymbolicTime, sign: int) -> int | SymbolicTime:
         if isinstance(other, int):
             return SymbolicTime(self.path, self.terms, self.constant + sign * other)
-        (terms, constant), (other_terms, other_constant) = self.resolved(), other.resolved()
+        (terms, constant) = self.resolved()
+        (other_terms, other_constant) = other.resolved()
         terms = dict(terms)
         for symbol, coefficient in other_terms.items():
             _add_term(terms, symbol, sign * coefficient)
@@ -174,7 +175,8 @@ def _is_negative(path: SymbolicPath, apart: int | SymbolicTime) -> bool:
     if constant >= zone.bound(j, i):  # even its smallest value is not
         return False
 
-    negative, not_negative = (i, j, -constant - 1), (j, i, constant)
+    negative = (i, j, -constant - 1)
+    not_negative = (j, i, constant)
     return path.decide(([negative], [not_negative])) == 0
 
 

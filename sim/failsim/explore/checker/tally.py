@@ -69,7 +69,8 @@ class Tally(Struct):
 
     def add(self, leaf: Leaf) -> None:
         self.accounts.add(leaf.monitor)
-        outcome, least = leaf.outcome(), leaf.region.departures
+        outcome = leaf.outcome()
+        least = leaf.region.departures
         known = self.found.get(outcome)
         if known and (least, len(leaf.events)) > known.witness.rank[:2]:
             witness = known.witness  # no run of the leaf is shorter, so none needs to be built

@@ -102,7 +102,8 @@ class WindowSearch(MergingSearch):
     """State merging that also collects the bounds of every losing run. `search` continues with its fingerprints."""
 
     def __init__(self, search: PathSearch) -> None:
-        timed, scenario = _TimedFingerprints(), search.scenario
+        timed = _TimedFingerprints()
+        scenario = search.scenario
         timed.keep(search.fingerprints)  # so that no new state gets the id of an earlier one
         search.fingerprints = timed
         super().__init__(search)
@@ -115,8 +116,10 @@ class WindowSearch(MergingSearch):
 
     def _subtract(self, time: Instant, other: Instant) -> _Bounds:
         """Return the bounds of `time - other` in the current runs."""
-        (variable, offset), (other_variable, other_offset) = time, other
-        zone, distance = self.path.region.zone, offset - other_offset
+        (variable, offset) = time
+        (other_variable, other_offset) = other
+        zone = self.path.region.zone
+        distance = offset - other_offset
         return _Bounds(distance - zone.bound(other_variable, variable), distance + zone.bound(variable, other_variable))
 
     def follow(self) -> Iterator[int]:
@@ -129,7 +132,8 @@ class WindowSearch(MergingSearch):
         super()._ended(run)
         if self._is_redundant(run):
             return
-        monitor, steps = get_run_monitor(run.world), self.scenario.steps
+        monitor = get_run_monitor(run.world)
+        steps = self.scenario.steps
         assert monitor.end is not None, "a run that is finished has ended"
         verdict = Verdict([monitor.end], monitor=monitor)
         disturbed_at = _find_disturbance_time(self.path.region)

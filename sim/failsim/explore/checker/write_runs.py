@@ -58,15 +58,20 @@ class _Run:
 
     def __init__(self, world: World, save: RunningOperation, step: int) -> None:
         assert isinstance(save.operation, SaveOnChange)
-        self.save, self.step, self.stored = save, step, 0
-        self._node, self._checkpoint = require_host(save), save.operation.checkpoint
+        self.save = save
+        self.step = step
+        self.stored = 0
+        self._node = require_host(save)
+        self._checkpoint = save.operation.checkpoint
         self._others, self._tree = self._progress_of_others(world), self._key(world)
         self._event = world.recorder.last
-        self._changed, self._tied = is_signalled(world, self._node, self._checkpoint), True
+        self._changed = is_signalled(world, self._node, self._checkpoint)
+        self._tied = True
 
     def continues(self, world: World) -> bool:
         """Return whether the last simulator step met the conditions in the module's docstring."""
-        new_events, self._event = world.recorder.after(self._event), world.recorder.last
+        new_events = world.recorder.after(self._event)
+        self._event = world.recorder.last
         if not (
             all(map(self._is_expected, new_events))
             and self._only_edits(world)
@@ -74,14 +79,16 @@ class _Run:
         ):
             return False
 
-        tree, tied = self._key(world), bool(world.clock.ready)
+        tree = self._key(world)
+        tied = bool(world.clock.ready)
         if any(type(event) is events.Saved for event in new_events):
             if not self._changed:
                 return False
             self._changed, self.stored = False, self.stored + 1
         elif not (tied or self._tied) and tree != self._tree:
             self._changed = True
-        self._tree, self._tied = tree, tied
+        self._tree = tree
+        self._tied = tied
         return self._progress_of_others(world) == self._others
 
     def _key(self, world: World) -> KeyTree | None:
@@ -128,7 +135,8 @@ class WriteRuns:
         by_type = {type(flight.running.operation): flight for flight in tied}
         if len(world.clock.ready) != 2 or by_type.keys() != {SaveOnChange, RunScript}:
             return
-        save, script = by_type[SaveOnChange], by_type[RunScript].running.operation
+        save = by_type[SaveOnChange]
+        script = by_type[RunScript].running.operation
         assert isinstance(script, RunScript)
         if type(save.effect) is not SaveImage or world.plan.policy is not Policy.OVERWRITE:
             return
@@ -142,7 +150,9 @@ class WriteRuns:
 
         `take_branch` removes the last fork's other branch from the path, and returns the function that queues it.
         """
-        run, tie_at, self._tie_at = self._run, self._tie_at, None
+        run = self._run
+        tie_at = self._tie_at
+        self._tie_at = None
         if run is None:
             return forks > 0
         expected_forks = 0 if tie_at is None else 1
@@ -161,7 +171,9 @@ class WriteRuns:
 
     def release(self) -> bool:
         """End the run and queue the held branches. Return whether there were any."""
-        held, self._held, self._run = self._held, deque(), None
+        held = self._held
+        self._held = deque()
+        self._run = None
         for _, queue in held:
             queue()
         return bool(held)

@@ -78,7 +78,8 @@ class _FailingTimes:
     """It keeps its results if `explore` is stopped. `ranges`: by failure and axis, the values with which it occurs."""
 
     def __init__(self, checked: Check, progress: Progress) -> None:
-        self.checked, self.progress = checked, progress
+        self.checked = checked
+        self.progress = progress
         self.work = checked.job
         self.scenario = scenario = self.work.scenario
         of_steps = (f"{name}/1" for name, _ in windows(scenario) if name.startswith(("step/", "for/")))
@@ -151,7 +152,8 @@ class _FailingTimes:
         return not (search.left or search.reasons)
 
     def _add(self, leaf: Leaf, lines: list[str]) -> None:
-        failures, expect = leaf.outcome().failures, self.scenario.expect
+        failures = leaf.outcome().failures
+        expect = self.scenario.expect
         unavailable = []
         if expect.has_availability:
             unavailable = [each.key for each in availability_failures(expect, Verdict(leaf.history()).availability)]
@@ -173,7 +175,8 @@ class _FailingTimes:
         instants = (each for each in times if describe_axis(self.scenario, each.name)["instant"])
         for one, other in combinations(instants, 2):
             axis = _Axis(other.name, one.high - one.low + other.high - other.low, one.name)
-            first, second = one.variable, other.variable
+            first = one.variable
+            second = other.variable
             projected[axis] = [(-zone.bound(first, second), zone.bound(second, first)) for zone in zones]
         return projected
 
@@ -196,7 +199,8 @@ def _describe(
     scenario: Scenario, example: Mapping[str, int], axis: _Axis, ranges: list[Range], *, is_exact: bool
 ) -> str:
     """Such as `only if step 2 (crash NODE1) comes between 10 s and 10.2 s (0.2 s of the 5 s window)`."""
-    named, length = describe_axis(scenario, axis.name), _measure(ranges)
+    named = describe_axis(scenario, axis.name)
+    length = _measure(ranges)
     subject = f"{named['name']} {'comes' if named['instant'] else 'is'}"
     kind, entry, *_, occurrence = axis.name.split("/")
     if kind == "may":

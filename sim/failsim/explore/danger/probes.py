@@ -46,7 +46,9 @@ class Probe(Frozen):
         return {name: value for name, value in self.result.taken.items() if not name.startswith("may/")}
 
     def describe(self, work: CheckJob) -> FaultRun:
-        scenario, taken, moments = work.scenario, self.result.taken, []
+        scenario = work.scenario
+        taken = self.result.taken
+        moments = []
         for name, period in self.faults.items():
             _, entry, _, count = name.split("/")
             step = min(period.index + 1, len(scenario.steps))
@@ -105,7 +107,8 @@ def run_probe(
     )
     world = run.world
     world.go_on_alone()
-    starts, progress = {find_period(world): 0}, 0
+    starts = {find_period(world): 0}
+    progress = 0
     while run.step():
         if progress != (progress := len(world.progress.done) + len(choices.started)):  # a step has started or ended
             starts.setdefault(find_period(world), world.now)

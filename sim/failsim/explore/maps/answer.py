@@ -41,7 +41,8 @@ def answer_from_probes(work: CheckJob, drawn: Drawn, at_most: int) -> Check | No
 
     `tolerate` cannot, because it needs a fault under `may:`, and such a scenario has no picture.
     """
-    scenario, example = work.scenario, drawn.example
+    scenario = work.scenario
+    example = drawn.example
     if example is None or scenario.expected_failure or scenario.known_failures or scenario.is_in_suite:
         return None
     if scenario.assumed_checkpoints or scenario.inferred:
@@ -80,7 +81,8 @@ def with_picture(checked: Check, drawn: Drawn | None) -> Check:
     if drawn.example is None:
         return checked
 
-    outcome, shown = summarize_outcome(drawn.example.verdict()), show_run(checked.job, drawn.example)
+    outcome = summarize_outcome(drawn.example.verdict())
+    shown = show_run(checked.job, drawn.example)
 
     def illustrate(examples: dict[str, Shown], names: Iterable[str]) -> dict[str, Shown]:
         typical = {

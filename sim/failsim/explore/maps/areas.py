@@ -32,7 +32,9 @@ class ConvexArea(Frozen):
     @property
     def size(self) -> int:
         """The number of runs in it, one for each pair of microseconds."""
-        (low, high), (below, above), (least, most) = self.first, self.second, self.apart
+        (low, high) = self.first
+        (below, above) = self.second
+        (least, most) = self.apart
         if low > high or below > above or least > most:
             return 0
 
@@ -77,7 +79,8 @@ class ConvexArea(Frozen):
         """Return the disjoint pieces that are left outside another area."""
         if not self.within(other).size:
             return [self]
-        pieces, rest = [], self
+        pieces = []
+        rest = self
         for side, (low, high) in asdict(other).items():
             outside = (-UNBOUNDED, low - 1), (high + 1, UNBOUNDED)
             pieces += [rest.within(replace(rest, **{side: bounds})) for bounds in outside]
@@ -86,7 +89,9 @@ class ConvexArea(Frozen):
 
     def tightened(self) -> ConvexArea:
         """Return the same area, with bounds that it reaches. It must not be empty."""
-        (low, high), (below, above), (least, most) = self.first, self.second, self.apart
+        (low, high) = self.first
+        (below, above) = self.second
+        (least, most) = self.apart
         implied = (below - most, above - least), (low + least, high + most), (below - high, above - low)
         return self.within(ConvexArea(*implied))
 

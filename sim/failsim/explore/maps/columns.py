@@ -120,7 +120,8 @@ class Columns:
         for _, equal in groupby(range(len(bad)), lambda index: bool(bad[index]) or cells[index] == (NO_CHANGE,)):
             failing = [index for index in equal if bad[index]]
             lost = [index for index in failing if not bad[index].isdisjoint(LOSSES)] or failing
-            before, after = [each for each in failing if each < lost[0]], [each for each in failing if each > lost[-1]]
+            before = [each for each in failing if each < lost[0]]
+            after = [each for each in failing if each > lost[-1]]
             for part in filter(None, (before, lost, after)):
                 yield Period(row, part[0], part[-1] + 1, frozenset().union(*bad[part[0] : part[-1] + 1]))
 

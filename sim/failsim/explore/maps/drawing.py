@@ -74,13 +74,16 @@ class Drawing(Struct):
 
     def project(self, zone: Zone, windows: Sequence[SymbolicDuration]) -> ConvexArea:
         """Project a zone onto all the windows. Raises MapError and SumNeeded."""
-        one, other = windows[0], windows[-1]
-        first, second = one.range_in(zone), other.range_in(zone)
+        one = windows[0]
+        other = windows[-1]
+        first = one.range_in(zone)
+        second = other.range_in(zone)
         if one is other:
             return ConvexArea(first)
 
         # A duration is counted from another variable plus an offset. Variable 0 is the start of the run.
-        (one_start, one_offset), (other_start, other_offset) = one.since, other.since
+        (one_start, one_offset) = one.since
+        (other_start, other_offset) = other.since
         if one_start == other_start == 0:
             apart = _bound_difference(zone, other.variable, one.variable, other_offset - one_offset)
             piece = ConvexArea(first, second, apart)

@@ -159,7 +159,9 @@ class LossMap(SearchResult, kw_only=True):
         }
 
     def _region_to_json(self, part: FateRegion) -> JsonObject:
-        first, second, apart = part.piece.first, part.piece.second, part.piece.apart
+        first = part.piece.first
+        second = part.piece.second
+        apart = part.piece.apart
         if self.summed:
             first = negate(first)
         bounds = dict(zip((name for name, _ in self.windows), (_seconds(first), _seconds(second)), strict=False))
@@ -169,7 +171,8 @@ class LossMap(SearchResult, kw_only=True):
 
 def _divide(bounds: Bounds, parts: int) -> list[Bounds]:
     """Split a range into `parts` nearly equal ranges, each at least one microsecond long."""
-    low, size = bounds[0], bounds[1] - bounds[0] + 1
+    low = bounds[0]
+    size = bounds[1] - bounds[0] + 1
     edges = [low + size * part // parts for part in range(parts + 1)]
     return [(start, end - 1) for start, end in pairwise(edges) if start < end]
 
@@ -207,14 +210,17 @@ def loss_map(
     is_whole = not unfinished
     failing = dict.fromkeys(line for ending in drawing.pieces for line in ending.outcome.failures)
 
-    uncertainty, expect = CERTAIN, scenario.expect
-    estimate, limits = NO_ESTIMATE, list_own_limits(scenario)
+    uncertainty = CERTAIN
+    expect = scenario.expect
+    estimate = NO_ESTIMATE
+    limits = list_own_limits(scenario)
     # The map shows only one alternative and no availability, and lacks the rules for a procedure or a recording.
     has_alternatives = scenario.assumed_checkpoints or scenario.inferred
     needs_check = has_alternatives or expect.has_availability or limits or expect.changes or scenario.applications
     if needs_check and not interrupted:
         checked = check(scenario, policy=policy, until=until, at_most=at_most, progress=progress)
-        uncertainty, interrupted = checked.uncertainty, checked.interrupted
+        uncertainty = checked.uncertainty
+        interrupted = checked.interrupted
         estimate = checked.estimate if limits else NO_ESTIMATE
         failing |= {line: None for line, shown in checked.failing.items() if not shown.schedules}
         drawing.accounts.unresolved |= dict.fromkeys(checked.unresolved)
@@ -262,7 +268,8 @@ def loss_map(
 
 def _fails_if_slow(usual: Drawing, work: CheckJob) -> bool:
     """Slow starts and stops can merely move a loss away from the examples, so only another map shows it to be gone."""
-    slow, slowed = Drawing(usual.names), work.changed(cluster=with_slow_durations(work.scenario.cluster))
+    slow = Drawing(usual.names)
+    slowed = work.changed(cluster=with_slow_durations(work.scenario.cluster))
     with suppress(MapError):  # slow durations can tie two windows together
         run_until_stopped(lambda: draw_map(slow, slowed, 2 * usual.schedules, None), lambda: slow.left)
     return any(ending.outcome.failures for ending in slow.pieces)

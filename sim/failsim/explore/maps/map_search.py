@@ -82,7 +82,8 @@ def draw_map(drawing: Drawing, work: CheckJob, at_most: int, progress: Progress 
 
 def try_map(names: Sequence[str], work: CheckJob, progress: Progress) -> Drawing | None:
     """Return the map of windows that every run has, if it can be completed with a moderate effort."""
-    drawing, branches = Drawing(names), count()
+    drawing = Drawing(names)
+    branches = count()
 
     def watch(done: int, left: int) -> None:
         progress(done, left)
@@ -169,17 +170,20 @@ class _MapSearch(PathSearch):
 
     def __init__(self, work: CheckJob, drawing: Drawing, only: frozenset[str] | None = None) -> None:
         super().__init__(work.scenario, policy=work.policy, until=work.until, reductions=REDUCTIONS, only=only)
-        self.assumptions, self.fingerprints = work.assumptions, _MapFingerprints(work.assumptions, drawing)
+        self.assumptions = work.assumptions
+        self.fingerprints = _MapFingerprints(work.assumptions, drawing)
         self.path.is_mergeable = only is None  # so that merging knows its states
         self.is_adrift = False
-        self._work, self._drawing = work, drawing
+        self._work = work
+        self._drawing = drawing
         self._merged: _MapMerging | None = None
         self._ahead: dict[int, frozenset[Ending]] = {}  # by gist
         self._missing: dict[Ending, list[ConvexArea]] | None = None
 
     def follow(self) -> Iterator[None]:
         """Fill the drawing, yielding after each branch."""
-        may_merge, spare = True, BORDER_BRANCHES
+        may_merge = True
+        spare = BORDER_BRANCHES
         for taken, leaf in enumerate(self.ways(), 1):
             self._add_leaf(leaf, self.path.world)
             if may_merge and self.left and taken + self.left >= MERGES_AT:
@@ -230,7 +234,8 @@ class _MapSearch(PathSearch):
 
     def _try_extremes(self) -> Iterator[None]:
         """Vary the windows with the shortest and the longest timers, which confirm most of an overlap."""
-        scenario, names = self.scenario, self._drawing.names
+        scenario = self.scenario
+        names = self._drawing.names
         sites = frozenset(name.partition("/")[0] for name in names)
         for source in (default_choice, make_choice_source(replace(scenario, has_longest_times=True), None)):
             pinned = without_keys(self._work.run({}, source).taken, names)
@@ -243,7 +248,8 @@ class _MapSearch(PathSearch):
 
     def _lacks_only_borders(self, missing: dict[Ending, list[ConvexArea]]) -> bool:
         """An ending without any run is never just a border."""
-        found, windows = self._drawing.pieces, len(self._drawing.names)
+        found = self._drawing.pieces
+        windows = len(self._drawing.names)
         return all(ending in found and area.is_border(windows) for ending, areas in missing.items() for area in areas)
 
     def _should_continue(self, run: ActiveRun) -> bool:

@@ -147,7 +147,8 @@ def list_axes(scenario: Scenario) -> list[Axis]:
     """Return the steps whose time ranges a picture can show: the edits, or else the only step that has a range."""
     if scenario.may or scenario.failure_rates or scenario.applications or scenario.case is not None:
         return []
-    ranged, edits = [], []
+    ranged = []
+    edits = []
     for number, step in enumerate(scenario.steps, 1):
         span = step.span
         if isinstance(span, Window) and span.low < span.high and f"step/{number}/1" not in scenario.choices:
@@ -273,7 +274,8 @@ class PhaseSearch:
         ends = [*(phase.start for phase in phases[1:]), self.high]
         names = [*(phase.name for phase in phases[1:]), ""]
         for index, (phase, whole_end, following) in enumerate(zip(phases, ends, names, strict=True)):
-            start, end = max(phase.start, self.low), min(whole_end, self.high)
+            start = max(phase.start, self.low)
+            end = min(whole_end, self.high)
             if start >= end:
                 continue
             # If the range is another step's, a fate also depends on how long that step's effects take.
@@ -359,7 +361,8 @@ class PhaseSearch:
         several = self._on_several_nodes | {write.step for write in writes if write.node != first_nodes[write.step]}
 
         is_new = view.places != self.view.places or view.nodes != self.view.nodes or several != self._on_several_nodes
-        self.view, self._on_several_nodes = view, several
+        self.view = view
+        self._on_several_nodes = several
         if is_new:
             raise _NewPlaceError
 
@@ -385,7 +388,8 @@ def _bisect(probe: Callable[[int], Findings], start: int, end: int, length: int)
 
     `length`: how long the edit takes. A fate changes within a phase if its end comes too soon, so look there first.
     """
-    first, last = start + INSET, end - length - INSET
+    first = start + INSET
+    last = end - length - INSET
     if first >= last:
         return [_Part(0, probe((start + end) // 2))]
 
@@ -420,9 +424,11 @@ def _cut(
             yield Segment(phase._replace(start=first), stop, part.findings, phase.start)
             continue
 
-        distance, relation = whole_end - first, f"before {following or 'the range ends'}"
+        distance = whole_end - first
+        relation = f"before {following or 'the range ends'}"
         if part.offset > 0:
-            distance, relation = first - phase.start, f"after {phase.name}"
+            distance = first - phase.start
+            relation = f"after {phase.name}"
         name = f"{format_duration(distance, exact=True)} {relation}"
         own = Phase(first, name, phase.states, (phase.key, number), f"some time {relation}", is_event=False)
         yield Segment(own, stop, part.findings, first)

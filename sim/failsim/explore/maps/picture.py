@@ -146,7 +146,8 @@ def _list_rows(columns: Columns, change: str) -> dict[Row, PictureRow]:
 
 def _find_example(columns: Columns, period: Period) -> RunResult | None:
     """Return a run with the scenario's own durations, from the longest phase of a period that has its fate."""
-    search, fates = columns.search, period.fates.intersection(LOSSES) or period.fates
+    search = columns.search
+    fates = period.fates.intersection(LOSSES) or period.fates
 
     def has_fate(findings: Findings) -> bool:
         return any(each.row == period.row and each.fate in fates for each in findings)

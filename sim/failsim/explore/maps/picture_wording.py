@@ -64,7 +64,8 @@ def _describe_boundary(columns: Columns, index: int) -> str:
     time = format_elapsed(columns.earliest[index])
     if index in (0, len(columns.items)):
         return f"the {'end' if index else 'start'} of its range ({time})"
-    latest, phase = columns.latest[index], columns.items[index].phase
+    latest = columns.latest[index]
+    phase = columns.items[index].phase
     if latest != columns.earliest[index]:
         time += ", later or never" if latest is None else f" to {format_elapsed(latest)}"
     return f"{'when ' if phase.is_event else ''}{phase.name} ({time})"
@@ -96,7 +97,8 @@ def _describe_sharing(search: PhaseSearch, row: Row) -> str:
 
 def list_notes(columns: Columns, rows: Collection[PictureRow]) -> Iterator[str]:
     """Yield the sentences below the table."""
-    search, cells = columns.search, {cell for row in rows for cell in row.cells}
+    search = columns.search
+    cells = {cell for row in rows for cell in row.cells}
     fates = {fate for cell in cells for fate in cell}
     yield from (text for fate, text in _LEGEND.items() if fate in fates)
     if Fate.KEPT in fates:

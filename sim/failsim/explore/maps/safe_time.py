@@ -83,7 +83,8 @@ class _Trial:
     """Runs of the scenario in which `edit` replaces the step with this number. `kept`: how many confirm a fix."""
 
     def __init__(self, search: PhaseSearch, example: Verdict, number: int, edit: Step) -> None:
-        self.edit, self.example = edit, example
+        self.edit = edit
+        self.example = example
         self.kept = 0
         scenario = search.job.scenario
         others = remove_steps([number - 1], list(enumerate(scenario.steps)))
@@ -103,7 +104,8 @@ class _Trial:
 
     def find_nodes(self, find_times: Callable[[Verdict], Sequence[int]]) -> set[str]:
         """Return the nodes on which the edit is made at these times of each run without it, if it is always kept."""
-        nodes, count = set(), 0
+        nodes = set()
+        count = 0
         for reference, calm in self.references:
             for at in find_times(calm):
                 job = reference.job.changed(steps=(*self.steps, replace(self.edit, when=At(at))))

@@ -93,7 +93,8 @@ def list_phases(run: HistoryIndex, view: View) -> Iterator[Phase]:
             elif isinstance(event, events.ResourceState):
                 stopped.discard(event.resource)
 
-        before, states = states, _read_states(run, view, happened[-1].id - 1, stopped)
+        before = states
+        states = _read_states(run, view, happened[-1].id - 1, stopped)
         own_first = sorted(happened, key=lambda event: getattr(event, "node", None) not in view.nodes)
         marker = next(filter(None, (_name_marker(run, view, event) for event in own_first)), "")
         move = _find_move(run, view, happened)

@@ -109,7 +109,8 @@ def _ignores_labels(plan: ClusterPlan, act: Act) -> bool:
 
 def _describe_cluster(scenario: Scenario) -> list[Hashable]:
     """Describe the roles, with their nodes and registry keys, and the cluster around them."""
-    plan, roots = scenario.cluster, scenario.machines.values()
+    plan = scenario.cluster
+    roots = scenario.machines.values()
     around = replace(plan, groups={}, resources={}, storage={}), *plan.storage, plan.witness_storage
     described: list[Hashable] = [describe_roles(plan), repr(around), *roots]
     described += ((group.owner, group.preferred_owners) for group in plan.groups.values())

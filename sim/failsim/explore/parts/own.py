@@ -42,7 +42,8 @@ _NODE_REMOVED = 1135
 
 def find_own_part(scenario: Scenario) -> Scenario:
     """Return the scenario on its own part, or the same object if it could see the other roles."""
-    plan, expect = scenario.cluster, scenario.expect
+    plan = scenario.cluster
+    expect = scenario.expect
     if len(plan.groups) < 2 or not (_has_known_fields(scenario) and _has_plain_roles(plan)):
         return scenario
     parts = find_parts(plan)
@@ -154,7 +155,8 @@ def _can_see_others(part: Scenario, whole: ClusterPlan, shared: list[Fault]) -> 
     if any(each.registry for each in list_expectations(part)):
         return True  # points 10 and 12
 
-    plan, limits = part.cluster, part.limits
+    plan = part.cluster
+    limits = part.limits
     rejoins = any(fault.lasts is not None or fault.kind is FaultKind.BOOT for fault in shared)
     may_rejoin = rejoins or part.expect.quorum != "kept"
     if may_rejoin and list_copies(plan) != list_copies(whole):
@@ -191,7 +193,8 @@ def _fails_one_at_a_time(scenario: Scenario, shared: list[Fault]) -> bool:
 
 def _with_queue(whole: ClusterPlan, part: ClusterPlan) -> ClusterPlan:
     """Let each restore take as long as the other roles can delay it (point 9)."""
-    restore, ahead = part.timing[RESTORE], _count_restoring(whole) - _count_restoring(part)
+    restore = part.timing[RESTORE]
+    ahead = _count_restoring(whole) - _count_restoring(part)
     if not (ahead and longest(restore)):
         return part
     slower = Window(shortest(restore), longest(restore) * (1 + ahead))
@@ -223,7 +226,8 @@ def list_named_groups(scenario: Scenario) -> Iterator[str]:
 
 def project(scenario: Scenario, groups: frozenset[str]) -> Scenario:
     """Return the scenario with only these groups."""
-    whole, expect = scenario.cluster, scenario.expect
+    whole = scenario.cluster
+    expect = scenario.expect
     plan = _with_queue(whole, keep_groups(whole, groups))
 
     # Every part keeps an entry under `roles:`, so that it has the same choices of the witness's holder.

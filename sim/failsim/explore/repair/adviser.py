@@ -83,7 +83,10 @@ class Adviser:
     """The source of advice for the writes of one run. All writes of a step are advised together."""
 
     def __init__(self, scenario: Scenario, taken: dict[str, int], policy: Policy | None, until: int | None) -> None:
-        self._scenario, self._taken, self._policy, self._until = scenario, taken, policy, until
+        self._scenario = scenario
+        self._taken = taken
+        self._policy = policy
+        self._until = until
         self._run: RepeatableRun | None = None
         self._split: Verdict | None = None
         self._simplest: dict[int, str] = {}  # by step
@@ -125,7 +128,8 @@ class Adviser:
             # An edit on the owner node of this timing would be lost in the usual one.
             return Advice(fix="wait until the role is online on its destination node, and make the change there")
 
-        index, steps = find_step_index(verdict, write), self._scenario.steps
+        index = find_step_index(verdict, write)
+        steps = self._scenario.steps
         if index < len(steps) and isinstance(steps[index].act, Script):
             advice = self._advise_script_line(verdict, write, index)
             # The recommendation for a procedure is that of `--fix`.
@@ -172,7 +176,9 @@ class Adviser:
     def _split_lists(self, verdict: Verdict) -> Verdict:
         """Return the same run with a step for each command of a list that has other commands than edits."""
         if self._split is None:
-            scenario, steps, numbers = self._get_run(verdict).scenario, list[Step](), dict[int, int]()
+            scenario = self._get_run(verdict).scenario
+            steps = list[Step]()
+            numbers = dict[int, int]()
             for number, step in enumerate(scenario.steps, 1):
                 numbers[number] = len(steps) + 1
                 steps += _split_list(step)
@@ -189,7 +195,8 @@ class Adviser:
         script = steps[index].act
         assert isinstance(script, Script)
 
-        shell, profile = script.shell, verdict.begin.profile
+        shell = script.shell
+        profile = verdict.begin.profile
         writer = CommandWriter.of(script.text, profile, batch=shell == "cmd", powershell=shell == "powershell")
         rules = self._script_rules.setdefault(index, FixRules(verdict.reading, writer))
         rule = replace(rules.advice(write.id), shell=writer.shell)
@@ -214,7 +221,8 @@ class Adviser:
 
     def _advise_unprotected(self, verdict: Verdict, write: WriteVerdict, index: int) -> Advice:
         """Return the advice for a write that no checkpoint covers. It is tested once per step and command."""
-        rule, tested = verdict.rules.advice(write.id), self._unprotected_advice
+        rule = verdict.rules.advice(write.id)
+        tested = self._unprotected_advice
         key = index, rule.commands
         if key not in tested:
             # Whether the same commands were confirmed, for each other step that was tested with them.
@@ -345,7 +353,8 @@ def _list_edits(case: LossCase, node: str | None) -> _Lines:
 
     The step's own commands are used if `reg` cannot express the changes, or there are too many.
     """
-    reading, act = case.verdict.reading, case.step.act
+    reading = case.verdict.reading
+    act = case.step.act
     writes = [event for _, event in reading.writes.values() if reading.commands[event.command].step - 1 == case.index]
     in_database = any(reading.in_database(event.key) for event in writes)  # `reg` would change one node's copy
     writer = case.verdict.command_writer
@@ -388,7 +397,8 @@ def _format_lines(case: LossCase, lines: _Lines) -> tuple[str, ...]:
 
 def _describe_other_change(case: LossCase) -> str:
     """Describe the smallest change without costs that cannot be typed as commands; empty if there is none."""
-    other_nodes, other_times = list_other_nodes(case), list_other_times(case)
+    other_nodes = list_other_nodes(case)
+    other_times = list_other_times(case)
     both = [replace(retimed, node=moved.node) for moved in other_nodes for retimed in other_times[:NEAREST_TIMES]]
     changes = (*other_nodes, *other_times, *both, *propose_setting_changes(case), *propose_retimed_commands(case))
     for change in changes[:AT_MOST]:
@@ -403,7 +413,8 @@ def _test_added_checkpoint(case: LossCase, rule: Advice) -> Advice:
     """Return the advice for an unprotected write: add a checkpoint after the change, or else before it."""
     edits = _list_edits(case, None)
     if rule.commands:
-        edit_first, checkpoint_first = (*edits, *rule.commands), (*rule.commands, *edits)
+        edit_first = (*edits, *rule.commands)
+        checkpoint_first = (*rule.commands, *edits)
         # In the first order, the user has already made the edit. In the second, they must repeat it.
         for lines, shown in ((edit_first, rule.commands), (checkpoint_first, _format_lines(case, checkpoint_first))):
             trial = _try_lines(case, lines)

@@ -152,7 +152,9 @@ class LossCase:
     """
 
     def __init__(self, run: RepeatableRun, lost: Sequence[WriteVerdict]) -> None:
-        self.run, self.verdict, self.lost = run, run.verdict, tuple(lost)
+        self.run = run
+        self.verdict = run.verdict
+        self.lost = tuple(lost)
         self.index = find_step_index(self.verdict, lost[0])
         self.when = self.command(lost[0]).at
         self.runs = 0
@@ -201,7 +203,8 @@ class LossCase:
         """Check whether the change keeps the writes in every schedule, up to `at_most` schedules."""
         changed = self.made(change, self.run.open)
         search = PathSearch(changed, policy=change.policy or self.run.policy, until=self.run.until)
-        done, accounts = 0, MergedAccounts()
+        done = 0
+        accounts = MergedAccounts()
         origins = self._list_origins(change)
         for done, leaf in enumerate(search, 1):
             if leaf.broken:
@@ -311,7 +314,8 @@ class LossCase:
         step = (scenario or self.run.scenario).steps[index]
         if isinstance(step.when, At) or index - 1 not in self.run.step_ends:
             return step
-        start, delay = self.run.step_ends[index - 1], step.when.delay
+        start = self.run.step_ends[index - 1]
+        delay = step.when.delay
         time = Window(start + delay.low, start + delay.high) if isinstance(delay, Window) else start + delay
         return replace(step, when=At(time))
 
@@ -321,7 +325,8 @@ class LossCase:
 
 def parse_line(line: str, scenario: Scenario, verdict: Verdict) -> Do | Script:
     """Parse a suggested command. Raises CommandError."""
-    cluster, resources = scenario.cluster, verdict.reading.resources
+    cluster = scenario.cluster
+    resources = verdict.reading.resources
     groups = distinct((*cluster.groups, *(each.group for each in resources.values())))  # a step can add one
     names = ClusterNames(cluster.nodes, tuple(groups), tuple(resources), node_ids=cluster.node_ids)
     try:
@@ -384,7 +389,8 @@ def _name_step(step: Step) -> str:
 
 def _fix_windows(scenario: Scenario, taken: dict[str, int], otherwise: Callable[[Span], Span]) -> Scenario:
     """Return the scenario with these choices, and their times in its steps. `otherwise` gives the other times."""
-    steps, choices = [], dict(taken)
+    steps = []
+    choices = dict(taken)
     for number, step in enumerate(scenario.steps, 1):
         span = step.span
         steps.append(replace(step, when=type(step.when)(choices.pop(f"step/{number}/1", otherwise(span)))))

@@ -47,7 +47,8 @@ def list_forgotten_removals(verdict: Verdict) -> list[Removal]:
 
 def with_outdated_copies(scenario: Scenario, *, keep_subkeys: bool = True) -> Scenario:
     """The scenario in which each passive node's copy of each checkpointed key is out of date."""
-    plan, registry = scenario.cluster, dict(scenario.machines)
+    plan = scenario.cluster
+    registry = dict(scenario.machines)
     owners = [
         (physical(key), plan.first_owner(resource.group))
         for resource in plan.resources.values()

@@ -75,7 +75,8 @@ def _only_edits(case: LossCase) -> bool:
 
 def _propose_fixes(case: LossCase, resource: str) -> _Candidates:
     """Yield each candidate with its words, simplest first."""
-    reading, write = case.verdict.reading, case.lost[0]
+    reading = case.verdict.reading
+    write = case.lost[0]
     role = reading.resources[resource].group
     position, _ = reading.writes[write.id]
     on_owner = ScenarioChange(rearrange=partial(_redirect, [case.index], role))
@@ -116,7 +117,8 @@ def _name_edits(edits: Sequence[int]) -> str:
 
 def _name_command(case: LossCase, command: events.Command) -> str:
     """Name a command as it was typed, and add its step if another one has it too."""
-    act, text = case.run.scenario.steps[command.step - 1].act, command.text
+    act = case.run.scenario.steps[command.step - 1].act
+    text = command.text
     if isinstance(act, Script) and not act.is_manual:
         return f"the script in step {command.step}"
     is_repeated = any(
@@ -127,8 +129,10 @@ def _name_command(case: LossCase, command: events.Command) -> str:
 
 def _list_earlier_places(case: LossCase, resource: str) -> Iterator[tuple[events.Command, list[int]]]:
     """Yield the earlier commands that find the resource online, latest first, with the lost edits that follow them."""
-    reading, steps = case.verdict.reading, case.run.scenario.steps
-    own, losses = case.command(case.lost[0]), case.run.losses()
+    reading = case.verdict.reading
+    steps = case.run.scenario.steps
+    own = case.command(case.lost[0])
+    losses = case.run.losses()
     by_step: dict[int, list[events.Command]] = {}
     for event in reading.history[: own.id - 1]:
         has_bad_value = isinstance(event, events.ProcessEnded) and event.misfit is not None
@@ -170,7 +174,8 @@ def _may_cross(step: Step, commands: Sequence[events.Command]) -> bool:
 
 def _suggest_awaiting_save(case: LossCase) -> str:
     """Say how long the save takes, as measured by a run in which nothing follows the edit."""
-    scenario, history = case.run.scenario, case.verdict.history
+    scenario = case.run.scenario
+    history = case.verdict.history
     own_id = case.command(case.lost[0]).id
     faults = select_instances(events.Fault, history)
     later_steps = {each.step - 1 for each in case.verdict.reading.commands.values() if each.id > own_id} - {case.index}

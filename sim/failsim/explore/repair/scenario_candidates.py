@@ -33,7 +33,8 @@ def bisect_time(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], 
     It is tested in this run and, if `schedules` is given, in up to that many schedules.
     """
     assert change.at is not None
-    bad, good = case.when, change.at
+    bad = case.when
+    good = change.at
     while abs(good - bad) > 1:
         middle = (good + bad) // 2
         candidate = replace(change, at=middle)
@@ -51,7 +52,8 @@ def bisect_time(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], 
 
 def propose_changes(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield every candidate change, smallest first."""
-    other_nodes, other_times = list_other_nodes(case), list_other_times(case)
+    other_nodes = list_other_nodes(case)
+    other_times = list_other_times(case)
     added_commands = list(propose_added_commands(case))
 
     # One thing changes.
@@ -132,7 +134,8 @@ def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple
             continue
 
         # Bring the resource online on the node before the edit, or make it save afterward, or both.
-        online, offline = writer.online(resource), writer.offline(resource)
+        online = writer.online(resource)
+        offline = writer.offline(resource)
         group = reading.resources[resource].group
         move = () if reading.host_at(resource, position) == node else (writer.move(group, node),)
         bring_online = () if reading.state_at(resource, position) == ONLINE else (online,)
@@ -143,7 +146,8 @@ def _list_surroundings(case: LossCase, node: str | None) -> Iterator[tuple[tuple
             yield from product(distinct(befores), [(), (offline,), (offline, online)])
 
         # Adding a checkpoint saves the key as it is.
-        remove, add = writer.remove(resource, key), writer.add(resource, key)
+        remove = writer.remove(resource, key)
+        add = writer.add(resource, key)
         if not (is_machine_wide(key) or is_unsettled(case.run.scenario, key)):
             yield (), (add,)
             yield (remove,), (add,)

@@ -119,7 +119,8 @@ def find_fixes(
     scenario: Scenario, settings: Iterable[Setting], passes: Callable[[ClusterPlan], bool]
 ) -> Iterator[tuple[str, Change]]:
     """Yield advice and a change for each setting with whose default the run `passes`. A suite tries its old value."""
-    plan, distinct = scenario.cluster, dict.fromkeys(settings)
+    plan = scenario.cluster
+    distinct = dict.fromkeys(settings)
     targets = (each for one in distinct for each in _recall(scenario, one)) if scenario.is_in_suite else distinct
     candidates = [each for each in targets if each.value != each.default and _is_safe(plan, each)]
     for each in candidates[:MAX_TRIED]:
@@ -135,14 +136,21 @@ def _recall(scenario: Scenario, setting: Setting) -> Iterator[Setting]:
 
     Any other change could undo a choice that somebody made on purpose.
     """
-    plan, name = scenario.cluster, setting.name
+    plan = scenario.cluster
+    name = setting.name
     for holder in setting.holders or ("",):
         if not holder:
-            role, item, stated = "", name, plan.properties
+            role = ""
+            item = name
+            stated = plan.properties
         elif name in GROUP_COMMON:
-            role, item, stated = holder, name, plan.groups[holder].properties
+            role = holder
+            item = name
+            stated = plan.groups[holder].properties
         else:
-            role, item, stated = plan.resources[holder].group, f"{name} of {holder}", plan.resources[holder].properties
+            role = plan.resources[holder].group
+            item = f"{name} of {holder}"
+            stated = plan.resources[holder].properties
         recorded = scenario.recorded_policies.get(role, {}).get(item, "")
         if recorded.isdecimal() or (name in stated and name in ALWAYS_RECORDED and role in scenario.recorded_policies):
             earlier = int(recorded) if recorded.isdecimal() else setting.default
@@ -157,7 +165,9 @@ def _is_safe(plan: ClusterPlan, setting: Setting) -> bool:
 
 
 def with_change(plan: ClusterPlan, change: Change) -> ClusterPlan:
-    name, holders, quorum = change.name, change.holders, plan.stated_quorum
+    name = change.name
+    holders = change.holders
+    quorum = plan.stated_quorum
     if name == "witness":
         return replace(plan, stated_quorum=replace(quorum, model=Model.NODE_AND_SHARE, witness=None), witness_site=None)
     if name == "NodeWeight":

@@ -33,7 +33,10 @@ class Baseline:
     def __init__(
         self, verdict: Verdict, taken: Mapping[str, int], policy: Policy | None = None, until: int | None = None
     ) -> None:
-        self.verdict, self.taken, self.policy, self.until = verdict, dict(taken), policy, until
+        self.verdict = verdict
+        self.taken = dict(taken)
+        self.policy = policy
+        self.until = until
         self.control = verdict  # the unchanged run against which a trial's side effects are measured
 
     def trial(self, changed: Scenario, policy: Policy | None = None) -> Trial:
@@ -66,7 +69,8 @@ class Trial:
     """The verdict on a changed scenario, and each way in which it is worse than the `original`."""
 
     def __init__(self, original: Verdict, verdict: Verdict) -> None:
-        self.original, self.verdict = original, verdict
+        self.original = original
+        self.verdict = verdict
 
     @cached_property
     def down(self) -> dict[str, str]:

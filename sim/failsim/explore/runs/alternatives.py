@@ -103,7 +103,8 @@ def _state_fact(subject: str, assumed: AssumedCheckpoint, absent: Sequence[Assum
 
 def _is_touched(assumed: AssumedCheckpoint, scenario: Scenario, runs: Sequence[Verdict]) -> bool:
     """Whether a run writes the key or names it in a checkpoint command, or a restore would change it on some node."""
-    key, key_text = physical(assumed.key), str(assumed.key).lower()
+    key = physical(assumed.key)
+    key_text = str(assumed.key).lower()
     first_tree, *other_trees = (registry.at(key) for registry in scenario.list_copies(key))
     written_keys = (record.event.key for run in runs for record in run.monitor.courses.values())
     command_texts = (command.text for run in runs for command in run.monitor.commands.values())

@@ -70,14 +70,17 @@ def run_tasks(
     Without an `executor`, the tasks run in this process until they have shown that up to `jobs` workers would pay.
     `at_once`: start those anyway. If a worker is killed, or none can start, this process does the rest.
     """
-    left, jobs = dict(enumerate(tasks)), jobs or cpu_count()
+    left = dict(enumerate(tasks))
+    jobs = jobs or cpu_count()
     if executor is not None:
         yield from _run_in_workers(left, executor, jobs, is_overdue, is_borrowed=True)
         return
 
     begun, has_pool = time.process_time(), False  # CPU time, so that a busy computer decides as any other does
     while left and not is_overdue():
-        workers, done, spent = min(jobs, len(left)), len(tasks) - len(left), time.process_time() - begun
+        workers = min(jobs, len(left))
+        done = len(tasks) - len(left)
+        spent = time.process_time() - begun
         saved = done and spent / done * len(left) * (1 - 1 / workers)
         # The first tasks also import modules, so they say little about the others. Workers must save twice their start.
         if not has_pool and (at_once or min(spent, saved / 2) > WARM_UP * _STARTED):
@@ -103,7 +106,8 @@ def _run_in_workers(
 
     `is_borrowed`: the executor belongs to the caller, so tasks that it has not started are cancelled on exit.
     """
-    waiting, running = iter(list(left)), dict[Future[_Result], int]()
+    waiting = iter(list(left))
+    running = dict[Future[_Result], int]()
     try:
         while left and not is_overdue():
             running |= {executor.submit(left[number]): number for number in islice(waiting, 3 * jobs - len(running))}

@@ -245,7 +245,8 @@ def run_batch(work: SweepJob, first: int, end: int) -> SeedBatch:
     """Run the seeds from `first` up to `end`. This is the task that executors receive."""
     index_of: dict[Outcome, int] = {}
     unresolved: dict[Entry, int] = {}
-    indexes, figures = [], []
+    indexes = []
+    figures = []
     for seed in range(first, end):
         outcome, entries, run_figures = work.judged(seed)
         figures.append(run_figures)

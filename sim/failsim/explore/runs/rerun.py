@@ -108,7 +108,8 @@ def _run_to_end(start: Callable[..., ActiveRun], pinned: Mapping[str, int] | Non
         running = start(ledger=Monitor)
         history = running.finish()
 
-    scenario, choices = running.scenario, running.world.choices
+    scenario = running.scenario
+    choices = running.world.choices
     departure = choices.departure(scenario.choices if pinned is None else pinned)
     if departure is None and pinned is None:
         too_late = [name for name in running.missed if name in scenario.choices]

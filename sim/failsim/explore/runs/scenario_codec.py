@@ -128,7 +128,8 @@ def _unpack(value: object) -> object:
 
 def _unpack_struct(items: list[Any]) -> object:
     """Decode a struct. Fields added in later releases come last, and take their defaults if they are missing."""
-    name, values = items[0], items[1:]
+    name = items[0]
+    values = items[1:]
     kind: Any = _collect_types()[name]
     field_names = kind.__struct_fields__[: len(values)]
     struct = kind(**dict(zip(field_names, map(_unpack, values), strict=True)))

@@ -160,7 +160,8 @@ def _decode_body(token: str) -> _Body:
         data = base64.urlsafe_b64decode(encoded + "=" * (-len(encoded) % 4))
     except binascii.Error:
         raise TokenError(mistyped) from None
-    checksum, deflated = data[:_CHECKSUM_BYTES], data[_CHECKSUM_BYTES:]
+    checksum = data[:_CHECKSUM_BYTES]
+    deflated = data[_CHECKSUM_BYTES:]
     # Decoding ignores the spare bits of the last character, so encode again to detect a typo there.
     if _checksum(deflated) != checksum or _to_base64(data) != encoded:
         raise TokenError(mistyped)

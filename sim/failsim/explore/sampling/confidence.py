@@ -51,7 +51,8 @@ def _continued_fraction(a: float, b: float, x: float) -> float:
 
     The names `a`, `b`, `x` and `m` are those of the formula; `c` and `d` are the two ratios that the method updates.
     """
-    c, d = 1.0, 1.0 / _not_zero(1.0 - (a + b) * x / (a + 1))
+    c = 1.0
+    d = 1.0 / _not_zero(1.0 - (a + b) * x / (a + 1))
     value = d
     for m in range(1, 100_000):
         for term in (

@@ -117,7 +117,8 @@ class SweepJournal:
 
     def _select_batches(self, header: JournalHeader) -> list[SeedBatch]:
         """Return the batches of a series. Of overlapping batches from concurrent sweeps, the first one counts."""
-        batches, counted = [], set[int]()
+        batches = []
+        counted = set[int]()
         for batch in self._stored:
             seeds = range(batch.first, batch.end)
             if batch.series == header.series and counted.isdisjoint(seeds):
@@ -165,7 +166,8 @@ def _read_intact_lines(data: bytes) -> Iterator[bytes]:
 
 
 def _find_gaps(batches: list[SeedBatch], seeds: int) -> list[tuple[int, int]]:
-    gaps, next_seed = [], 0
+    gaps = []
+    next_seed = 0
     for batch in sorted(batches, key=lambda batch: batch.first):
         gaps.append((next_seed, min(batch.first, seeds)))
         next_seed = batch.end

@@ -92,7 +92,8 @@ def estimate_mean(values: Sequence[float], most: float = float("inf")) -> Estima
 
 def share_causes(role: str, runs: Sequence[RunFigures]) -> dict[str, CauseShare]:
     """Return the causes of a role's downtime, the largest first."""
-    outages, downtime = Counter[str](), Counter[str]()
+    outages = Counter[str]()
+    downtime = Counter[str]()
     for run in runs:
         for cause, (count, length) in run.causes.get(role, {}).items():
             outages[cause] += count

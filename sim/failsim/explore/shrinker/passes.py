@@ -260,7 +260,8 @@ def _replace_at(document: Any, path: Where, value: object) -> Any:
 
 def _remove_at(document: Any, path: Where) -> Any:
     """Return the document without an entry. A map or list that this leaves empty is removed too."""
-    key, rest = path[0], path[1:]
+    key = path[0]
+    rest = path[1:]
     changed = copy(document)
     if rest:
         changed[key] = _remove_at(document[key], rest)

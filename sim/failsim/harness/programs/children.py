@@ -45,7 +45,8 @@ STARTS_TOOL = re.compile(
 """Matches a shell's command line in which any command is a simulated program."""
 
 _initialize: Any = Popen.__init__
-_system, _close = os.system, os._wrap_close.close
+_system = os.system
+_close = os._wrap_close.close
 
 
 def _route(command: Any, shell: bool, executable: Any = None) -> str | CompletedProcess[Any] | None:
@@ -58,9 +59,11 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
         line = subprocess.list2cmdline(words)
     if executable:
         words = [os.fsdecode(executable), *(["/c", line] if shell else words[1:])]
-        line, shell = subprocess.list2cmdline(words), False
+        line = subprocess.list2cmdline(words)
+        shell = False
 
-    name, process = name_program("".join(words[:1])), current()
+    name = name_program("".join(words[:1]))
+    process = current()
     is_chain = shell and re.search(r"[&|;\n]", re.sub(r'"[^"]*"|>&', "", line))
     if process and not is_chain:
         process.check_alive()
@@ -86,7 +89,8 @@ class _Pipe(io.RawIOBase):
     """The parent's end of a standard stream, by its number."""
 
     def __init__(self, child: "_Child", number: int) -> None:
-        self._child, self._number = child, number
+        self._child = child
+        self._number = number
         self._data: io.BytesIO | None = None
 
     def readable(self) -> bool:
@@ -254,7 +258,8 @@ class _Transport(BaseSubprocessTransport):
         self._proc = Popen(**options)
 
     async def _connect_pipes(self: Any, waiter: Any) -> None:
-        child, self._pending_calls = self._proc, None
+        child = self._proc
+        self._pending_calls = None
         for number in self._pipes:
             # Output needs no flow control, because it arrives at once.
             pipe = SimpleNamespace(close=bool, is_closing=bool, pause_reading=bool, resume_reading=bool)
@@ -283,7 +288,8 @@ def _replace_in_asyncio(name: str, *, shell: bool) -> None:
         command = words[0] if shell else words
         if not current() and _route(command, shell) is None:
             return await original(loop, make_protocol, *words, **options)
-        protocol, waiter = make_protocol(), loop.create_future()
+        protocol = make_protocol()
+        waiter = loop.create_future()
         options = {"shell": shell, "stdin": PIPE, "stdout": PIPE, "stderr": PIPE, "bufsize": 0} | options
         transport = _Transport(loop, protocol, command, waiter=waiter, **options)
         await waiter

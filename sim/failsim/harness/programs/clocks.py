@@ -43,7 +43,8 @@ def _get_uptime(process: ProgramProcess) -> int:
 
 
 class _Counter:
-    last, ticks = -1, 0
+    last = -1
+    ticks = 0
 
 
 def _count_ticks(process: ProgramProcess) -> int:
@@ -89,7 +90,8 @@ class _ClockMethod:
 
     def __init__(self, owner: type, name: str, simulated: Callable[..., object]) -> None:
         owner = next(each for each in owner.__mro__ if not is_frozen(each))
-        self._original, self._simulated = vars(owner)[name], simulated
+        self._original = vars(owner)[name]
+        self._simulated = simulated
         replace(BuiltInMember(owner, name), "value", self)
 
     def __get__(self, _instance: object, owner: type) -> Any:

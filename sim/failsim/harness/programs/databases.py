@@ -89,7 +89,8 @@ def _following_syncs(connection: Any, statement: str = "") -> Iterator[None]:
 
     Only the files show an automatic checkpoint, or that a statement has written nothing.
     """
-    file, process = getattr(connection, "failsim_file", None), current()
+    file = getattr(connection, "failsim_file", None)
+    process = current()
     if not (file and file.mount and process and process.outcome is None) or _ONLY_READS.match(statement):
         yield
         return
@@ -98,7 +99,8 @@ def _following_syncs(connection: Any, statement: str = "") -> Iterator[None]:
     if _CHANGES_ROWS.match(statement) and connection.in_transaction:  # it cannot commit, and reading the files is slow
         yield
         return
-    cache, writer = process.storage.cache, get_writer(process)
+    cache = process.storage.cache
+    writer = get_writer(process)
     level = connection.failsim_synchronous if writer else _FULL
     synced = [] if level == _OFF else [""]  # the suffixes of the files in which a change means a sync
     if level >= _FULL and cache.has_commits(file.path):  # the log does not cover an unsynced copy of the database
@@ -121,7 +123,9 @@ def _following_syncs(connection: Any, statement: str = "") -> Iterator[None]:
 
 def _report_point(process: ProgramProcess, connection: Any, *, is_extra: bool = False) -> None:
     """Report a commit as a crash point, with what a simulated crash cannot show (sqlite.org/pragma.html)."""
-    name, findings, mode = connection.failsim_file.name, process.findings, ""
+    name = connection.failsim_file.name
+    findings = process.findings
+    mode = ""
     if process.resource:
         with suppress(sqlite3.Error):  # another connection has locked the database
             mode = os.fsdecode(_RealCursor(connection).execute("pragma journal_mode").fetchall()[0][0]).upper()
@@ -192,7 +196,8 @@ def _follow(method: str) -> Callable[..., Any]:
     def call(self: Any, *arguments: Any, **keywords: Any) -> Any:
         connection: Any = self.connection if isinstance(self, Cursor) else self
         function = partial(getattr(_RealConnection if connection is self else _RealCursor, method), self)
-        file, process = getattr(connection, "failsim_file", None), current()
+        file = getattr(connection, "failsim_file", None)
+        process = current()
         if process and method in ("execute", "executescript"):
             _follow_other_files(process, connection, *arguments)
         if process and process.outcome is None:
@@ -231,7 +236,9 @@ def _follow(method: str) -> Callable[..., Any]:
 class _RealCursor(Cursor):
     """Keeps the methods that are replaced in `Cursor` itself, for modules that imported it before the simulation."""
 
-    execute, executemany, executescript = Cursor.execute, Cursor.executemany, Cursor.executescript
+    execute = Cursor.execute
+    executemany = Cursor.executemany
+    executescript = Cursor.executescript
 
 
 class _Cursor(_RealCursor):
@@ -277,12 +284,14 @@ class _Connection(_RealConnection):
     def backup(self, target: sqlite3.Connection, **keywords: Any) -> None:
         with _following_syncs(target):
             super().backup(target, **keywords)
-        file, process = getattr(target, "failsim_file", None), current()
+        file = getattr(target, "failsim_file", None)
+        process = current()
         if file and file.mount and process:
             _report_point(process, target)
 
     def blobopen(self, *arguments: Any, **keywords: Any) -> Any:
-        file, process = self.failsim_file, current()
+        file = self.failsim_file
+        process = current()
         if file and file.mount and process and not keywords.get("readonly"):
             if not self.in_transaction:  # closing the blob would commit, unseen
                 process.refuse(
@@ -364,7 +373,8 @@ def closing_databases(process: ProgramProcess) -> Iterator[None]:
     writable = sorted({name for each in connections for name in each.failsim_writable})
     files = [file for each in connections if (file := each.failsim_file) and file.path in writable]
     groups = [[Path(file.path + suffix) for suffix in ("-wal", "-journal", "")] for file in files if file.mount]
-    journal, restored = process.storage.journal, Journal()
+    journal = process.storage.journal
+    restored = Journal()
     with Journal.unobserved():
         unfinished = (group for group in groups if group[0].exists() or group[1].exists())
         before = {path: path.read_bytes() for group in unfinished for path in group if path.exists()}

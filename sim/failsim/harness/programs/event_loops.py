@@ -20,9 +20,12 @@ from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.real_effects import is_users
 from failsim.harness.programs.termination import Killed, Tracer
 
-_run_forever, _run_callback = asyncio.BaseEventLoop.run_forever, asyncio.Handle._run
+_run_forever = asyncio.BaseEventLoop.run_forever
+_run_callback = asyncio.Handle._run
 _initialize = asyncio.BaseEventLoop.__init__
-_gather, _wrap, _log_error = asyncio.gather, asyncio.wrap_future, asyncio.BaseEventLoop.default_exception_handler
+_gather = asyncio.gather
+_wrap = asyncio.wrap_future
+_log_error = asyncio.BaseEventLoop.default_exception_handler
 
 
 def _wait(process: ProgramProcess, poll: Condition, timeout: float | None) -> None:

@@ -21,7 +21,8 @@ from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.windows import SIGBREAK, is_private
 
-_register, _kill = atexit.register, os.kill
+_register = atexit.register
+_kill = os.kill
 
 
 class _Handlers(dict[int, Any]):
@@ -38,7 +39,8 @@ def _set_handler(process: ProgramProcess, number: int, handler: object) -> Any:
     if _thread.get_ident() != process.main.ident:
         raise ValueError("signal only works in main thread of the main interpreter")
     handlers = process.local(_Handlers)
-    previous, handlers[number] = handlers[number], handler
+    previous = handlers[number]
+    handlers[number] = handler
     return previous
 
 

@@ -45,8 +45,12 @@ from failsim.harness.storage.cache import Writer
 from failsim.harness.storage.folders import Mount, is_online_on
 from failsim.history.notes import MISSING_DEPENDENCY
 
-_open, _open_descriptor, _close_descriptor, _write_descriptor = open, os.open, os.close, os.write
-_scan, _truncate = os.scandir, os.truncate
+_open = open
+_open_descriptor = os.open
+_close_descriptor = os.close
+_write_descriptor = os.write
+_scan = os.scandir
+_truncate = os.truncate
 _WRITE_THROUGH = getattr(os, "O_SYNC", 0) | getattr(os, "O_DSYNC", 0)
 _SECTOR = 512
 
@@ -81,7 +85,8 @@ def can_use(process: ProgramProcess, mount: Mount) -> bool:
     """Return whether the folder's disk is online for the process. Warn if nothing makes sure of that."""
     if mount.disk is None:
         return True
-    cluster, resource = process.session.world.cluster, process.resource
+    cluster = process.session.world.cluster
+    resource = process.resource
     if resource in cluster.resources and mount.disk not in (resource, *cluster.all_dependencies(resource)):
         message = (
             f"{find_caller()}: {resource} uses a file on {mount.disk}, but does not depend on that disk, so it can "
@@ -209,7 +214,9 @@ def _remove(function: Callable[..., None], process: ProgramProcess, path: Any, *
 
 def _rename(function: Callable[..., None], process: ProgramProcess, src: Any, dst: Any, **keywords: Any) -> None:
     """Also makes hard links."""
-    source, target, kind = locate(process, src), locate(process, dst, creates=True), function.__name__
+    source = locate(process, src)
+    target = locate(process, dst, creates=True)
+    kind = function.__name__
     if source.mount or target.mount:
         process.check_alive()
     if kind != "link" and (code := find_refusal(process, source.path, target.path, replaces=kind == "replace")):
@@ -247,7 +254,8 @@ class _Entry:
     """An entry of `os.scandir` whose `path` starts with the program's name for the folder."""
 
     def __init__(self, entry: os.DirEntry[str], folder: str) -> None:
-        self._entry, self.path = entry, os.path.join(folder, entry.name)
+        self._entry = entry
+        self.path = os.path.join(folder, entry.name)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._entry, name)
@@ -308,7 +316,8 @@ def _like(given: Any, path: Any) -> Any:
 
 @contextmanager
 def _opening(process: ProgramProcess, place: Place, *, creates: bool, truncates: bool) -> Iterator[None]:
-    change, is_new = "", creates and not isinstance(place.path, int) and not outside(os.path.lexists, place.path)
+    change = ""
+    is_new = creates and not isinstance(place.path, int) and not outside(os.path.lexists, place.path)
     if place.mount and is_new:
         change = "created"
         process.check_alive()
@@ -327,7 +336,8 @@ def _opening(process: ProgramProcess, place: Place, *, creates: bool, truncates:
 
 
 def _register(process: ProgramProcess, descriptor: int, place: Place, *, writes_through: bool = False) -> None:
-    files, status = process.local(OpenFiles), fstat(descriptor)
+    files = process.local(OpenFiles)
+    status = fstat(descriptor)
     files.pop(descriptor, None)
     if S_ISREG(status.st_mode) and not outside(os.path.isdir, place.path):  # Linux's `TemporaryFile` opens the folder
         names = os.fsdecode(place.name), outside(os.path.abspath, os.fsdecode(place.path))
@@ -378,7 +388,8 @@ def _open_dbm(function: Callable[..., Any], _: ProgramProcess, file: Any, flag: 
 
 def _duplicate(function: Callable[..., int], process: ProgramProcess, fd: int, *arguments: Any, **keywords: Any) -> int:
     files = process.local(OpenFiles)
-    file, descriptor = files.get(fd), function(fd, *arguments, **keywords)
+    file = files.get(fd)
+    descriptor = function(fd, *arguments, **keywords)
     files.pop(descriptor, None)
     if file and file.is_open():
         files[descriptor] = dataclasses.replace(file, is_open=lambda: True)
@@ -399,7 +410,8 @@ def _close_raw(process: ProgramProcess, fd: int) -> None:
 
 def _watch(raw: io.FileIO, file: OpenFile, *, is_owner: bool) -> None:
     """Intercept the calls that Python's buffers make. A strong reference would keep a dropped file open."""
-    reference, descriptor = weakref.ref(raw), raw.fileno()
+    reference = weakref.ref(raw)
+    descriptor = raw.fileno()
     if is_owner:
         file.is_open = lambda: not getattr(reference(), "closed", True)
 

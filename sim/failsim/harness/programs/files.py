@@ -148,7 +148,8 @@ def _follow_test(event: str, paths: list[str]) -> None:
 
 def _refuse_unseen(process: ProgramProcess, event: str, name: str) -> None:
     """Refuse a change to a shared file that would have no crash point."""
-    is_database, is_shared = event == "sqlite3.connect", process.storage.is_shared
+    is_database = event == "sqlite3.connect"
+    is_shared = process.storage.is_shared
     name = parse_database_name(name) if is_database else name
     normalize = _normalize_link if event in _ON_LINKS else _normalize
     if not outside(is_shared, name):

@@ -29,7 +29,8 @@ from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.programs.termination import Barrier, Killed
 
-_initialize, _handle = weakref.finalize.__init__, Logger.handle
+_initialize = weakref.finalize.__init__
+_handle = Logger.handle
 
 _BATCH = 100
 """The number of objects that ended processes may leave before a collection, which is slow."""

@@ -83,7 +83,8 @@ def _check_address(process: ProgramProcess, address: Any) -> None:
     if address is None or (host, port) in process.local(_Resolved):
         return
     host = (host.decode() if isinstance(host, bytes) else str(host or "0.0.0.0")).lower()
-    name, resolved = f"{host}:{port}" if port else host, process.local(_Resolved)
+    name = f"{host}:{port}" if port else host
+    resolved = process.local(_Resolved)
     for allowed in map(str.lower, process.program.allow):
         # A lookup may have no port.
         if allowed in (host, name) or (not port and allowed.startswith(f"{host}:")):
@@ -116,7 +117,8 @@ class _Library:
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
-        process, path = current(), f"{self._name}.{name}"
+        process = current()
+        path = f"{self._name}.{name}"
         stand_ins = {key.lower(): each for key, each in process.program.stand_ins.items()} if process else {}
         return stand_ins.get(path.lower(), _Library(path))
 

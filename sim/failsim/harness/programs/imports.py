@@ -153,7 +153,8 @@ class Imports(Loader):
         for title, module in new.items():  # a module comes after those that it imports
             if self._is_private(title, module):
                 continue
-            names, package = get_globals(module), title.partition(".")[0]
+            names = get_globals(module)
+            package = title.partition(".")[0]
             if package in new and package not in compiled and self._given.keys() & map(id, names.values()):
                 self._prefixes += (f"{package}.",)
                 self._given.update({id(each): each for each in (module, new[package])})

@@ -64,7 +64,8 @@ class ProgramCode:
     def _use_own_import_locks(self) -> Iterator[None]:
         """A program that waits during an import must not block another process, which imports its own copy."""
         table = vars(_bootstrap)
-        usual, table["_module_locks"] = table["_module_locks"], self._import_locks
+        usual = table["_module_locks"]
+        table["_module_locks"] = self._import_locks
         try:
             yield
         finally:

@@ -19,7 +19,8 @@ _EARLIER_SIMULATION = ""
 
 def _get_data_version(path: str) -> Version:
     """A database's newest rows are in its write-ahead log."""
-    file, log = get_version(path), get_version(f"{path}-wal")
+    file = get_version(path)
+    log = get_version(f"{path}-wal")
     return (file[0] + log[0], log[1]) if file and log and log[0] else file
 
 
@@ -98,7 +99,8 @@ def forget(path: str) -> None:
 
 
 def check_read(process: ProgramProcess, path: str) -> None:
-    findings, writers = process.findings, _find_file(process.session, path).writers
+    findings = process.findings
+    writers = _find_file(process.session, path).writers
     writer = min(writers - {process.node, _EARLIER_SIMULATION}, default=None)
     if writer and not outside(process.storage.is_shared, path):
         path = outside(process.storage.find_windows_name, path) or path

@@ -20,7 +20,8 @@ def locking(fd: int, mode: int, nbytes: int, /) -> None:
     if mode not in range(5) or nbytes < 0:
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
 
-    region, waits = find_region(fd, nbytes), mode in (LK_LOCK, LK_RLCK)
+    region = find_region(fd, nbytes)
+    waits = mode in (LK_LOCK, LK_RLCK)
     if mode == LK_UNLCK and region in file.locks:
         file.locks.remove(region)
         return

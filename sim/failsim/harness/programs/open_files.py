@@ -170,13 +170,16 @@ class CrlfText(TextIOWrapper):
         buffer: Any = file.detach()
         super().__init__(buffer, file.encoding, file.errors, line_buffering=file.line_buffering)
         vars(self).update(vars(file))  # its `mode`
-        self._raw, self._write_raw, self._line_end = buffer.raw, buffer.raw.write, "\n"
+        self._raw = buffer.raw
+        self._write_raw = buffer.raw.write
+        self._line_end = "\n"
         self._raw.write = partial(_write_crlf, self._write_raw)
 
     def _move_translation_up(self) -> None:
         if self._raw.write is not self._write_raw and not self._raw.closed:
             self.flush()
-            self._raw.write, self._line_end = self._write_raw, "\r\n"
+            self._raw.write = self._write_raw
+            self._line_end = "\r\n"
 
     @property
     def buffer(self) -> Any:

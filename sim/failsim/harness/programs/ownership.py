@@ -86,7 +86,8 @@ class Objects:
         if Objects.creator is self:
             self.add_new()
         found = [each for each in gc.get_objects() if self._kinds.get(id(each)) is type(each)] if self._kinds else []
-        alive, self._kinds = [*self._weak.values(), *found], {}
+        alive = [*self._weak.values(), *found]
+        self._kinds = {}
         self.add(found)
         return alive
 

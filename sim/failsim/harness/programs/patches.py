@@ -31,7 +31,8 @@ class BuiltInMember:
     """A member of a built-in class, which refuses `setattr`. Replace its `value`."""
 
     def __init__(self, owner: type, name: str) -> None:
-        self._owner, self._name = ctypes.py_object(owner), name
+        self._owner = ctypes.py_object(owner)
+        self._name = name
         (self._members,) = gc.get_referents(vars(owner))
 
     @property

@@ -70,7 +70,8 @@ OWNER = "__failsim_process__"
 
 def report_foreign_code() -> str:
     """Warn if a shared library has made the calling process run another one's function. Return the warning, if any."""
-    process, code = current(), None
+    process = current()
+    code = None
     if process is None:
         return ""
     for frame, _ in traceback.walk_stack(sys._getframe()):
@@ -111,13 +112,15 @@ class Task:
     """
 
     def __init__(self, thread: Thread, number: int) -> None:
-        self.thread, self.number = thread, number
+        self.thread = thread
+        self.number = number
         self.ident = self.due = self.polls = 0
         self.is_ready: Condition | None = None
         self.awaited: Callable[[], int | None] = lambda: None
         self.interrupts: list[Callback] = []
         self.is_running = self.is_done = False
-        self.resumed, self.paused = allocate_lock(), allocate_lock()
+        self.resumed = allocate_lock()
+        self.paused = allocate_lock()
         self.resumed.acquire()
         self.paused.acquire()
 
@@ -131,8 +134,12 @@ class ProgramProcess:
     """
 
     def __init__(self, program: Program, session: Session, node: str, resource: str | None, seed: str) -> None:
-        self.program, self.session, self.node, self.resource = program, session, node, resource
-        self.storage, self.findings = session.storage, session.findings
+        self.program = program
+        self.session = session
+        self.node = node
+        self.resource = resource
+        self.storage = session.storage
+        self.findings = session.findings
         self.name = f"the application of {resource}" if resource else str(program.target)
         self.system = _System(session, node, application=resource, is_program=True)
         self.initial_uptime = session.uptimes[node]
@@ -142,10 +149,13 @@ class ProgramProcess:
         self.output: list[str] = []
         self.outcome: BaseException | None = None
         self.tasks: dict[int, Task] = {}
-        self._seed, self._started, self._limit = seed, 0, get_limit()
+        self._seed = seed
+        self._started = 0
+        self._limit = get_limit()
         self._locals: dict[object, Any] = {}
         self._contexts: list[Callable[[], AbstractContextManager[object]]] = []
-        self._entered, self._cleanups = ExitStack(), ExitStack()
+        self._entered = ExitStack()
+        self._cleanups = ExitStack()
 
     @property
     def now(self) -> int:
@@ -199,7 +209,8 @@ class ProgramProcess:
         """Block until `is_ready()`, which the test's thread also calls. Return False after a timeout."""
         self.check_alive()
         report_foreign_code()
-        task, due = self.tasks[get_ident()], MAX_TIME
+        task = self.tasks[get_ident()]
+        due = MAX_TIME
         if timeout_seconds is not None:
             # Rounding removes the error of floating point, but a positive time must pass.
             due = self.now + max(timeout_seconds > 0, ceil(min(timeout_seconds * 1e6, MAX_TIME) - 0.01))
@@ -208,7 +219,8 @@ class ProgramProcess:
         while not (is_ready and is_ready()):
             if is_late:
                 return False
-            task.is_ready, task.due = is_ready, due
+            task.is_ready = is_ready
+            task.due = due
             self._pause(task)
             self.check_alive()
             while task.interrupts:
@@ -234,7 +246,8 @@ class ProgramProcess:
         self.check_alive()
         self._started += 1
         thread = thread or Thread(name="Handler" if self.tasks else "MainThread", daemon=True)
-        task, is_daemon = Task(thread, self._started), thread.daemon
+        task = Task(thread, self._started)
+        is_daemon = thread.daemon
         # The real thread is a daemon, so that Python can exit. The caller leaves its process to wait for the start.
         vars(thread).update(run=lambda: self._run_task(task, function), _daemonic=True)
         try:
@@ -288,7 +301,8 @@ class ProgramProcess:
         with self._enter():
             while ready := [task for task in self.tasks.values() if self._get_due(task) <= self.now]:
                 task = min(ready, key=self._rank)
-                self.session.guest, task.is_running = task.thread, True
+                self.session.guest = task.thread
+                task.is_running = True
                 task.resumed.release()
                 try:
                     while (left := deadline - monotonic()) <= 0 or not task.paused.acquire(timeout=left):
@@ -296,7 +310,8 @@ class ProgramProcess:
                             self.refuse(message)
                         deadline = monotonic() + self._limit
                 except BaseException as error:  # also Ctrl+C. The thread must end while the replacements are installed.
-                    self.outcome, self.session.guest = error, None
+                    self.outcome = error
+                    self.session.guest = None
                     self._kill(task)
                     raise
                 self.session.guest = None
@@ -316,7 +331,8 @@ class ProgramProcess:
 
     def _kill(self, task: Task) -> None:
         """A thread that is blocked in a real call is left behind, and ends when that call returns."""
-        is_busy, task.is_running = task.is_running, False
+        is_busy = task.is_running
+        task.is_running = False
         if task.resumed.locked():
             task.resumed.release()
         patience = min(2, self._limit)

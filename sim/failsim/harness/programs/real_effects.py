@@ -52,7 +52,8 @@ class RealEffects:
     def watch(self, context: AbstractContextManager[None]) -> Iterator[None]:
         """Enter `context`. The warnings come afterward, so that the code cannot catch them as errors."""
         effects: dict[str, tuple[str, int]] = {}
-        before, outer = _identify(self._names), _effects.get()
+        before = _identify(self._names)
+        outer = _effects.get()
         _effects.set(effects)
         try:
             with context:

@@ -30,7 +30,8 @@ _USER = {
     "localappdata": r"C:\Users\Administrator\AppData\Local",
 }
 _ABSENT = object()
-_shutdown, _umask = logging.shutdown, os.umask
+_shutdown = logging.shutdown
+_umask = os.umask
 
 
 class Globals:
@@ -38,8 +39,10 @@ class Globals:
 
     def __init__(self) -> None:
         self._paused: list[tuple[object, str, object]] = []
-        self._folder, self._timeout = os.getcwd(), socket.getdefaulttimeout()
-        self._depth, self._mask = sys.getrecursionlimit(), _umask(0o077)
+        self._folder = os.getcwd()
+        self._timeout = socket.getdefaulttimeout()
+        self._depth = sys.getrecursionlimit()
+        self._mask = _umask(0o077)
         _umask(self._mask)
 
     def add(self, owner: object, /, **values: object) -> None:
@@ -57,11 +60,13 @@ class Globals:
 
     def _swap(self, *_: object) -> None:
         self._paused = [self._exchange(*each) for each in reversed(self._paused)]
-        folder, timeout = os.getcwd(), socket.getdefaulttimeout()
+        folder = os.getcwd()
+        timeout = socket.getdefaulttimeout()
         if folder != self._folder and os.path.isdir(self._folder):
             os.chdir(self._folder)
         socket.setdefaulttimeout(self._timeout)
-        self._folder, self._timeout = folder, timeout
+        self._folder = folder
+        self._timeout = timeout
         depth = sys.getrecursionlimit()
         with suppress(RecursionError):  # the test's own stack is deeper than the program's limit
             sys.setrecursionlimit(self._depth)

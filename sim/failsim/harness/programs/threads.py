@@ -46,7 +46,8 @@ class Lock:
         if self.locked() and blocking and process:
             # A thread that acquires its own lock again waits for a signal, as in `Condition.wait`.
             self._wait(process, None if timeout < 0 else timeout, ignored=get_ident())
-            blocking, timeout = False, -1
+            blocking = False
+            timeout = -1
         if is_acquired := self._real.acquire(blocking, timeout):
             self._holder, self._tasks, self._is_entered = get_ident(), process and process.tasks, False
         return is_acquired
@@ -59,7 +60,9 @@ class Lock:
 
     def _wait_for_signal(self, process: ProgramProcess) -> None:
         """Warn while the wait is open, because the test or the process can end before it counts as a deadlock."""
-        notes, where, start = process.findings.notes, str(find_caller()), process.now
+        notes = process.findings.notes
+        where = str(find_caller())
+        start = process.now
         message = (
             f"{where}: {process.name} waits for a lock that the same thread holds. This is a deadlock unless another "
             f"thread releases the lock. To find out, let it run for {_SIGNAL_SECONDS} more seconds."
@@ -164,7 +167,9 @@ def _hash_future(process: ProgramProcess, future: Future[object]) -> Any:
     return vars(future)["_hash"]
 
 
-_set_exception, _get_exception, _get_result = Future.set_exception, Future.exception, Future.result
+_set_exception = Future.set_exception
+_get_exception = Future.exception
+_get_result = Future.result
 
 
 @replaces(Future, "set_exception")

@@ -45,7 +45,9 @@ class Watch:
     """A context that applies the limit to a generator, which runs in the test's own thread."""
 
     def __init__(self, name: str) -> None:
-        self._name, self._limit, self._thread = name, get_limit(), threading.get_ident()
+        self._name = name
+        self._limit = get_limit()
+        self._thread = threading.get_ident()
         self._message = ""
 
     def __enter__(self) -> None:
@@ -66,7 +68,8 @@ class Watch:
         if monotonic() < self._deadline:
             return
         self._deadline = monotonic() + self._limit
-        is_first, self._message = not self._message, describe_busy(self._name, self._thread)
+        is_first = not self._message
+        self._message = describe_busy(self._name, self._thread)
         if not self._message:
             return
         # Only a signal interrupts a real call, but the code may catch its KeyboardInterrupt.
@@ -76,9 +79,11 @@ class Watch:
             raise_in(self._thread, Killed)
 
 
-_MAIN, _get_handler = threading.main_thread().ident, signal.getsignal
+_MAIN = threading.main_thread().ident
+_get_handler = signal.getsignal
 _watches: list[Watch] = []
-_lock, _is_polling = threading.Lock(), threading.Lock()
+_lock = threading.Lock()
+_is_polling = threading.Lock()
 
 
 def _poll() -> None:

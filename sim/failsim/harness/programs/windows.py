@@ -51,7 +51,8 @@ def is_programs(frame: FrameType) -> bool:
 
 def is_private(frame: FrameType) -> bool:
     """Return whether this code ends with its process: the program's own, or that of a `private` library."""
-    process, package = current(), get_package(frame.f_globals)
+    process = current()
+    package = get_package(frame.f_globals)
     return is_programs(frame) or bool(process and package in process.program.private)
 
 
@@ -63,7 +64,8 @@ def add_windows_names(module: ModuleType, **values: object) -> None:
         real = vars(module).get(name)
 
         def get(owner: ModuleType) -> object:
-            frame, table = sys._getframe(1), vars(owner)
+            frame = sys._getframe(1)
+            table = vars(owner)
             is_shown = is_programs(frame) or (module is subprocess and is_users(frame))
             if owner is module and is_shown and table.get(name) is real:
                 table = values

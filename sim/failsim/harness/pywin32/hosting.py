@@ -10,7 +10,10 @@ from typing import Any
 from failsim.harness.pywin32.modules import get_process
 from failsim.history.notes import ABNORMAL_EXIT
 
-STOPPED, START_PENDING, STOP_PENDING, RUNNING = 1, 2, 3, 4
+STOPPED = 1
+START_PENDING = 2
+STOP_PENDING = 3
+RUNNING = 4
 CONTROL_STOP = ACCEPT_STOP = 1
 
 
@@ -59,7 +62,8 @@ class Host:
             if not (self._is_handling or process.session.is_closed):  # a crash may interrupt a start
                 self.state = STOPPED
 
-        self.state, process.on_stop = START_PENDING, stop
+        self.state = START_PENDING
+        process.on_stop = stop
         process.at_exit(end)
         process.session.prevent_pass(
             f"{process.name} has not reported SERVICE_RUNNING on {process.node}; if it starts slowly, advance the time",

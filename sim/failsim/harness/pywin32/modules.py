@@ -57,7 +57,8 @@ def _load_data() -> Any:
 class _Modules(dict[str, ModuleType]):
     def __missing__(self, name: str) -> ModuleType:
         module = self[name] = module_from_spec(ModuleSpec(name, None, is_package=True))
-        names, data = vars(module), _load_data()
+        names = vars(module)
+        data = _load_data()
         names.update(data["constants"].get(name, {}), __getattr__=_Unknown(name).__getattr__, __file__=f"{name}.pyd")
         names.update(error=error, com_error=com_error)
         if name in data["implemented"]:

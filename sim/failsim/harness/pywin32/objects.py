@@ -15,7 +15,8 @@ from failsim.harness.pywin32.errors import make_error
 from failsim.harness.pywin32.modules import get_process
 from failsim.registry import Win32
 
-WAIT_ABANDONED, WAIT_TIMEOUT = 128, 258
+WAIT_ABANDONED = 128
+WAIT_TIMEOUT = 258
 
 MODIFY, SYNCHRONIZE = 0x5200_0002, 0x3210_0000
 """Each has the right itself, and the generic rights that include it."""
@@ -34,7 +35,10 @@ class Waitable:
     """
 
     def __init__(self, kind: str, *, is_manual: bool = False, is_set: bool = False) -> None:
-        self.kind, self.is_manual, self.is_set, self.depth = kind, is_manual, is_set, 0
+        self.kind = kind
+        self.is_manual = is_manual
+        self.is_set = is_set
+        self.depth = 0
         self.owner: Task | None = None
         self.triggers: list[Callable[[], bool]] = []
         self.waiters: list[Callback] = []
@@ -47,14 +51,16 @@ class Waitable:
 
     def acquire(self, task: Task) -> int:
         """Return WAIT_ABANDONED if the owner has ended, or else 0."""
-        previous, self.is_set = self.owner, self.is_manual
+        previous = self.owner
+        self.is_set = self.is_manual
         if self.kind == "Mutex":
             self.owner, self.depth = task, self.depth + 1 if previous is task else 1
         return 0 if previous in (None, task) else WAIT_ABANDONED
 
     def signal(self) -> None:
         """Waits complete now, so a reset before their threads run does not undo them."""
-        self.owner, self.is_set = None, True
+        self.owner = None
+        self.is_set = True
         for attempt in self.waiters:
             attempt()
 
@@ -101,7 +107,8 @@ def resolve(handle: PyHANDLE, function: str, kind: str = "", rights: int = SYNCH
 
 
 def wait(targets: Sequence[Waitable], milliseconds: int, *, for_all: bool = False) -> int:
-    process, task = get_process(), get_task()
+    process = get_process()
+    task = get_task()
     results: list[int] = []
 
     def attempt() -> list[int]:

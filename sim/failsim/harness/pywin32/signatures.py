@@ -24,7 +24,8 @@ class PyHKEY:
     """Unlike a key of `winreg`, it is not a context manager, and `winreg` does not take it."""
 
     def __init__(self, key: HKEYType) -> None:
-        self._key, self.Detach = key, key.Detach
+        self._key = key
+        self.Detach = key.Detach
         self.close = self.Close = key.Close
 
     def __int__(self) -> int:

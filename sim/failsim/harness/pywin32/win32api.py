@@ -115,7 +115,8 @@ def RegDeleteTree(Key: Handle, SubKey: str | None) -> None:
 
 @_translate
 def RegNotifyChangeKeyValue(handle: Handle, subtree: int, changes: int, event: Any, is_asynchronous: int) -> None:
-    key, process = resolve(handle, winreg.KEY_NOTIFY), get_process()
+    key = resolve(handle, winreg.KEY_NOTIFY)
+    process = get_process()
     number = int(handle)  # a reference to the object would keep the key open
     if key.node != process.node:
         refuse("win32api.RegNotifyChangeKeyValue", " for another node")

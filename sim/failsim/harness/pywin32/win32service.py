@@ -26,7 +26,10 @@ class _PendingStates(dict[tuple[str, str], int]):
 
 class _Handle:
     def __init__(self, machine: str | None, name: str = "", access: int = 0) -> None:
-        self.machine, self.name, self.access, self.is_open = machine, name, access, True
+        self.machine = machine
+        self.name = name
+        self.access = access
+        self.is_open = True
         self.key = (machine or get_process().node).lstrip("\\").lower(), name.lower()
 
     def begin(self, state: int) -> None:

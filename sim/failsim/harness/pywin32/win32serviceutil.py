@@ -34,7 +34,8 @@ class ServiceFramework:
     _svc_deps_ = _svc_description_ = _exe_name_ = _exe_args_ = None
 
     def __init__(self, args: Sequence[str]) -> None:
-        self.ssh, self.checkPoint = get_process().local(hosting.Host), 0
+        self.ssh = get_process().local(hosting.Host)
+        self.checkPoint = 0
 
     def GetAcceptedControls(self) -> int:
         return sum(flag for name, flag in _ACCEPTED.items() if hasattr(self, name))

@@ -47,7 +47,8 @@ class FileTimes:
 
     def record(self, status: os.stat_result, now: int | None, *, is_new: bool = False) -> None:
         """Call this after a change. Without `now`, the file's time was set explicitly."""
-        file, real = (status.st_dev, status.st_ino), status.st_mtime_ns
+        file = (status.st_dev, status.st_ino)
+        real = status.st_mtime_ns
         if file in self._seen_as_real and not is_new:
             return  # its time would go backward
         self._seen_as_real.discard(file)
@@ -56,7 +57,8 @@ class FileTimes:
         self._known[file] = _Times(real, modified, modified if is_new else created)
 
     def convert(self, status: os.stat_result, now: int, *, is_shared: bool) -> os.stat_result:
-        file, real = (status.st_dev, status.st_ino), status.st_mtime_ns
+        file = (status.st_dev, status.st_ino)
+        real = status.st_mtime_ns
         known = self._known.get(file)
         if not (known or is_shared):
             self._seen_as_real.add(file)

@@ -171,7 +171,8 @@ class Storage:
     """
 
     def __init__(self, folders: Iterable[SharedFolder] = ()) -> None:
-        self.cache, self.journal = WriteCache(), Journal()
+        self.cache = WriteCache()
+        self.journal = Journal()
         self.has_ended = False  # its programs, that is
         self.on_change: Callable[[str, str, str, str, bool], None] = lambda *_: None
         self._temporary = ""  # the real path of a folder that is created on demand
@@ -258,7 +259,8 @@ class Storage:
         volumes = [self._find_volume(os.path.abspath(path)) for path in paths if not self.is_shared(path)]
         if not mounts:
             return all(volumes) and volumes[0] != volumes[1]
-        one, other = mounts[0], mounts[-1]
+        one = mounts[0]
+        other = mounts[-1]
         if not volumes:
             if one.disk and other.disk:
                 return one.disk != other.disk

@@ -78,7 +78,8 @@ class Journal:
     @classmethod
     @contextmanager
     def unobserved(cls) -> Iterator[None]:
-        was_busy, cls.is_busy = cls.is_busy, True
+        was_busy = cls.is_busy
+        cls.is_busy = True
         try:
             yield
         finally:
@@ -191,7 +192,8 @@ class Journal:
 
     def _restore(self, paths: set[str]) -> None:
         only_read = self._compare_databases(paths)
-        created, changed = paths.intersection(self.list_created()), paths.intersection(self.list_changed())
+        created = paths.intersection(self.list_created())
+        changed = paths.intersection(self.list_changed())
         edited = set(filter(self._is_edited, changed - only_read))
         for database in sorted((changed - edited) & self.databases):
             _detach_database(database, created)

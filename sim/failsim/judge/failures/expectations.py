@@ -132,7 +132,8 @@ def _check_changes(monitor: Monitor, judged: Judge) -> Iterable[Failure]:
     state = {event.write for event in list_unprotected_state(monitor)} if checks_state else ()
     failed: dict[str, Failure] = {}
     for write, record in monitor.records.items():
-        command, judgment = monitor.commands[record.event.command], judged(write)
+        command = monitor.commands[record.event.command]
+        judgment = judged(write)
         label = command.label or f"step {command.step}"
         if invariant is Invariant.SO_FAR and (
             judgment.fate is Fate.PENDING

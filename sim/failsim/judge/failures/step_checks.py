@@ -42,7 +42,8 @@ def list_early_checks(monitor: Ledger, history: Sequence[AnyEvent]) -> Iterator[
     before, fault_time = None, 0  # the state before the latest fault, until the cluster reacts to it
     for index, event in enumerate(history[1:], 1):
         if isinstance(event, events.Fault):
-            before, fault_time = ledger.copy(), event.at
+            before = ledger.copy()
+            fault_time = event.at
         elif isinstance(event, _REACTIONS) and event.at > fault_time:  # what is simultaneous is the fault itself
             before = None
         elif before and isinstance(event, events.Checked) and not event.unmet and event.step in expectations:
@@ -51,7 +52,8 @@ def list_early_checks(monitor: Ledger, history: Sequence[AnyEvent]) -> Iterator[
             if any(role.online is False for role in expect.roles.values()):
                 continue
             if found := _find_later_mismatch(before, ledger.copy(), expect, event, history[index:]):
-                step, (at, mismatch) = f"step {event.step}", found
+                step = f"step {event.step}"
+                (at, mismatch) = found
                 text = (
                     f"{step} was met at {format_elapsed(event.at)}, before the cluster reacted to the fault. At "
                     f"{format_elapsed(at)}, it would fail ({mismatch.name}: {mismatch.expectation}, found "

@@ -52,13 +52,17 @@ def get_failure(line: str) -> Failure:
 def read_mismatch(unmet: Mismatch, step: int = 0) -> Failure:
     """Return the failure for what a step, or else the end of the run, has found."""
     *target, wanted = filter(None, re.split("(?:^|: )(?=expected )", unmet.expectation, maxsplit=1))
-    kind, expected = Wanted.VALUE, [wanted.removeprefix("expected ")]
+    kind = Wanted.VALUE
+    expected = [wanted.removeprefix("expected ")]
     if wanted.startswith("expected on "):
-        kind, expected = Wanted.OWNER, wanted.removeprefix("expected on ").split(" or ")
+        kind = Wanted.OWNER
+        expected = wanted.removeprefix("expected on ").split(" or ")
 
-    subject, name = Subject(unmet.subject or Subject.STEPS), unmet.name
+    subject = Subject(unmet.subject or Subject.STEPS)
+    name = unmet.name
     if step:
-        subject, name = Subject.STEPS, f"step {step}"
+        subject = Subject.STEPS
+        name = f"step {step}"
         target = [*filter(None, (unmet.subject, unmet.name)), *target]
     finding = Found.OWNER if unmet.is_about_owner else Found.VALUE
     found = unmet.found.removeprefix("on ")

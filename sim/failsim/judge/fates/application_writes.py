@@ -119,7 +119,8 @@ def _list_replaced(made: Mapping[int, _Change], own: _Change) -> list[_Change]:
 
 def _describe(own: _Change, replaced: list[_Change]) -> str:
     who = "an operator" if replaced[0].by == OPERATOR else replaced[0].by
-    name, data = own.event.value or "(default)", own.event.data
+    name = own.event.value or "(default)"
+    data = own.event.data
     if any(change.before == data for change in replaced):
         now = "deletes it again" if data is None else f"writes the earlier value {data.show()} back"
     else:

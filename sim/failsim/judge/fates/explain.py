@@ -97,7 +97,8 @@ def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[
 
 def explain_briefly(reading: HistoryIndex, write: int, judged: Judgment) -> str:
     """Say why a write does not survive, as a clause that follows "because"."""
-    monitor, resource = reading.ledger, judged.resource or ""
+    monitor = reading.ledger
+    resource = judged.resource or ""
     record = monitor.records[write]
     event = record.event
     made = "it was set" if event.change is Change.SET else "it was made"
@@ -182,7 +183,8 @@ def _explain_kept(monitor: Monitor, record: WriteRecord) -> str:
 
 
 def _explain_on_all_owners(monitor: Monitor, event: Write) -> str:
-    service, nodes = find_service_resource(monitor, event.key), possible_owners(monitor, event)
+    service = find_service_resource(monitor, event.key)
+    nodes = possible_owners(monitor, event)
     where = "every node" if service is None else f"every possible owner of {service} ({', '.join(nodes)})"
     return f"No checkpoint covers {as_typed(event.key)}, but the change is on {where}, so it survives a failover."
 
@@ -197,7 +199,8 @@ def _list_crashes(reading: HistoryIndex, event: Write) -> list[str]:
 
 
 def _describe_crashes(resource: str, deaths: list[ProcessEnded]) -> str:
-    first, last = deaths[0], deaths[-1]
+    first = deaths[0]
+    last = deaths[-1]
     assert first.misfit is not None
     nodes = " and ".join(sorted({str(crash.node) for crash in deaths}))
     reason = f"because this value must be {format_required_value(first.misfit)}"
@@ -269,7 +272,8 @@ def cite_setting(begin: Begin, name: str) -> str:
 
 def _describe_resource_state(reading: HistoryIndex, record: WriteRecord, resource: str) -> str:
     """Describe the resource's state at the time of the write."""
-    (state, host), event = record.situation(resource), record.event
+    (state, host) = record.situation(resource)
+    event = record.event
     local_state = record.distance(resource)
     if local_state is LocalState.ONLINE and not record.covered:
         return "No checkpoint covered the key at that moment, so the cluster did not save the change."
@@ -357,7 +361,8 @@ def _name_faults(reading: HistoryIndex, event: Event, said: str = "") -> Iterato
 
 def _saved_over(record: WriteRecord) -> bool:
     """Return whether a node failed to restore the image with the write, and then saved its own data over it."""
-    failed, save = record.unrestored, record.displaced
+    failed = record.unrestored
+    save = record.displaced
     return failed is not None and save is not None and save.node == failed.node and save.id > failed.id
 
 
@@ -379,7 +384,8 @@ def _describe_failed_restore(record: WriteRecord, failed: RestoreFailed) -> Iter
 
 
 def _describe_revert(undoing: Event) -> str:
-    at, node = format_clock(undoing.at), undoing.node
+    at = format_clock(undoing.at)
+    node = undoing.node
     match undoing:
         case Restored(resource=name):
             return f"At {at}, as {name} was starting on {node}, the cluster restored its checkpoint over the change."

@@ -13,7 +13,8 @@ from failsim.judge.wording import format_clock, join_with_and
 
 def explain_loss(monitor: Monitor, course: WriteRecord, judged: Judgment) -> Iterator[str]:
     """Describe the events between the write and its outcome."""
-    event, node = course.event, course.event.node
+    event = course.event
+    node = course.event.node
     yield _reach(monitor, course)
     yield from _accident(monitor, course, judged.cause)
     if course.undone is not None:

@@ -124,7 +124,8 @@ def find_unedited_nodes(monitor: Monitor, event: Write) -> list[str]:
 def _is_same_edit(monitor: Monitor, other: Write, event: Write) -> bool:
     if other.rejected or other.key.folded != event.key.folded:
         return False
-    (cell, data), (other_cell, other_data) = get_write_identity(event), get_write_identity(other)
+    (cell, data) = get_write_identity(event)
+    (other_cell, other_data) = get_write_identity(other)
     return cell == other_cell and (data == other_data or is_counterpart(monitor, event, other))
 
 
@@ -146,7 +147,8 @@ def _judge_partly_held(monitor: Monitor, record: WriteRecord, holder: str, confl
     """
     event = record.event
     fate = Fate.LOST if isinstance(record.undone, Restored) else Fate.STRANDED
-    unknown, unrestored = [], []
+    unknown = []
+    unrestored = []
     for resource, key in conflicting:
         if not record.ended and _hosts(monitor, resource, event.node):
             continue
@@ -285,7 +287,8 @@ class CauseContext(Frozen):
     @property
     def overruled(self) -> bool:
         """Whether the write was saved, but a different resource restored its own image over it."""
-        undone, savers = self.record.undone, self.record.savers
+        undone = self.record.undone
+        savers = self.record.savers
         return bool(savers) and isinstance(undone, Restored) and undone.resource not in savers
 
     @property

@@ -19,7 +19,8 @@ def writes_original(monitor: Monitor, event: Write) -> bool:
 
     That includes unknown data that was read from there, whose type is unknown too.
     """
-    original, written = get_original(monitor, event, str(event.node)), event.data
+    original = get_original(monitor, event, str(event.node))
+    written = event.data
     if isinstance(original, Value) and written is not None:
         if contains_unknown(original) or is_placeholder(original):
             original = Value(written.type, original.data)

@@ -20,8 +20,10 @@ def is_counterpart(monitor: Monitor, event: Write, other: Write) -> bool:
     if contains_unknown(event.data):
         return True
 
-    text, other_text = _fold_text(event.data), _fold_text(other.data)
-    node, other_node = upcase(str(event.node)), upcase(str(other.node))
+    text = _fold_text(event.data)
+    other_text = _fold_text(other.data)
+    node = upcase(str(event.node))
+    other_node = upcase(str(other.node))
     if node in text and text.split(node) == other_text.split(other_node):
         return True  # the same text, apart from each node's own name
     if is_startup_parameter(event):

@@ -42,7 +42,8 @@ def lacks_parameter_change(monitor: Monitor, event: Write, node: str, key: KeyPa
     initial = _get_initial_key(monitor, str(event.node), event.key)
     on_write_node = _list_current(monitor, str(event.node), event.key)
     on_this_node = _list_current(monitor, node, key)
-    old, new = initial.value(event.value or ""), event.data
+    old = initial.value(event.value or "")
+    new = event.data
     if old is None and new is None:  # it deletes a parameter that the script has added
         return monitor.nodes[node].value_at(key, event.value) not in (None, *on_write_node)
 

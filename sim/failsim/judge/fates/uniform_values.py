@@ -48,7 +48,8 @@ def _had_data(monitor: Monitor, event: Write, node: str) -> bool:
     """Whether the script has found the data in an unlisted value of this node, and has left that value alone."""
     if event.data is None or event.value is None or not monitor.facts.found_data:
         return False
-    entry, data = f"{node}:{entry_identity(event.key, event.value)}", event.data.plain()
+    entry = f"{node}:{entry_identity(event.key, event.value)}"
+    data = event.data.plain()
     # PowerShell converts before it compares, so a script finds the number 5 with the text '5' too, and the reverse.
     constants = (repr(data), repr(str(data)), *([str(data)] if str(data).isdecimal() else []))
     if monitor.facts.found_data.isdisjoint((entry, constant) for constant in constants):

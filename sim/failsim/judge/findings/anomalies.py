@@ -51,7 +51,9 @@ def _find_torn_saves(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
 
 def find_torn_steps(monitor: Monitor, save: events.Saved) -> Iterator[tuple[int, list[int]]]:
     """Yield each step that the image contains in part, with the missing writes that were not yet replaced."""
-    amiss, root, saved = monitor.amiss, physical(save.key), frozenset(save.writes)
+    amiss = monitor.amiss
+    root = physical(save.key)
+    saved = frozenset(save.writes)
     for group in distinct(write_group_key(monitor, write) for write in save.writes):
         current = (write for write in amiss.groups[group] if amiss.replaced.get(write, save.id) >= save.id)
         missing = [write for write in current if write not in saved and root.covers(monitor.records[write].event.key)]

@@ -50,7 +50,8 @@ def find_write_warnings(history: Sequence[AnyEvent]) -> dict[int, WriteWarning]:
     """Return a warning for each operator write that looks like a mistake, by write ID."""
     begin = history[0]
     assert isinstance(begin, Begin)
-    ledger, warnings = Ledger(begin), {}
+    ledger = Ledger(begin)
+    warnings = {}
     indexes: defaultdict[tuple[str | None, KeyPath], NameIndex] = defaultdict(NameIndex)
     for event in history[1:]:
         if isinstance(event, events.Write) and _is_by_operator(ledger.commands[event.command]) and not event.rejected:
@@ -242,7 +243,8 @@ def list_unused_answers(settings: Iterable[tuple[str, int]], questions: Collecti
     """Yield a warning for each answer under `cases:` that none of these questions has, as after a misspelling."""
     for key, line in settings:
         if key.startswith(STATED_ANSWER):
-            name, asked = key.removeprefix(STATED_ANSWER), [question.name for question in questions]
+            name = key.removeprefix(STATED_ANSWER)
+            asked = [question.name for question in questions]
             if name not in asked:
                 hint = suggest_closest(name, asked) or "; remove it, or write 'cases: all' to check every case."
                 text = f"line {line}: '{name}' under 'cases' is ignored, because no such question is asked{hint}"
@@ -288,7 +290,8 @@ def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
         advice = f"If that is intended, set 'accept_warnings: [{REJECTED_COMMAND}]'."
         yield make_step_warning(REJECTED_COMMAND, step, problem, advice=advice)
 
-    expect, observed = monitor.begin.expect, monitor.observed
+    expect = monitor.begin.expect
+    observed = monitor.observed
     # A step that checks the state can say that an outage is intended, as in released acceptance suites.
     for role, limits in () if expect.in_steps else expect.roles.items():
         is_unchecked = limits.accepts_outage and role not in expect.role_states and not monitor.is_final_state_unknown

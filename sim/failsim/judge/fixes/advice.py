@@ -283,7 +283,8 @@ class FixRules:
     def advice(self, write: int) -> Advice:
         """Return the commands to run instead of the one that made the write; none if none would help."""
         reading = self._reading
-        judged, event = judge(reading.ledger, write), _get_event(reading, write)
+        judged = judge(reading.ledger, write)
+        event = _get_event(reading, write)
 
         if judged.fate in (*LOSS_FATES, Fate.UNPROTECTED) and (fix := self.find_manual_fix(write)):
             return Advice(fix=fix)
@@ -498,7 +499,8 @@ def _render_surviving_edits(case: _FixCase, made_at: int, **effects: Any) -> tup
 
     `effects`: the other fields of `WhatIfEdit`.
     """
-    node, again = case.node, case.repeated_command
+    node = case.node
+    again = case.repeated_command
     edits = _all_or_none(
         [again] if again else [case.tool.edit(event, node) for event in select_top_level_writes(case.made)]
     )
@@ -608,7 +610,8 @@ def _is_group_moving(case: _FixCase) -> bool:
 
 def _is_cluster_stopped(case: _FixCase) -> bool:
     """Return whether the Cluster service is down everywhere and the first node, which runs commands, is on."""
-    begin, history = case.reading.begin, case.reading.history
+    begin = case.reading.begin
+    history = case.reading.history
     if not all(case.reading.nodes[node].at(case.index) == "Down" for node in begin.nodes):
         return False
     for event in (event for event in reversed(history[: case.index]) if event.node == begin.nodes[0]):

@@ -113,7 +113,8 @@ def _cmdlets(event: events.Write, writer: LineWriter) -> str | None:
     key = as_typed(event.key).replace("HKLM", "HKLM:", 1)
     if "/" in key or key != key.rstrip() or (event.value or "").lower() == "(default)":
         return None
-    path, name = writer.literal(key), writer.literal(event.value or "(default)")
+    path = writer.literal(key)
+    name = writer.literal(event.value or "(default)")
     if event.is_deletion:
         if event.value is None:
             return f"Remove-Item -LiteralPath {path} -Recurse"
@@ -122,7 +123,8 @@ def _cmdlets(event: events.Write, writer: LineWriter) -> str | None:
     if event.change is Change.CREATE:
         return create
     assert event.data is not None
-    kind, data = _PROVIDER_TYPES.get(event.data.type), _provider_data(event.data, writer)
+    kind = _PROVIDER_TYPES.get(event.data.type)
+    data = _provider_data(event.data, writer)
     if kind is None or data is None:
         return None
     return f"{create}; Set-ItemProperty -LiteralPath {path} -Name {name} -Type {kind} -Value {data}"

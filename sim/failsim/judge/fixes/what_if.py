@@ -73,7 +73,8 @@ def would_survive(reading: HistoryIndex, instead: WhatIfEdit) -> bool:
     for event in reading.history[: instead.index]:
         replay.read(event)
     saved_at = None if instead.saved is None else max(instead.made, instead.saved)
-    made, saved = False, saved_at is None
+    made = False
+    saved = saved_at is None
     for at, event in postpone_events(reading, instead.index):
         if not made and at > instead.made:
             made = True
@@ -118,7 +119,8 @@ class _WhatIfReplay:
 
     def make(self) -> bool:
         """Bring online what is needed, and make the writes; False where a deletion finds nothing to delete."""
-        node, place = self.instead.node, self.ledger.nodes[self.instead.node]
+        node = self.instead.node
+        place = self.ledger.nodes[self.instead.node]
         for resource in self.instead.brought:
             self.online[resource] = node
             for span in self.listed:
@@ -136,7 +138,9 @@ class _WhatIfReplay:
 
     def save(self) -> None:
         """Save the changes for the resources online on the node, and again for those taken offline."""
-        node, instead, engine = self.instead.node, self.instead, self.reading.begin.engine
+        node = self.instead.node
+        instead = self.instead
+        engine = self.reading.begin.engine
         after = self.ledger.nodes[node].tree
         for span in self.listed:
             place = span.checkpoint
@@ -240,7 +244,8 @@ class _WhatIfReplay:
             resource, key = place = span.checkpoint
             known = self.reading.resources.get(resource)
             named = folder.lower() in (resource.lower(), "" if known is None else known.guid.lower())
-            newest, left = self.ledger.newest.get(place), self.ledger.previous.get(place)
+            newest = self.ledger.newest.get(place)
+            left = self.ledger.previous.get(place)
             if not named or int(name.partition(".")[0]) != span.number or newest is None or place in self.damaged:
                 continue
             self.damaged.add(place)

@@ -76,7 +76,8 @@ class Losses:
 
         losses = {}
         for write, record in monitor.courses.items():
-            command, judged = monitor.commands[record.event.command], verdict.judged(write)
+            command = monitor.commands[record.event.command]
+            judged = verdict.judged(write)
             failures = [failure.untimed for failure in verdict.untimed_failed if failure.write == write]
             if not (failures or _is_unwanted(verdict, write)):
                 continue
@@ -93,8 +94,10 @@ class Losses:
 
 def _is_unwanted(verdict: Verdict, write: int) -> bool:
     """Whether a write breaks an expectation. A failure names only the first such write of a label."""
-    monitor, judged = verdict.monitor, verdict.judged(write)
-    expect, command = monitor.begin.expect, monitor.commands[monitor.records[write].event.command]
+    monitor = verdict.monitor
+    judged = verdict.judged(write)
+    expect = monitor.begin.expect
+    command = monitor.commands[monitor.records[write].event.command]
     if command.label in expect.writes and check_write(command.label, expect.writes[command.label], judged):
         return True
     if expect.changes is None or monitor.is_suppressed(command.id, write_rule_id(judged)):

@@ -26,7 +26,8 @@ def effective_copies(monitor: Monitor) -> list[Place]:
 
 def list_nodes(monitor: Monitor) -> NodeNames:
     """Return the nodes that are not evicted."""
-    nodes, database = monitor.begin.nodes, effective_copies(monitor)[0].tree
+    nodes = monitor.begin.nodes
+    database = effective_copies(monitor)[0].tree
     numbers = _list_subkeys(database, "Nodes")
     names = {upcase(str(read_property(database, ("Nodes", number), "NodeName"))) for number in numbers}
     return tuple(node for node in nodes if upcase(node) in names) or nodes

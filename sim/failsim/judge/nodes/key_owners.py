@@ -31,7 +31,8 @@ r"""The number of names in a service's key, and in an instance's: SOFTWARE\Micro
 
 def possible_owners(monitor: Monitor, event: Write) -> NodeNames:
     """Return the nodes that need the write, as the module's docstring defines them."""
-    root, instance = KeyPath(event.key.names[:_ROOT_DEPTH]), monitor.find_instance(event)
+    root = KeyPath(event.key.names[:_ROOT_DEPTH])
+    instance = monitor.find_instance(event)
     if instance is not None:
         hosts = list_hosts(monitor, instance.resource) if instance.resource in monitor.around else instance.nodes
         return tuple(node for node in list_nodes(monitor) if node in hosts)

@@ -52,7 +52,8 @@ def list_hosts(monitor: Monitor, resource: str) -> NodeNames:
 
     Another node can have the role as a last resort (fact 212). It counts if the role serves clients there.
     """
-    database, role = effective_copies(monitor)[0].tree, monitor.resources[resource].group
+    database = effective_copies(monitor)[0].tree
+    role = monitor.resources[resource].group
     members = {
         name: each for name, each in monitor.resources.items() if each.group == role and name not in monitor.deleted
     }
@@ -62,7 +63,8 @@ def list_hosts(monitor: Monitor, resource: str) -> NodeNames:
         lambda *path: read_property(database, ("Resources", *path[:-1]), path[-1]),
         {name: each.off_subnet for name, each in members.items()},
     )
-    nodes, (state, owner) = list_nodes(monitor), monitor.around[resource]
+    nodes = list_nodes(monitor)
+    (state, owner) = monitor.around[resource]
     hosts = limits.list_possible_owners(resource, nodes, str(owner)) or nodes
     if state == ONLINE and all(members[name].auxiliary for name in limits.list_excluding(str(owner), str(owner))):
         return tuple(node for node in nodes if node in hosts or node == owner)

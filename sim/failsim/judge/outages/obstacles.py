@@ -156,7 +156,8 @@ class ClusterSnapshot:
         """Return the cluster database with the values that have been written since the start."""
         tree = self.begin.database
         for write in self._written.values():
-            key, name = write.key.names[1:], str(write.value)
+            key = write.key.names[1:]
+            name = str(write.value)
             tree = tree.without_value(key, name) if write.data is None else tree.with_value(key, name, write.data)
         return tree
 

@@ -242,9 +242,11 @@ def split_faults(part: Part) -> Iterator[Part]:
 
 def separate_faults(parts: Sequence[Part]) -> FaultsAndEffect:
     """Word the sorted faults and their effect, without what depends on their order: the times and the vote count."""
-    causes, effects = parts[:1], parts[1:]
+    causes = parts[:1]
+    effects = parts[1:]
     for index, part in enumerate(parts):
         if part.kind is Phrase.LOST_QUORUM:
-            causes, effects = parts[:index], [Part(Phrase.LOST_QUORUM)]
+            causes = parts[:index]
+            effects = [Part(Phrase.LOST_QUORUM)]
     faults = {fault.describe(with_times=False) for part in causes for fault in split_faults(part)}
     return tuple(sorted(faults)), describe_parts(effects, with_times=False)

@@ -50,7 +50,8 @@ def list_phases(
     A pause without a limit is the wait for a silent member of a pool, which lasts until the cluster has detected that.
     The wait includes the delay between a failed start and the next attempt.
     """
-    phase, since = "detection", outage.start
+    phase = "detection"
+    since = outage.start
     states: dict[str, str] = {}
     events = select_events(history, outage)
     takeovers = _list_takeovers(history, events)

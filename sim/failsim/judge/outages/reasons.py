@@ -71,7 +71,9 @@ class OutageExplainer:
     """
 
     def __init__(self, stops: Stops, role_of: Mapping[str, str], defaults: Mapping[str, int] | None = None) -> None:
-        self.history, self.role_of, self.stops = stops.history, dict(role_of), stops
+        self.history = stops.history
+        self.role_of = dict(role_of)
+        self.stops = stops
         self._final_roles, self.end = self.role_of, find_settled_end(self.history)
         self.losses: list[Outage] = []
         self._auxiliary = {name for name, initial in stops.begin.resources.items() if initial.auxiliary}
@@ -84,7 +86,8 @@ class OutageExplainer:
 
     def snapshot(self, event: AnyEvent) -> ClusterSnapshot:
         """The cluster after an event."""
-        kept, index = self._kept, (event.id - 1) // self._stride
+        kept = self._kept
+        index = (event.id - 1) // self._stride
         while len(kept) <= index:
             kept.append(kept[-1].advance(self.history, self.history[len(kept) * self._stride]))
         earlier = (each for each in (kept[index], self._at_start, self._latest) if each.last.id <= event.id)
@@ -98,7 +101,8 @@ class OutageExplainer:
     def add_quorum_loss(self, first: int, last: int | None) -> None:
         """Record a loss of quorum. Call this before `outage`, whose reasons refer to the losses."""
         event = self.history[first]
-        states, unread = self._node_states, self.history[self._states_read : event.id]
+        states = self._node_states
+        unread = self.history[self._states_read : event.id]
         states |= {change.node: change for change in select_instances(NodeState, unread)}
         self._states_read = event.id
 
@@ -118,7 +122,8 @@ class OutageExplainer:
     def _explain(self, role: str, first: int, last: int | None) -> Outage:
         """Explain one outage of a role: its start, what prolonged it, and its end."""
         # An auxiliary resource is part of the reason only if the outage follows from its failure.
-        began, trigger = first, self._find_auxiliary_trigger(self.history[first])
+        began = first
+        trigger = self._find_auxiliary_trigger(self.history[first])
         first = trigger.id - 1 if trigger else first
         ignored = self._auxiliary - {getattr(self.history[first], "resource", None)}
 
@@ -129,7 +134,8 @@ class OutageExplainer:
         parts = list(self._explain_start(role, self._find_instance_stop(role, first), during))
 
         # A loss of quorum during the outage.
-        start, stop = self.history[first].at, self.history[-1 if last is None else last].at
+        start = self.history[first].at
+        stop = self.history[-1 if last is None else last].at
         by_start = attrgetter("start")
         earlier = bisect_left(self.losses, start, key=by_start)
         losses = self.losses[earlier : bisect_right(self.losses, stop, key=by_start)]
@@ -338,7 +344,8 @@ class OutageExplainer:
         yield Part(Phrase.CAME_BACK if move.owner == self._at_start.owners[move.group] else phrase, (move.owner,))
 
     def _measure(self, first: int, last: int | None) -> tuple[int, int | None, int]:
-        start, stop = self.history[first].at, self.end if last is None else self.history[last].at
+        start = self.history[first].at
+        stop = self.end if last is None else self.history[last].at
         return start, None if last is None else stop, stop - start
 
     def _build(self, first: int, last: int | None, parts: Sequence[Finding], *obstacles: Obstacle) -> Outage:
@@ -501,7 +508,8 @@ class OutageExplainer:
 
     def _has_awaited_failover(self, failed: ResourceState, during: Sequence[AnyEvent]) -> bool:
         """Whether the role failed over late, to a node that was a member and could have taken it all along."""
-        role, snapshot = self.role_of[failed.resource], self.snapshot(failed)
+        role = self.role_of[failed.resource]
+        snapshot = self.snapshot(failed)
         later = [event for event in during if event.id > failed.id]
         move = next(iter(select_instances(GroupOwner, later)), None)
         may_fail_over = effective_value(snapshot, "RestartAction", failed.resource) == RESTART_OR_FAIL_OVER
@@ -542,12 +550,14 @@ class OutageExplainer:
         return self._has_restarts_left(failed)
 
     def _has_restarts_left(self, failed: ResourceState) -> bool:
-        snapshot, name = self.snapshot(failed), failed.resource
+        snapshot = self.snapshot(failed)
+        name = failed.resource
         return len(snapshot.recent_failures[name, failed.node]) <= effective_value(snapshot, "RestartThreshold", name)
 
     def _explain_limit(self, failed: ResourceState, during: Sequence[AnyEvent], *, is_stuck: bool) -> Part:
         """Why a failed resource was not restarted, and if it `is_stuck`, why its role did not fail over either."""
-        name, role = failed.resource, self.role_of[failed.resource]
+        name = failed.resource
+        role = self.role_of[failed.resource]
         snapshot = self.snapshot(failed)
         action = effective_value(snapshot, "RestartAction", name)
 
@@ -629,7 +639,8 @@ def _explain_slow_start(failed: ResourceState, during: Sequence[AnyEvent], *, is
 
 def _repeats(later: Finding, earlier: Finding) -> bool:
     """Whether a part makes an earlier one redundant, as "X failed 3 times" does "X failed at 20 s"."""
-    (_, new), (_, old) = later, earlier
+    (_, new) = later
+    (_, old) = earlier
     return old.kind in _ENDS and new.kind in _FAILURES and new.resource == old.resource
 
 
@@ -707,7 +718,8 @@ def _waits_for_owner(during: Sequence[AnyEvent], *, is_held_back: bool) -> bool:
 
     A role that a setting holds back also waits if it starts later than it got its new owner.
     """
-    regrouped_at, placed_at = None, None
+    regrouped_at = None
+    placed_at = None
     states: dict[str, str] = {}
     for event in during:
         if is_held_back and isinstance(event, GroupOwner):

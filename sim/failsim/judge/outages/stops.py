@@ -50,7 +50,8 @@ def find_settled_end(history: Sequence[AnyEvent]) -> int:
 
     Only that timer ends a run exactly one `quarantine_period` after a change of membership.
     """
-    begin, end = history[0], history[-1]
+    begin = history[0]
+    end = history[-1]
     period = begin.timing.get("quarantine_period") if isinstance(begin, Begin) else None
     idle_times = {(end.at - event.at) / 1_000_000 for event in history if isinstance(event, View)}
     if not isinstance(end, End) or period not in idle_times:
@@ -87,7 +88,8 @@ class Stops:
     def __init__(self, history: Sequence[AnyEvent], votes: InitialVotes | None = None) -> None:
         begin = history[0]
         assert isinstance(begin, Begin)
-        self.history, self.begin = history, begin
+        self.history = history
+        self.begin = begin
         # A history from a file has no initial `votes`. They follow from its settings, except for `dynamic_witness`.
         if votes is None:
             self._voters = initial_voters(begin)
@@ -124,7 +126,8 @@ class Stops:
     @cached_property
     def vote_counts(self) -> dict[int, Part]:
         """For each event that reports a loss of quorum, by ID: how many votes the node and its partners had."""
-        voters, members = self._voters, self.begin.nodes
+        voters = self._voters
+        members = self.begin.nodes
         known = dict.fromkeys(members, (0, voters))  # a node that is cut off does not learn of later changes
         sides: dict[object, list[EventLog]] = {}  # the reports of the nodes that lost quorum together
         side_voters = {}  # for each report: when its node last learned of the voters (an event ID), and who they were
@@ -149,7 +152,8 @@ class Stops:
 
     def _count_votes(self, side: Sequence[EventLog], voters: Collection[str], cluster: ClusterSnapshot) -> Part:
         """A part such as `lost quorum: 1 of 3 votes (without the witness)`, for nodes that lost it together."""
-        held, total = sum(report.node in voters for report in side), len(voters)
+        held = sum(report.node in voters for report in side)
+        total = len(voters)
         notes = []
         if any(voter != WITNESS for voter in voters):
             for node in (str(report.node) for report in side if report.node not in voters):
@@ -177,7 +181,8 @@ class Stops:
 
     def explain_majority(self, view: View) -> Part | None:
         """The votes with which the members kept quorum after the loss of a site; None in any other situation."""
-        faults, voters = self.faults_at(view), self._voters
+        faults = self.faults_at(view)
+        voters = self._voters
         if count := bisect_right(self._votes, view.id, key=attrgetter("id")):
             latest = self._votes[count - 1]
             voters = _list_voters(latest.nodes, has_witness=latest.witness)

@@ -79,7 +79,8 @@ class HistoryIndex:
         self.begin = begin
         self.ledger = monitor
         self.commands = monitor.commands
-        self.resources, self.deleted = monitor.resources, monitor.deleted
+        self.resources = monitor.resources
+        self.deleted = monitor.deleted
         self.writes: dict[int, tuple[int, events.Write]] = {}
         self.made: dict[int, list[int]] = {}
         self.saves: list[events.Saved] = []
@@ -101,7 +102,8 @@ class HistoryIndex:
         self.spans += self._open.values()
 
     def _open_span(self, added: events.CheckpointAtStart | events.CheckpointAdded, index: int) -> None:
-        resource, key = added.resource, added.key
+        resource = added.resource
+        key = added.key
         self.checkpoints[resource, key] = None
         self._open[resource, key] = CheckpointSpan(resource, key, physical(key), added.number, index)
 

@@ -30,7 +30,8 @@ def describe_invalid_value(key: KeyPath, name: str, value: Value) -> str | None:
     data = value.plain()
     if not isinstance(data, str | int) or data == "" or contains_unknown(value) or is_placeholder(value):
         return None
-    text, is_network = str(data), "SUPERSOCKETNETLIB" in key.folded
+    text = str(data)
+    is_network = "SUPERSOCKETNETLIB" in key.folded
     if is_network and name.lower() == "certificate" and not re.fullmatch(r"[0-9A-Fa-f]{40}", text):
         problem = "The certificate's thumbprint is not 40 hexadecimal digits"
     elif is_network and name.lower() in ("tcpport", "tcpdynamicports") and not _is_port_list(text):

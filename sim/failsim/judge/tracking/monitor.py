@@ -150,7 +150,8 @@ class Monitor(MonitorState):
         self.account[entry] = None
 
     def _keep_unresolved(self, command: int, why: str, remedy: str, code: str = "") -> None:
-        event, location = self.commands[command], self.locations.get(command, Location(0))
+        event = self.commands[command]
+        location = self.locations.get(command, Location(0))
         self._keep_entry(Entry(Status.UNRESOLVED, location, event.text, why, remedy, event.step, code))
 
     # --- one method for each kind of event that matters to a verdict ----------------------------------------
@@ -225,7 +226,8 @@ class Monitor(MonitorState):
                 continue
             if not physical(each.key).covers(key):
                 continue
-            here, former = self.nodes[node], self.nodes[latest]
+            here = self.nodes[node]
+            former = self.nodes[latest]
             differences = list(list_differences(each, former.tree, here.tree))
             is_outdated = differences and self.may_be_outdated(each.resource, each.key, node)
             if not is_outdated:
@@ -367,7 +369,8 @@ class Monitor(MonitorState):
         self._note_save(event.checkpoint, event, event.resource)
         self._supersede(self.superseding)
         self.amiss.saved(event)
-        image, root = self.newest[event.checkpoint], physical(event.key)
+        image = self.newest[event.checkpoint]
+        root = physical(event.key)
         for made in self._list_redundant(event.key):
             if write_record.has_written_data(image, event.key, made):
                 continue
@@ -391,7 +394,8 @@ class Monitor(MonitorState):
 
     def _note_save(self, place: Checkpoint | None, save: events.Saved | events.DatabaseSaved, saver: str) -> None:
         """Record the writes that a save adds to a place, and those that it displaces."""
-        before, now = self.held.get(place, frozenset()), frozenset(save.writes)
+        before = self.held.get(place, frozenset())
+        now = frozenset(save.writes)
         self.held[place] = now
         new = now - before
         for write in new:

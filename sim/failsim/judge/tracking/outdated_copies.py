@@ -66,7 +66,8 @@ class OutdatedCopies(Frozen):
         return self
 
     def _saved(self, monitor: MonitorState, event: events.Saved) -> OutdatedCopies:
-        checkpoint, root = event.checkpoint, physical(event.key)
+        checkpoint = event.checkpoint
+        root = physical(event.key)
         image = monitor.newest[checkpoint].tree
         is_outdated = any(
             setting.read(image, root) != setting.data and not is_written(monitor, setting)
@@ -86,7 +87,9 @@ class OutdatedCopies(Frozen):
         return replace(self, origins={**self.origins, checkpoint: origin})
 
     def _started(self, monitor: MonitorState, event: events.ProcessStarted) -> OutdatedCopies:
-        holders, node, starts = list_holders(monitor, event.resource), str(event.node), {}
+        holders = list_holders(monitor, event.resource)
+        node = str(event.node)
+        starts = {}
         for setting in self.settings:
             reader = setting.resource if setting.resource in holders else event.resource
             # Only a later checkpoint shows whether another resource reads this key, so record its start in any case.

@@ -40,7 +40,8 @@ def chart_downtime(document: Document) -> list[Chart]:
 
     charts = []
     for names in list(alike.values())[:MAX_ROLES]:
-        role, subject = roles[names[0]], summarize_names(names)
+        role = roles[names[0]]
+        subject = summarize_names(names)
         mean = "guided, not probabilities" if document["guided"] else f"mean {format_statistic(role['mean_downtime'])}"
         if unended := sum(share["count"] for share in role.get("ends_down", {}).values()):
             mean += f"; still down at the end of {format_count(unended, 'run')}"

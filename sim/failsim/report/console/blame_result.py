@@ -80,7 +80,8 @@ def find_masked_writes(verdict: Verdict) -> list[WriteVerdict]:
 
 def describe_fix_scope(verified: JsonObject) -> str:
     """Describe for which timings a fix works. `verified` comes from `Verified.to_json`."""
-    schedules, breaks = verified["schedules"], verified["breaks"]
+    schedules = verified["schedules"]
+    breaks = verified["breaks"]
     if breaks is not None:
         return f"This fix works with this timing, but fails with another: {'; '.join(breaks) or DEFAULT_TIMING}."
     if not verified["complete"]:

@@ -59,7 +59,8 @@ def show_check(
     """Print the result from its JSON document. `replay` replays a schedule to explain it."""
     file = f"{document['file']}: " if document["file"] else ""
     show_title(out, document["scenario"], f"{file}{format_count(document['schedules'], 'timing')} checked")
-    summary, picture = get_summary(document, expect), read_picture(document)
+    summary = get_summary(document, expect)
+    picture = read_picture(document)
     if picture:
         show_picture(picture, summary.failures, out, verbose=verbose)
     for line in describe_bounds(document["bounds"]) if verbose or not picture else ():
@@ -173,7 +174,8 @@ def suggest_smaller_search(within: Document, roles: int = 0, *, has_commands: bo
 
 def _show_label(label: str, document: Document, expect: Expect, examples: _Examples) -> None:
     """Print each fate of a label's writes, with an example of a timing, its story and its fix."""
-    writes, out = document["writes"][label], examples.out
+    writes = document["writes"][label]
+    out = examples.out
     fates = writes["fates"]
     if not fates:
         outcome = summarize_fates(writes, complete=document["complete"])
@@ -224,7 +226,8 @@ def _is_about_outage(failure: Failure) -> bool:
 
 def _show_counterexample(document: Document, examples: _Examples) -> None:
     """Print the outages of the run that the last line is about, and how to repeat it."""
-    token, departures = document["counterexample"], document["counterexample_departures"]
+    token = document["counterexample"]
+    departures = document["counterexample_departures"]
     if _is_about_outage(get_failure(document["failures"][0])):
         run = examples.replay(token)
         if departures:

@@ -64,7 +64,9 @@ class ClusterOverview:
     """Prints the cluster of a scenario. `verbose`: with every value of every role and resource."""
 
     def __init__(self, scenario: Scenario, out: Console, *, verbose: bool) -> None:
-        self.scenario, self.out, self.verbose = scenario, out, verbose
+        self.scenario = scenario
+        self.out = out
+        self.verbose = verbose
         self.plan = plan = scenario.cluster
         self.state = initial_cluster(plan)
         self.generation = GENERATIONS[plan.profile]
@@ -78,7 +80,8 @@ class ClusterOverview:
 
     def show(self, policy: str) -> None:
         """`policy`: the restore policy of the run, which an option can override."""
-        plan, out = self.plan, self.out
+        plan = self.plan
+        out = self.out
         release = plan.release + _mark(self.scenario.origin.release == plan.release)
         if typed := re.search(_OTHER_PRODUCT, self.scenario.text):
             release = f"{typed[1]} (simulated as {release})"
@@ -102,8 +105,11 @@ class ClusterOverview:
     # --- the cluster ----------------------------------------------------------------------------------------------
 
     def _list_cluster_rows(self) -> Iterator[tuple[str, str]]:
-        plan, votes = self.plan, self.state.view.votes
-        quorum, stated, written = plan.quorum, plan.stated_quorum, self.scenario.origin.cluster
+        plan = self.plan
+        votes = self.state.view.votes
+        quorum = plan.quorum
+        stated = plan.stated_quorum
+        written = self.scenario.origin.cluster
         for text, nodes in group_by_value({node: self._describe_node(node) for node in plan.nodes}).items():
             yield "Nodes", join_names(nodes) + text
 
@@ -221,7 +227,8 @@ class ClusterOverview:
 
     def _read_failover_rules(self, group: GroupPlan) -> Facts:
         """Return the values that every role has, so that those of the majority can be stated once."""
-        plan, name = self.plan, group.name
+        plan = self.plan
+        name = group.name
         values = {
             each: properties.group_property(plan, name, each) for each in self.generation.group if "Window" not in each
         }
@@ -252,7 +259,8 @@ class ClusterOverview:
         return rules
 
     def _describe_role(self, group: GroupPlan) -> Facts:
-        plan, name = self.plan, group.name
+        plan = self.plan
+        name = group.name
         facts = {
             "OwnerNode": plan.first_owner(name) + _mark(group.owner),
             "preferred": join_names(group.preferred_owners),
@@ -268,7 +276,9 @@ class ClusterOverview:
         return facts
 
     def _describe_resource(self, resource: ResourcePlan) -> Facts:
-        plan, name, generated = self.plan, resource.name, self.scenario.generated
+        plan = self.plan
+        name = resource.name
+        generated = self.scenario.generated
         needs = (f"({f'{BREAK}OR '.join(group)})" if group[1:] else group[0] for group in resource.requirements)
         limits = plan.get_limits(resource.group).resources[name]
         subnet = plan.subnet_of(name)
@@ -285,14 +295,16 @@ class ClusterOverview:
         } | self._read_restart_rules(resource)
 
         if health.has_health_check(plan, name):
-            stated, is_group = health.read_settings(plan, name), health.is_group(plan, name)
+            stated = health.read_settings(plan, name)
+            is_group = health.is_group(plan, name)
             for setting in health.SETTINGS:
                 mark = _mark(setting in stated, is_assumed=setting == health.HEALTH_CHECK and not is_group)
                 if is_group or setting != health.LEASE:
                     facts[setting] = f"{effective_value(plan, setting, name)}{' ms' * ('Timeout' in setting)}{mark}"
         if name in plan.availability_groups:
             for node, instance in plan.list_first_replicas(resource.group).items():
-                mode, replica = plan.replica_modes[resource.group][node], instance or node
+                mode = plan.replica_modes[resource.group][node]
+                replica = instance or node
                 is_set = any(each.endswith((FAILOVER_MODE, f"Mode.{replica}")) for each in resource.properties)
                 facts[f"replica {replica}"] = f"({_REPLICA_MODES[mode]}){_mark(is_set)}"
         if self.verbose:
@@ -302,7 +314,8 @@ class ClusterOverview:
     def _list_checkpoints(self, resource: ResourcePlan) -> Iterator[str]:
         """A key that has the same parent as the one before is written as `...\\Name`."""
         yield from ("unknown" for each in self.scenario.unknown_checkpoints if each.resource == resource.name)
-        assumed, parent = [each.key for each in self.scenario.assumed_checkpoints], None
+        assumed = [each.key for each in self.scenario.assumed_checkpoints]
+        parent = None
         for key in resource.checkpoints:
             mark = ASSUMED if key in assumed else GENERATED * (not resource.lists_checkpoints)
             yield f"...\\{key.name}{mark}" if key.parent == parent and not self.verbose else f"{key}{mark}"
@@ -365,7 +378,8 @@ class ClusterOverview:
 
     def _mark_setting(self, name: str) -> str:
         """Return the mark of a value that applies to the whole cluster: one under `timing:` or `defaults:`."""
-        plan, generation = self.plan, self.generation
+        plan = self.plan
+        generation = self.generation
         default = (generation.timers | generation.counts | generation.group | generation.resource).get(name)
         is_assumed = default is not None and generation.at(default, plan.release).assumed
         return _mark(name in plan.timing.stated or name in plan.defaults, is_assumed=is_assumed)

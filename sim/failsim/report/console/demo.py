@@ -73,7 +73,8 @@ def _show(verdict: Verdict, write: WriteVerdict, out: Console) -> None:
         table = Moment(verdict, end).tables[0]
         entries = dict(table.rows)[str(write.value)]
         # A row has an entry for each node, and then for each checkpoint.
-        local, saved = entries[verdict.begin.nodes.index(write.node)].shown, entries[len(table.nodes)].shown
+        local = entries[verdict.begin.nodes.index(write.node)].shown
+        saved = entries[len(table.nodes)].shown
         print_item(out, f"> {command.text}", style="bold")
         values = f"{write.value} is {local} on {write.node} and {saved} in the checkpoint."
         print_paragraph(out, values, style="" if local == saved else "yellow", indent=6)

@@ -59,7 +59,8 @@ def print_rows(out: Console, rows: Iterable[tuple[str, str]]) -> None:
 def print_table(out: Console, names: list[str], columns: dict[str, Facts]) -> None:
     """Print a line for each role, with the columns in which they differ. `columns`: by heading, each role's value."""
     lines = first = [f"  {name}" for name in ("Role", *names)]
-    lists, rest = [], {}
+    lists = []
+    rest = {}
     for heading, values in columns.items():
         *exceptions, (usual, majority) = sorted(group_by_value(values).items(), key=lambda group: len(group[1]))
         width = max(map(len, lines))

@@ -98,7 +98,9 @@ def _describe_change(change: Change) -> Iterator[Line]:
         case Value() as before, None:
             yield f"- {where} = {_format_data(before)}", "red", 0
         case Value() as before, Value() as after:
-            old, new = _format_data(before), _format_data(after)
+            old = _format_data(before)
+            new = _format_data(after)
             if old == new:  # they differ beyond what is shown
-                old, new = f"{old} ({len(before.data)} bytes)", f"{new} ({len(after.data)} bytes, different)"
+                old = f"{old} ({len(before.data)} bytes)"
+                new = f"{new} ({len(after.data)} bytes, different)"
             yield f"! {where} = {new}, was {old}", "yellow", 0

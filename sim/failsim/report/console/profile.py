@@ -20,7 +20,8 @@ def show_profile(profile: Profile, release: str | None, out: Console) -> None:
     """Print every setting of one release, with its source."""
     generation = GENERATIONS[profile]
     version = resolve_release(profile, release)
-    available, bullet = ", ".join(generation.releases), choose_symbols(out)["bullet"]
+    available = ", ".join(generation.releases)
+    bullet = choose_symbols(out)["bullet"]
     print_paragraph(out, f"Profile {profile}, version {version} (available: {available})", style="bold")
     for title, settings in setting_groups(generation):
         out.print()
@@ -59,7 +60,9 @@ def show_differences(out: Console) -> None:
     out.print(table)
 
 
-TIMES, COUNTS, QUORUM = "Timers (set under timing:)", "Limits (set under timing:)", "Quorum (set under quorum:)"
+TIMES = "Timers (set under timing:)"
+COUNTS = "Limits (set under timing:)"
+QUORUM = "Quorum (set under quorum:)"
 
 
 def setting_groups(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:

@@ -63,7 +63,9 @@ LOG_INTERVAL = 30.0
 
 def log_long_check(name: str) -> ProgressCallback:
     """Return a callback for the search of one test in a suite. It writes whole lines, because workers share the log."""
-    started, lines, steps = time.monotonic(), 0, 0
+    started = time.monotonic()
+    lines = 0
+    steps = 0
 
     def log(_done: int, _left: int) -> None:
         nonlocal lines, steps
@@ -86,7 +88,8 @@ def search_progress(
     Most phases of a search finish no schedule, so the line also counts the calls, as search steps.
     """
     found: dict[str, dict[str, None]] = {}
-    last, steps = time.monotonic(), 0
+    last = time.monotonic()
+    steps = 0
 
     def report_fates(fates: Iterable[tuple[str, str]]) -> None:
         for label, fate in fates:

@@ -270,7 +270,8 @@ def _join_states(rows: Iterable[Row]) -> Iterator[Row]:
         by_text.setdefault("; ".join(phrases), []).append(changes[0][0])
 
     for text, alike in by_text.items():
-        first, lanes = alike[0], [row.lane for row in alike]
+        first = alike[0]
+        lanes = [row.lane for row in alike]
         if len(lanes) == 1:
             yield Row(first.at, first.lane, text, first.style)
         else:
@@ -296,7 +297,8 @@ def _fold_repetitions(rows: Sequence[Row]) -> Iterator[Row]:
             start += 1
             continue
 
-        repeat, end = start + period, start + period + saved[period]
+        repeat = start + period
+        end = start + period + saved[period]
         first_round = list(_fold_repetitions(rows[start:repeat]))
         yield from first_round
         what = "entry repeats" if period == 1 else f"{len(first_round)} entries repeat"

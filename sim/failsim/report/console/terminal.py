@@ -210,7 +210,8 @@ def wrap_details(lines: Iterable[str], width: int) -> Iterator[str]:
 
 def _wrap_paragraph(text: str, width: int) -> list[str]:
     """Wrap a paragraph. What the user copies stays on one line, even if it is too long."""
-    lines, line = [], ""
+    lines = []
+    line = ""
     for word in _WORD.findall(text):
         if line and len(line) + 1 + len(word) > width:
             lines.append(line)
@@ -340,7 +341,8 @@ def _number_steps(rows: Iterable[Row], verdict: Verdict) -> Iterator[Row]:
 def _show_list(rows: list[Row], out: Console) -> None:
     times = [format_elapsed(row.at) for row in rows]
     lanes = [make_printable(row.lane, out) for row in rows]
-    time_width, lane_width = max(map(len, times)), max(map(len, lanes))
+    time_width = max(map(len, times))
+    lane_width = max(map(len, lanes))
 
     for row, lane, time, previous in zip(rows, lanes, times, ["", *times], strict=False):
         margin = f"{'' if time == previous else time:>{time_width}}  {lane:{lane_width}}  "
@@ -423,9 +425,11 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
         if event.id in votes:
             text = f"{votes[event.id]}; {text}"
         if absent := missed.get(event.id):
-            text, style = text + _list_targets(", without the change to ", absent, by_id), "bold red"
+            text = text + _list_targets(", without the change to ", absent, by_id)
+            style = "bold red"
         step = event.step if isinstance(event, events.Command) else 0
-        is_state, lane = isinstance(event, _STATE_EVENTS), own_lane if lane is None else lane
+        is_state = isinstance(event, _STATE_EVENTS)
+        lane = own_lane if lane is None else lane
         yield Row(event.at, lane, text, style, is_state=is_state, has_counter=event.id in counters, step=step)
 
         # A successful command without effects is a query, so show its output.

@@ -18,7 +18,8 @@ def downtime_shares(document: Document, ax: Axes | None = None) -> Axes:
     charts = chart_downtime(document) or [Chart("Downtime per run", [Bar("none", 1, format_count(runs, "run"))])]
 
     def draw(ax: Axes) -> Axes:
-        y, labels = 0.0, {}
+        y = 0.0
+        labels = {}
         for title, bars in charts:
             ax.text(0, y, shown(title), va="center", fontweight="bold", backgroundcolor="white")
             for label, share, text in bars:

@@ -63,19 +63,22 @@ class Labels:
         self, texts: Iterable[str], y: float, limits: Any, anchor: Point, arrows: Sequence[Any], font: dict[str, Any]
     ) -> bool:
         """`anchor`: the best position, and the fraction of the text that is then to its left."""
-        ax, gap = self._ax, to_pixels(self._ax, 1.5)
+        ax = self._ax
+        gap = to_pixels(self._ax, 1.5)
         if limits[1] - limits[0] < 6 * gap:  # a long run has thousands of such spans, and measuring is slow
             return False
 
         _, middle = ax.transData.transform((0, y))
-        bottom, top = middle - to_pixels(ax, FONT_SIZE / 2), middle + to_pixels(ax, FONT_SIZE / 2)
+        bottom = middle - to_pixels(ax, FONT_SIZE / 2)
+        top = middle + to_pixels(ax, FONT_SIZE / 2)
         taken = [(box.x0, box.x1) for box in self._boxes if box.y0 < top and box.y1 > bottom]
         for ends in arrows:
             if ends[0, 1] < top and ends[1, 1] > bottom:
                 crossing = np.interp((bottom, top), ends[:, 1], ends[:, 0])
                 taken.append((crossing.min() - gap, crossing.max() + gap))
 
-        free, left = [], limits[0]
+        free = []
+        left = limits[0]
         for start, end in sorted([*taken, (limits[1], limits[1])]):
             free.append((left + gap, min(start, limits[1]) - gap))
             left = max(left, end)

@@ -108,7 +108,8 @@ def loss_picture_size(picture: LossPicture) -> tuple[float, float]:
     return max(6.5, 1.5 + 0.95 * len(picture.times)), 2.2 + 0.4 * len(picture.rows)
 
 
-MAP_SIZE, STRIP_WIDTH = (4.2, 3.9), 5.2
+MAP_SIZE = (4.2, 3.9)
+STRIP_WIDTH = 5.2
 OUTLINE: dict[str, Any] = {"edgecolor": "black", "linewidth": 0.7, "alpha": 0.75}
 
 

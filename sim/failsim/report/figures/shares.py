@@ -23,7 +23,9 @@ def shares_size(writes: Document) -> tuple[float, float]:
 
 
 def _draw_shares(writes: Document, ax: Axes, unit: str, title: str) -> Axes:
-    y, ticks, names = 0.0, [], []
+    y = 0.0
+    ticks = []
+    names = []
     for label, found in writes.items():
         ax.text(-0.012, y, shown(label), ha="right", va="center", fontweight="bold", transform=ax.get_yaxis_transform())
         y += 1
@@ -53,7 +55,8 @@ def frame_shares(ax: Axes, label: str, title: str) -> Axes:
 
 
 def _draw_share(ax: Axes, y: float, fate: str, outcome: Document, unit: str) -> None:
-    share, text = 100 * outcome["share"], format_count(outcome["count"], unit)
+    share = 100 * outcome["share"]
+    text = format_count(outcome["count"], unit)
     ax.barh(y, share, height=0.62, edgecolor="black", linewidth=0.5, alpha=0.85, **filling(fate))
     if "ci95" in outcome:
         low, high = (100 * bound for bound in outcome["ci95"])

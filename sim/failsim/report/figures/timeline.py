@@ -34,7 +34,8 @@ from failsim.report.timeline import CLUSTER_ROW, CUT_OFF, DAMAGED, Arrow, Mark, 
 from failsim.report.timeline import timeline as data_of
 from failsim.syntax.sequences import distinct
 
-EDIT, CRASH = symbol("edit"), symbol("crash")
+EDIT = symbol("edit")
+CRASH = symbol("crash")
 
 SHAPES = {
     Fate.KEPT: "o",
@@ -116,7 +117,8 @@ class _Group:
 
     def list_texts(self, values: tuple[str, str]) -> list[str]:
         """The label, such as `Port: 80 → 8080, lost (offline-edit)`, followed by shorter forms."""
-        write, (old, new) = self.write, (_shorten(value, 24) for value in values)
+        write = self.write
+        (old, new) = (_shorten(value, 24) for value in values)
         name = write.key.rpartition("\\")[2] if write.value is None else write.value or "(default)"
         more = f" and {len(self.writes) - 1:,} more" if len(self.writes) > 1 else ""
         if not self.is_made_here:
@@ -256,7 +258,8 @@ def _draw_frame(data: Timeline, ax: Axes, omitted: str, *, linear: bool) -> None
 
     # The texts above and below begin under the names, so that long names do not push them out of the figure.
     left = min(name.get_window_extent().x0 for name in ax.get_yticklabels())
-    indent, width = (ax.bbox.x0 - left) / to_pixels(ax, 1), (ax.bbox.x1 - left) / to_pixels(ax, 1)
+    indent = (ax.bbox.x0 - left) / to_pixels(ax, 1)
+    width = (ax.bbox.x1 - left) / to_pixels(ax, 1)
     set_title(ax, data.title, indent=indent)
     legend_rows = _draw_legend(data, ax, indent, width)
     columns = int(to_pixels(ax, width) / measure(ax, "0" * 100, **LIST_FONT) * 98)
@@ -315,7 +318,9 @@ def _draw_node_states(data: Timeline, layout: _Layout, ax: Axes, labels: Labels)
     for span in data.cut_off + data.node_states:
         if span.what == "Up":
             continue
-        (top, bottom), start, end = bands[span.row[0]], span.start / 1e6, span.end / 1e6
+        (top, bottom) = bands[span.row[0]]
+        start = span.start / 1e6
+        end = span.end / 1e6
         is_cut_off = span.what == CUT_OFF
         look = {"facecolor": WEAKENED["facecolor"] if is_cut_off else PALE, "zorder": 1 + is_cut_off / 2}
         ax.add_patch(Rectangle((start, top), end - start, bottom - top, linewidth=0, **look))
@@ -340,7 +345,9 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes, labels: Labels) -> Non
 
     def draw(span: TimelineSpan, look: Mapping[str, Any], *texts: str) -> None:
         """Draw the span's box with the first text that fits."""
-        start, end, y = span.start / 1e6, span.end / 1e6, layout.rows[span.row]
+        start = span.start / 1e6
+        end = span.end / 1e6
+        y = layout.rows[span.row]
         ax.add_patch(Rectangle((start, y - 0.38), end - start, 0.76, linewidth=0.6, zorder=2, **look))
         labels.inside(start, end, y, texts, color="#222222")
 
@@ -359,7 +366,8 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes, labels: Labels) -> Non
 
     for span in data.quorum:
         brief = span.what.split(" (")[0].removeprefix("owned by ")
-        look, counts = INTACT, []
+        look = INTACT
+        counts = []
         if found := re.search(r"(\d+) of (\d+) vote", span.what):
             counts = [f"{found[1]} of {found[2]}", f"{found[1]}/{found[2]}"]
             look = INTACT if found[1] == found[2] else WEAKENED
@@ -421,7 +429,8 @@ def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes, labels: Labels) -> None
     for end in distinct(lines or [below_row]):
         if end is None:
             continue
-        start, stop = (arrow.start / 1e6, end), (arrow.end / 1e6, image)
+        start = (arrow.start / 1e6, end)
+        stop = (arrow.end / 1e6, image)
         if not is_save:
             start, stop = stop, start
         width = 1.1 if lines else 0.7
@@ -439,8 +448,10 @@ def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes, labels: Labels) -> None
 def _draw_writes(layout: _Layout, ax: Axes, labels: Labels) -> None:
     """Draw a line for each write's lifetime, with a pencil at its start and a cross where it is reverted."""
     for group in layout.groups:
-        lifetime, write = group.lifetime, group.write
-        y, colour = layout.lines[lifetime.write, lifetime.node, lifetime.start], COLOURS[write.fate]
+        lifetime = group.lifetime
+        write = group.write
+        y = layout.lines[lifetime.write, lifetime.node, lifetime.start]
+        colour = COLOURS[write.fate]
         ax.plot(
             [lifetime.start / 1e6, lifetime.end / 1e6], [y, y], color=colour, lw=2.0, solid_capstyle="butt", zorder=5
         )
@@ -453,7 +464,8 @@ def _draw_writes(layout: _Layout, ax: Axes, labels: Labels) -> None:
 
         # The values matter more than an unbroken arrow, so the form without them is the last resort.
         texts = group.list_texts(layout.data.values[write.id])
-        place, weight = (lifetime.start / 1e6, y - 0.45), "bold" if group.is_made_here else "normal"
+        place = (lifetime.start / 1e6, y - 0.45)
+        weight = "bold" if group.is_made_here else "normal"
         if not labels.beside(*place, texts[:2], fontweight=weight):
             labels.cover(*place, texts, fontweight=weight)
 

@@ -19,15 +19,18 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
     `opening`: what the picture below shows.
     """
     tone = "expected" if summary.passed and (has_loss or summary.warnings) else RESULT_WORDS[summary.passed].lower()
-    headline, lines = summary.headline, [*summary.problems, *summary.causes, *summary.unresolved]
+    headline = summary.headline
+    lines = [*summary.problems, *summary.causes, *summary.unresolved]
     # Below a failure or a doubt, an unrelated outage would read as its reason.
     story = f"{opening.what} {opening.why}".strip() if opening and summary.passed else ""
     if summary.passed and not (has_expectations or summary.has_unexpected_loss):
-        tone, headline = "", "The scenario has no expectations to check."
+        tone = ""
+        headline = "The scenario has no expectations to check."
     if opening and opening.what and (opening.is_failure or not tone):
         prefix = f"{RESULT_WORDS[summary.passed]}: " if tone else "No expectations. "
         # The first cause has the setting behind an outage, which the events do not show.
-        headline, story = prefix + opening.what, convert_long_times(" ".join((opening.why, *summary.causes[:1])))
+        headline = prefix + opening.what
+        story = convert_long_times(" ".join((opening.why, *summary.causes[:1])))
 
     rest = render_list(map(convert_long_times, lines))
     next_step = summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"

@@ -74,7 +74,8 @@ SCRIPTS = (
 TITLE = '<h1 data-part="title"></h1>'
 """The default headline. The page's script fills in the scenario's title."""
 
-LINKED_SCRIPT, LINKED_STYLE = "failsim.js", "failsim.css"
+LINKED_SCRIPT = "failsim.js"
+LINKED_STYLE = "failsim.css"
 
 _POLICY = "default-src 'none'; img-src data:; style-src '{}'; script-src '{}'; base-uri 'none'; form-action 'none'"
 
@@ -98,7 +99,8 @@ def page(
     if guess:
         content["evidence"] = list(map(escape_invisible, list_evidence(verdict)))
         assumed = Summary().with_notes(verdict.scenario_notes)  # other warnings would give away the answer
-        title, before = "What happens to the change?", before + _render_aside(assumed)
+        title = "What happens to the change?"
+        before = before + _render_aside(assumed)
     elif heading == TITLE:  # any other headline states the result itself
         before += _render_result(verdict)
         heading += '<a class="back" href="./index.html">All tests</a>' * has_index
@@ -212,7 +214,8 @@ def _events(verdict: Verdict) -> JsonObject:
     kinds: InternTable[str] = InternTable()
     nodes = ["", *verdict.begin.nodes, *distinct(verdict.monitor.run_setup.outside_hosts.values())]
     groups = list(EventGroup)
-    history, witness = verdict.history, name_witness(verdict.begin)
+    history = verdict.history
+    witness = name_witness(verdict.begin)
     computers = (find_computer(event, verdict.reading) for event in history)
     carried = {
         index: writes for index, event in enumerate(history) if (writes := getattr(event, "writes", ())) and event.node
@@ -270,7 +273,8 @@ def fill_template(body: str, script: str, style: str = "", *, is_linked: bool = 
     else:
         script, style = _complete_assets(script, style)
         allowed = [_hash(style), _hash(script)]
-        script, style = f"<script>{script}</script>", f"<style>{style}</style>"
+        script = f"<script>{script}</script>"
+        style = f"<style>{style}</style>"
     given = {"policy": _POLICY.format(*allowed), "style": style, "script": script, "version": __version__, **parts}
     # Substitute in one pass, so that double braces in a title or value are not treated as placeholders.
     skeleton = read_asset("document.html").replace("{{body}}", read_asset(body))

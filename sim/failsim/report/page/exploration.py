@@ -28,10 +28,13 @@ MAX_HEADLINE_FAILURES = 3
 
 def render_result(document: Document, *, has_loss: bool) -> str:
     """The verdict as HTML. With a failing example, all but the first failures go in an aside, to follow that run."""
-    summary, rest, picture = get_summary(document), "", read_picture(document)
+    summary = get_summary(document)
+    rest = ""
+    picture = read_picture(document)
     if document.get("counterexample"):
         count = 0 if picture or _is_explained_outage(document) else MAX_HEADLINE_FAILURES
-        failures, others = summary.problems[:count], summary.problems[count:]
+        failures = summary.problems[:count]
+        others = summary.problems[count:]
         lines = filter(None, (*others, *summary.causes[1:], *summary.unresolved, summary.next_step))
         rest = render_list(map(convert_long_times, lines)) + render_notes(summary)
         summary = Summary(

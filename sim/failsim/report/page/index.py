@@ -99,7 +99,8 @@ def _render_table(style: str, headings: Iterable[str], rows: Iterable[str]) -> s
 
 
 def _render_tests(ranked: Sequence[IndexRow]) -> Iterator[str]:
-    headings, count = ("Result", "Test", "Longest outage"), len(ranked)
+    headings = ("Result", "Test", "Longest outage")
+    count = len(ranked)
     if count > MAX_ROWS:
         count = min(MAX_LEADING, sum(not row.result.passed for row in ranked))
     yield _render_table("index", headings, map(_render_row, ranked[:count]))

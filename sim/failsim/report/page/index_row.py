@@ -64,7 +64,9 @@ class IndexRow(NamedTuple):
 
 def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
     """`page` and `others` are the names of the run's reports."""
-    result, summary, opening = mark_run(verdict), summarize_run(verdict), find_opening(verdict)
+    result = mark_run(verdict)
+    summary = summarize_run(verdict)
+    opening = find_opening(verdict)
     roles = {name: role for name, role in verdict.availability.roles.items() if role.outages}
     down = [name for name, role in roles.items() if not role.serves_clients]
 

@@ -105,7 +105,8 @@ class _Picture:
     def _lay(self) -> None:
         """Add all rows, from top to bottom."""
         reading = self.reading
-        resources, images = list_resource_states(reading), list_image_versions(reading)
+        resources = list_resource_states(reading)
+        images = list_image_versions(reading)
         for lane in range(len(self.nodes), self.store):  # computers outside the cluster
             self._row((lane, RowKind.COMMANDS, ""), "commands")
         for lane, node in enumerate(self.nodes):

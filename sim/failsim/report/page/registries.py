@@ -116,7 +116,8 @@ class _Recorder:
 
         A node comes twice: with its registry, and with its copy of the cluster database.
         """
-        ledger, top = self.ledger, KeyPath(())
+        ledger = self.ledger
+        top = KeyPath(())
         places: list[tuple[int, KeyTree | None, KeyPath]]
         places = [(place, ledger.nodes[node].tree, top) for place, node in enumerate(self.nodes)]
         for resource, key in self.images:
@@ -188,7 +189,8 @@ class _Recorder:
 
     def _record_heading(self, index: int, name: ImageName) -> None:
         """Record an image's column heading after this event."""
-        image, event = self.ledger.newest.get(name), self.history[index]
+        image = self.ledger.newest.get(name)
+        event = self.history[index]
         at = format_clock(event.at)
         text = "not saved" if image is None else f"version {image.version}"
         if isinstance(event, events.ImageDamaged):
@@ -213,6 +215,7 @@ def _shown(value: Value | int) -> list[str]:
     """Return a value's type, its short form, and its long form if that differs."""
     if not isinstance(value, Value):
         return ["", "present" if value == PRESENT else "absent"]
-    short, whole = value.show(), value.show(MAX_VALUE_LENGTH)
+    short = value.show()
+    whole = value.show(MAX_VALUE_LENGTH)
     forms = [short] if whole == short else [short, whole]
     return [type_name(value.type), *map(escape_invisible, forms)]

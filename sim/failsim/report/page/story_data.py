@@ -17,7 +17,9 @@ from failsim.report.picture.story import follow
 def build_story_data(verdict: Verdict) -> JsonObject:
     """`pictures` has each position at which the picture changes, with the numbers of its `fields` in `pieces`."""
     pieces = InternTable[Hashable]()
-    scenes, pictures, fields = [], [], {}
+    scenes = []
+    pictures = []
+    fields = {}
     shown = None
     for position, follower, scene in follow(verdict):
         if scene:
@@ -26,7 +28,8 @@ def build_story_data(verdict: Verdict) -> JsonObject:
             continue
         picture = scene.picture if scene else follower.picture()
         if picture != shown:
-            shown, fields = picture, asdict(picture)
+            shown = picture
+            fields = asdict(picture)
             numbers = (
                 list(map(pieces.number, field)) if isinstance(field, tuple) else pieces.number(field)
                 for field in fields.values()

@@ -43,16 +43,21 @@ class Follower:
     """Pass every event after `Begin` to `take`, in order. `picture` can be called at any point."""
 
     def __init__(self, verdict: Verdict) -> None:
-        begin, history = verdict.begin, verdict.history
+        begin = verdict.begin
+        history = verdict.history
         opening = find_opening(verdict)
-        self.begin, self.layout, self.subjects = begin, verdict.monitor.run_setup.layout, opening.roles
-        self.state, self.links = ObservedState(begin), Links(begin, get_context(history))
+        self.begin = begin
+        self.layout = verdict.monitor.run_setup.layout
+        self.subjects = opening.roles
+        self.state = ObservedState(begin)
+        self.links = Links(begin, get_context(history))
         self.values = ValueFollower(verdict, opening.write)
         self.owners = {name: group.owner for name, group in begin.groups.items()}
         self.off: set[str | None] = set()
         self.reasons: dict[str | None, str] = {}  # why a running computer is not a member
         self.is_forced = False
-        self.availability, self.now = verdict.availability, 0
+        self.availability = verdict.availability
+        self.now = 0
 
         self._counts = count_votes(history, verdict.monitor.run_setup.initial_votes)
         self._witness_states = list_witness_states(history)
@@ -121,7 +126,8 @@ class Follower:
 
     def _draw_node(self, node: str, side: int) -> Node:
         # Of two sides, the one with more members is the cluster, and the other is cut off from it.
-        members, reached = self.state.members, self._reached(node)
+        members = self.state.members
+        reached = self._reached(node)
         unplugged = {fault.node for fault in self.links.faults if fault.fault == "unplug"}
         unreached = set(self.begin.nodes) - reached - self.off - unplugged
         is_outnumbered = bool(unreached) and len(unreached & members) >= len(reached & members)
@@ -129,9 +135,11 @@ class Follower:
 
         state, label = _NODE_STATES.get(self.state.nodes[node], ("waiting", "Cluster service stopped"))
         if node in self.off:
-            state, label = "off", "no power"
+            state = "off"
+            label = "no power"
         elif node in self.state.frozen:
-            state, label = "frozen", "frozen"
+            state = "frozen"
+            label = "frozen"
         elif state == "waiting":
             label = self.reasons.get(node, label)
 

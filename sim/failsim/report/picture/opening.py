@@ -214,7 +214,8 @@ def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:
     is_later = verdict.history[position].at > outage.start
     caption = f"{role or 'The cluster'} has been down since {start}." if is_later else ""
     roles = (role,) if role else ()
-    write, trigger = _find_first_write(verdict), describe_trigger(outage)
+    write = _find_first_write(verdict)
+    trigger = describe_trigger(outage)
     return Opening(position, what, why, write, roles, caption, is_permanent=outage.end is None, trigger=trigger)
 
 

@@ -71,7 +71,8 @@ def tell(verdict: Verdict, *, after: int = -1) -> list[Scene]:
 
 def follow(verdict: Verdict, *, after: int = -1) -> Iterator[tuple[int, Follower, Scene | None]]:
     """Yield each event's position, the follower that has just taken it, and the scene that ends with it, if any."""
-    history, narrator = verdict.history, _Narrator(verdict)
+    history = verdict.history
+    narrator = _Narrator(verdict)
     lines = [_Line("note", "The simulation starts.")]
     for position, event in enumerate(history):
         if position:
@@ -89,7 +90,8 @@ def follow(verdict: Verdict, *, after: int = -1) -> Iterator[tuple[int, Follower
 
 def summarize_action(verdict: Verdict, start: int, end: Picture) -> str:
     """Name the faults after `start`, and say where roles have moved since then."""
-    lines, owners = [], {name: group.owner for name, group in verdict.begin.groups.items()}
+    lines = []
+    owners = {name: group.owner for name, group in verdict.begin.groups.items()}
     for event in verdict.history:
         if isinstance(event, events.GroupOwner) and event.at <= start:
             owners[event.group] = event.owner
@@ -138,11 +140,13 @@ class _Narrator:
         for role in filter(follower.is_drawn, affected):
             if follower.state.serves_clients(role) != (role in self.serving):
                 self.serving ^= {role}
-                is_up, owner = role in self.serving, follower.owners[role]
+                is_up = role in self.serving
+                owner = follower.owners[role]
                 yield _Line("online", f"came online on {owner}.", role) if is_up else _Line("down", "went down.", role)
 
     def _narrate_value(self, event: AnyEvent) -> list[_Line]:
-        values, node = self.follower.values, str(event.node)
+        values = self.follower.values
+        node = str(event.node)
         lost = values.list_lost(event)
         if not (lost or values.transfer or event is values.watched):
             return []
@@ -181,7 +185,8 @@ class _Narrator:
             case events.EventLog() if event.id in self.stops.vote_counts:
                 yield _Line("down", f"{self.stops.vote_counts[event.id]}.", node)
             case events.NodeState():
-                before, self.node_states[node] = self.node_states[node], event.state
+                before = self.node_states[node]
+                self.node_states[node] = event.state
                 if text := _describe_node_change(before, event.state, is_off=node in self.follower.off):
                     yield _Line("note", text, node)
             case events.GroupOwner() if self.follower.is_drawn(event.group):
@@ -216,7 +221,8 @@ def _narrate_fault(event: events.Fault) -> _Line:
         kind, change = ("note", "became available again") if has_ended else (kind, "became unavailable")
         text = f"The {target} {change}{f' on {event.node}' if event.node else ''}."
     elif has_ended:
-        kind, text = "note", f"{describe_fault(event.fault, event.parameters)}."
+        kind = "note"
+        text = f"{describe_fault(event.fault, event.parameters)}."
     elif event.fault in _FAULTS:
         kind = "fault" if event.fault in ("fail", "hang", "share-offline") else "note"
         return _Line(kind, _FAULTS[event.fault].format_map({"node": event.node, **event.parameters}))

@@ -28,7 +28,8 @@ class ValueFollower:
     """`first`: the ID of the write whose value is shown until another is edited, and is preferred among lost ones."""
 
     def __init__(self, verdict: Verdict, first: int | None) -> None:
-        self.verdict, self.first = verdict, first
+        self.verdict = verdict
+        self.first = first
         self.ledger = Ledger(verdict.begin)
         self.watched = None if first is None else self.find_write(first)
         self.transfer: Transfer | None = None
@@ -92,7 +93,8 @@ class ValueFollower:
     def draw_registry(self, node: str) -> Copy | None:
         if self.watched is None:
             return None
-        value, cell = self.read_node(node), self.watched.cell
+        value = self.read_node(node)
+        cell = self.watched.cell
         if (node, cell) in self._lost and self._lost[node, cell] != value:
             return Copy(value, "revert", "edit lost", self._lost[node, cell])
         if self.transfer == Transfer("restore", node):
@@ -106,7 +108,8 @@ class ValueFollower:
         """A value in the cluster database has no checkpoint, and needs none."""
         if self.watched is None or self.watched.key.folded[:1] == (DATABASE,):
             return None
-        name, found = self.ledger.begin.store.removeprefix("the ").capitalize(), self._find_image()
+        name = self.ledger.begin.store.removeprefix("the ").capitalize()
+        found = self._find_image()
         if found is None:
             return Store(name, None)
         image, tree = found

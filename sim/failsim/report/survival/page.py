@@ -40,13 +40,12 @@ def render_survival_page(
         if heading not in ("Settings", "Assumed", "Client wait")
     ]
     count = sum(risk.fails_strict for risks in table.risks for risk in risks)
-    tone, verdict = (
-        "" if count else "plain",
-        f"The review found {format_count(count, 'risk') if count else 'no open risk'}.",
-    )
+    tone = "" if count else "plain"
+    verdict = f"The review found {format_count(count, 'risk') if count else 'no open risk'}."
     if result is not None:
         word = RESULT_WORDS[result[0]]
-        tone, verdict = word.lower(), f"{word}: {result[1]}"
+        tone = word.lower()
+        verdict = f"{word}: {result[1]}"
     return fill_template(
         "survival.html",
         "".join(

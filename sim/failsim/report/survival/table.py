@@ -7,9 +7,12 @@ from failsim.judge.wording import capitalize
 from failsim.report.result_summary import Summary
 from failsim.syntax.sequences import distinct
 
-BEST_CHANGE, OTHER_CHANGES, WHY_NOT = "Best change", "Other changes", "Why not"
+BEST_CHANGE = "Best change"
+OTHER_CHANGES = "Other changes"
+WHY_NOT = "Why not"
 WEAK_POINTS = "Single points of failure"
-LOCAL_POINTS, RECOVERY = "Local failures that can keep a role down", "Longest recovery"
+LOCAL_POINTS = "Local failures that can keep a role down"
+RECOVERY = "Longest recovery"
 
 LEFT_OUT = "Left out"
 

@@ -388,13 +388,15 @@ def _load_quorum(source: Source, item: YamlNode | None, nodes: NodeNames) -> Quo
 
 def _with_listed_witness(cluster: YamlNode, plan: ClusterPlan) -> ClusterPlan:
     """Without a stated quorum model, a listed witness resource implies one, unless the file names another witness."""
-    stated, models = plan.stated_quorum, {ResourceType.FILE_SHARE_WITNESS: Model.NODE_AND_SHARE}
+    stated = plan.stated_quorum
+    models = {ResourceType.FILE_SHARE_WITNESS: Model.NODE_AND_SHARE}
     held = (each for _, storage in get_mapping_items(cluster.get("storage")) for each in entries(storage.get("holds")))
     if plan.since("2016") and not any("witness" in each.value.lower() for each in held):  # a cloud witness is on none
         models[ResourceType.CLOUD_WITNESS] = Model.CLOUD
 
     for name, resource in () if stated.model else plan.resources.items():
-        model, witness = models.get(resource.type), stated.witness or name
+        model = models.get(resource.type)
+        witness = stated.witness or name
         if model and (alike(witness, name) or (model is Model.NODE_AND_SHARE and witness.startswith("\\\\"))):
             return replace(plan, stated_quorum=replace(stated, model=model, witness=witness))
     return plan
@@ -417,7 +419,8 @@ def _load_networks(source: Source, item: YamlNode | None) -> dict[str, Role]:
 def _load_clocks(source: Source, item: YamlNode, nodes: NodeNames) -> dict[str, NodeClock]:
     clocks = {}
     for node, clock in source.known_keys(item, nodes, "node"):
-        ahead, behind = clock.get("ahead"), clock.get("behind")
+        ahead = clock.get("ahead")
+        behind = clock.get("behind")
         if ahead and behind:
             raise source.fail(behind, "a clock cannot be both 'ahead' and 'behind'; remove one of them")
 
@@ -428,7 +431,8 @@ def _load_clocks(source: Source, item: YamlNode, nodes: NodeNames) -> dict[str, 
 
 def _load_version(source: Source, item: YamlNode) -> tuple[Profile, str]:
     """Return the profile and the release. A release alone implies its profile, and a quorum section `wsfc`."""
-    stated, release_item = get_value(item, "profile"), item.get("release")
+    stated = get_value(item, "profile")
+    release_item = item.get("release")
     if release_item is None:
         profile = Profile(stated or (Profile.WSFC if "quorum" in item.value else Profile.NT4))
         return profile, resolve_release(profile)

@@ -99,7 +99,8 @@ def include_cluster(source: Source, document: YamlNode, load: Load, parents: tup
         # The scenario may override the nodes, and so may each variant, through its sites.
         documents = merged, *expand_matrix(source, merged).values()
         node_lists = [with_site_nodes(source, each.value["cluster"]).value["nodes"].data() for each in documents]
-        plan, defaults = replace(first.cluster, nodes=distinct(chain(*node_lists))), first.assumed_values
+        plan = replace(first.cluster, nodes=distinct(chain(*node_lists)))
+        defaults = first.assumed_values
         sections = merge_registries(plan, layers)
 
         # A variant cannot have a section for a node that it lacks, so list only the nodes that differ from `all`.

@@ -46,7 +46,9 @@ def expect(source: Source, steps: LoadedSteps, item: YamlNode | None) -> Expect:
     """Load the section. `steps` knows the labels of the earlier steps, and the objects that they create."""
     if item is None:
         return Expect(in_steps=steps.has_checks)
-    anomalies, events, changes = item.get("anomalies"), item.get("events"), item.get("changes")
+    anomalies = item.get("anomalies")
+    events = item.get("events")
+    changes = item.get("changes")
     resources = dict(_load_resources(source, steps, item.get("resources") or NO_SETTINGS))
     role_states: dict[str, tuple[str, ...]] = {}
     whole_roles: dict[str, ExpectedResource] = {}
@@ -105,9 +107,11 @@ def _load_writes(source: Source, steps: LoadedSteps, section: YamlNode) -> Itera
                 hint = did_you_mean(label, steps.labels)
             raise source.fail(section.keys[label], f"no step has the label {quoted(label)}{hint}")
 
-        fate, cause = item, None
+        fate = item
+        cause = None
         if item.is_mapping:
-            fate, cause = item.value["fate"], item.get("cause")
+            fate = item.value["fate"]
+            cause = item.get("cause")
         fates = tuple(Fate(word.value) for word in as_item_list(fate))
         causes = tuple(Cause(word.value) for word in as_item_list(cause)) if cause else ()
         if cause and causes and {Fate.LOST, Fate.STRANDED, Fate.UNKNOWN}.isdisjoint(fates):
@@ -131,7 +135,8 @@ def _load_owners(source: Source, steps: LoadedSteps, item: YamlNode | None) -> s
     """Load an expected owner: a node, or any node of a list or of a site."""
     if item is None:
         return None
-    nodes, sites = steps.plan.nodes, steps.sites
+    nodes = steps.plan.nodes
+    sites = steps.sites
     names = [source.known(entry, (*nodes, *sites), "node") for entry in as_item_list(item)]
     owners = tuple(node for node in nodes if any(node in sites.get(name, (name,)) for name in names))
     if not owners:
@@ -159,7 +164,8 @@ def _load_roles(
         if not limits:
             raise source.fail(item, f"nothing is expected of {quoted(role)}; add online, state or node")
         limits |= {key: source.time(time) for key in ("max_downtime", "max_outage") if (time := item.get(key))}
-        state, node = limits.pop("state", None), _load_owners(source, steps, item.get("node"))
+        state = limits.pop("state", None)
+        node = _load_owners(source, steps, item.get("node"))
         if limits.pop("node", None) or state:
             members = steps.plan.groups[role].resources if role in steps.plan.groups else ()
             if not members:

@@ -37,7 +37,8 @@ LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 
 def fault(source: Source, plan: ClusterPlan, resources: ResourceNames, sites: Sites, item: YamlNode) -> Fault:
     """Load a fault. Reject missing parameters and those that do not apply to it."""
-    kind, name = load_kind(source, plan, item), item.value["fault"].value
+    kind = load_kind(source, plan, item)
+    name = item.value["fault"].value
     if means_any_node(get_value(item, "node", ""), plan.nodes):
         problem = "'node: any' is only for 'may'; name a node, or write 'node: each' under 'failure_rates'"
         raise source.fail(item.value["node"], problem)
@@ -179,7 +180,8 @@ def _check_single_failure(source: Source, item: YamlNode) -> None:
 
 def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode, loaded: Fault) -> Fault:
     """Add the site or the listed nodes that the fault affects."""
-    node, site = item.get("node"), item.get("site")
+    node = item.get("node")
+    site = item.get("site")
     if site is not None:
         if node is not None:
             raise source.fail(item.keys["site"], "the fault has both 'node' and 'site'; remove one of them")

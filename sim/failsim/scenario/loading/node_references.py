@@ -34,7 +34,8 @@ def resolve_node_references(source: Source, plan: ClusterPlan, document: YamlNod
     role = source.known_or_none(document.get("role"), tuple(plan.groups), "role")
     if role is None:
         return document
-    resolver, resolved = NodeResolver(source, plan, role), copy(document)
+    resolver = NodeResolver(source, plan, role)
+    resolved = copy(document)
     resolved.value = {key: resolver.resolve(item) if key in _SECTIONS else item for key, item in document.items()}
     return resolved
 
@@ -66,13 +67,15 @@ class NodeResolver:
         """Return a copy of an item without references. `key`: the key that it is under."""
         result = copy(item)
         if item.is_mapping:
-            result.value, result.keys = {}, {}
+            result.value = {}
+            result.keys = {}
             for name, child in item.items():
                 place = item.keys.get(name, child)
                 for each in self._expand(place.stand_in(name)):
                     if each.value in result.value:
                         raise self._source.fail(place, f"two entries mean {quoted(each.value)}; remove one of them")
-                    result.value[each.value], result.keys[each.value] = self.resolve(child, name), each
+                    result.value[each.value] = self.resolve(child, name)
+                    result.keys[each.value] = each
         elif item.is_list and key == "between":  # each entry is one side of a partition
             result.value = [self.resolve(side, "node") for side in item.value]
         elif item.is_list:

@@ -116,7 +116,8 @@ def _align(base: YamlNode, over: YamlNode) -> YamlNode:
         return over
 
     aligned = copy(over)
-    aligned.value, aligned.keys = {}, {}
+    aligned.value = {}
+    aligned.keys = {}
     for typed, child in over.items():
         key = find_name(typed, base.value)
         if key and child.value is None:
@@ -155,7 +156,8 @@ def check_new_names(source: Source, overrides: YamlNode, plan: ClusterPlan) -> N
 def _check_section(source: Source, owner: YamlNode, key: str, kind: str, known: Iterable[str], *defining: str) -> None:
     """Report each new entry under `key`. It is an error unless it has one of the `defining` keys."""
     for name, item in get_mapping_items(owner.get(key)):
-        place, is_new = owner.value[key].keys[name], find_name(name, known) is None
+        place = owner.value[key].keys[name]
+        is_new = find_name(name, known) is None
         if is_new and item.keys.keys().isdisjoint(defining):
             problem = f"unknown {kind} {quoted(name)} (a new one needs '{defining[0]}'){did_you_mean(name, known)}"
             raise source.fail(place, problem)

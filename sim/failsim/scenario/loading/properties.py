@@ -112,7 +112,8 @@ def spell_replica_modes(properties: dict[str, Value], item: YamlNode, nodes: Nod
         if name is None or typed not in properties:
             continue
 
-        mode, node = spell_mode(str(value.value)), find_name(replica, nodes)
+        mode = spell_mode(str(value.value))
+        node = find_name(replica, nodes)
         if MODES.get(mode) != name:
             allowed = " or ".join(each for each in MODES if MODES[each] == name)
             value.warn(f"parameters.{typed}", f"{quoted(typed)} is ignored; set it to {allowed}")
@@ -164,8 +165,10 @@ def with_stated_properties(source: Source, cluster: YamlNode, plan: ClusterPlan)
 
 def _with_votes(source: Source, cluster: YamlNode, nodes: list[tuple[str, YamlNode]], plan: ClusterPlan) -> QuorumPlan:
     """Return the quorum settings, with those that properties state. `nodes`: the properties of each node."""
-    quorum, section = plan.stated_quorum, cluster.get("properties") or NO_SETTINGS
-    stated, fix = cluster.get("quorum") or NO_SETTINGS, "state the setting in only one place"
+    quorum = plan.stated_quorum
+    section = cluster.get("properties") or NO_SETTINGS
+    stated = cluster.get("quorum") or NO_SETTINGS
+    fix = "state the setting in only one place"
 
     def require_agreement(item: YamlNode, key: str, *, agrees: bool) -> None:
         if not agrees:

@@ -76,7 +76,8 @@ class _Recovery:
     """The errors to report, and what is missing from the document because of them."""
 
     def __init__(self, document: YamlNode, file: str) -> None:
-        self._document, self._file = document, file
+        self._document = document
+        self._file = file
         self.errors: list[ScenarioError] = []
         self._removed: set[str] = set()
         self._removed_text = ""

@@ -135,7 +135,8 @@ def find_open_keys(
         return EMPTY
 
     # The result marks each open key with a default value.
-    stated, open_keys = registry(source, plan, item).values(), EMPTY
+    stated = registry(source, plan, item).values()
+    open_keys = EMPTY
     for key in keys:
         if not any((node_tree.at(key) or EMPTY).values for node_tree in stated):
             open_keys = open_keys.with_value(key, "", Value.none())

@@ -48,7 +48,10 @@ class RoleBuilder:
     def __init__(
         self, source: Source, cluster: YamlNode, name: str, place: YamlNode, replaced: list[str] | None
     ) -> None:
-        self.source, self.cluster, self.place, self.replaced = source, cluster, place, replaced
+        self.source = source
+        self.cluster = cluster
+        self.place = place
+        self.replaced = replaced
         self.stated = get_section(cluster, "groups", name)
         self.listed = list(get_section(self.stated, "resources").value)
         self.is_short = any(map(self.stated.get, ("type", "service", "address", "disks", *MAIN_KEYS)))
@@ -66,7 +69,8 @@ class RoleBuilder:
 
         `identity`: the value that it has in the private properties `keys`, such as the name of its service.
         """
-        matching, others = [], []
+        matching = []
+        others = []
         for each in self.list_of_type(kind):
             stated = [str(item.value) for key in keys if (item := self.find_private(each, key))]
             # Without the property, the resource's name can tell, as in `Network Name (SQLPROD)` or `Sales_SALESLSN`.
@@ -144,7 +148,8 @@ class RoleBuilder:
         # An address goes to the resource that has it, or else to one that has none, or else to a generated one.
         by_address = {address: each for each, address in listed.items()}
         blank = (each for each in free if not listed[each])
-        items, addresses = as_item_list(stated), {}
+        items = as_item_list(stated)
+        addresses = {}
         for number, item in enumerate(items, 1):
             try:
                 ip_address(item.value)

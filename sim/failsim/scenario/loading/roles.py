@@ -67,7 +67,8 @@ def expand_roles(source: Source, cluster: YamlNode) -> YamlNode:
 
 def _add_resources(role: RoleBuilder, name: str, taken: tuple[str, ...]) -> str:
     """Generate a role's resources. Return the main one, if it has any. `taken`: the names of other resources."""
-    stated, source = role.stated, role.source
+    stated = role.stated
+    source = role.source
     service = get_value(stated, "service", "")
     kind = get_value(stated, "type", service and ResourceType.GENERIC_SERVICE)
     if "address" in stated.value and kind in _WITHOUT_ADDRESS:

@@ -156,7 +156,8 @@ class Source:
 
     def _read_file(self, item: YamlNode, name: str, *, is_input: bool, root: Path | None = None) -> bytes | None:
         """Read a file below `root` (default: the scenario's folder). `is_input`: protect it from being overwritten."""
-        parts, folder = PureWindowsPath(name), root or self.folder
+        parts = PureWindowsPath(name)
+        folder = root or self.folder
         if parts.is_absolute() or parts.drive or parts.root or ".." in parts.parts or not parts.parts:
             raise self.fail_for_file(item, name, "must be in the scenario's folder; copy it there and update the path")
         if folder is None:
@@ -299,7 +300,8 @@ class RunbookSource(Source):
         if self.folder is None or not self.folder.is_dir():
             return files
         home = self.folder.resolve()
-        script, root = home / PureWindowsPath(self.file).name, find_root(home)
+        script = home / PureWindowsPath(self.file).name
+        root = find_root(home)
 
         # A script that is found can name further files, so repeat until a round adds none.
         while True:

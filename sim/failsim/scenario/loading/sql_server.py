@@ -111,7 +111,8 @@ def expand_sql_server(
 
 def _add_resources(role: RoleBuilder, sql: Installation) -> Declared:
     """Generate the role's resources, without checkpoints."""
-    item, group = role.place, sql.availability_group
+    item = role.place
+    group = sql.availability_group
     kind = ResourceType.SQL_SERVER_AVAILABILITY_GROUP if group else ResourceType.SQL_SERVER
     engine = role.choose(group or sql.qualify("SQL Server"), kind, sql.instance, "InstanceName")
     disks = [] if group else _add_disks(role, sql)
@@ -123,7 +124,8 @@ def _add_resources(role: RoleBuilder, sql: Installation) -> Declared:
         default = sql.name_address(1, sql.example_address)
         addresses = role.choose_addresses(item.get("address"), sql.name_address, default)
         if default in addresses and "address" not in item.value and not role.find_private(default, "Address"):
-            invented, addresses[default] = default, sql.example_address
+            invented = default
+            addresses[default] = sql.example_address
         sql = replace(sql, addresses=tuple(filter(None, addresses.values())))
         role.add_network_name(name, addresses, **dict.fromkeys(_NAME_PROPERTIES, sql.network_name))
 
@@ -143,7 +145,8 @@ def _add_resources(role: RoleBuilder, sql: Installation) -> Declared:
 
 def _add_disks(role: RoleBuilder, sql: Installation) -> list[str]:
     """Add the instance's disks. The default one does not take the name that the file gives its witness."""
-    stated, default = role.place.get("disks"), "".join(sql.disks[:1])
+    stated = role.place.get("disks")
+    default = "".join(sql.disks[:1])
     witness = get_value(get_section(role.cluster, "quorum"), "witness", "")
     if stated or role.replaced is None or role.is_used(default) or not alike(default, witness):
         return role.add_disks(stated, default)
@@ -259,7 +262,8 @@ def _name_places(declared: list[Declared], nodes: NodeNames) -> dict[str, str]:
 
 def _add_replicas(role: RoleBuilder, declared: list[Declared], nodes: NodeNames) -> dict[str, YamlNode]:
     """Give the last entry, an availability group, the properties of its replicas. Return its role's `owner`, if any."""
-    source, item = role.source, role.place
+    source = role.source
+    item = role.place
     places = _name_places(declared, nodes)
     kind = "node" if len(places) == len(nodes) else "node or instance"
     replicas = {

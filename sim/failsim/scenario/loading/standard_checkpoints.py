@@ -102,7 +102,8 @@ class StandardCheckpoints(Struct):
         """Add the checkpoints of an instance that the file gives none, with a note, if its keys can be found."""
         listing = f"list the output of Get-ClusterCheckpoint under 'checkpoints:' of {quoted(sql.resource)}"
         if self.plan.collected:
-            why, remedy = "its checkpoints were not collected", f"collect the cluster again, or {listing}"
+            why = "its checkpoints were not collected"
+            remedy = f"collect the cluster again, or {listing}"
         elif not sql.id or "\\" in sql.id:  # with a backslash, the id cannot be the name of a key
             why = "the cluster file gives neither its checkpoints nor its instance id"
             remedy = f"describe it with 'sql_server:' (see 'failsim init --help'), or {listing} ([] for none)"
@@ -130,7 +131,9 @@ class StandardCheckpoints(Struct):
     def _add_declared(self, declared: Declared) -> None:
         """Add the checkpoints of an instance under `sql_server:`, unless `groups:` lists them."""
         sql, item, *resources, _ = declared
-        root, listed, holder_item = sql.root, item.get("checkpoints"), item.get("checkpoints_on")
+        root = sql.root
+        listed = item.get("checkpoints")
+        holder_item = item.get("checkpoints_on")
         engine, network_name = (find_name(name, self.plan.resources) or "" for name in resources)
         if self._lists_checkpoints(engine) or self._overlaps_checkpoint(root):
             if (stated := listed or holder_item) is not None:

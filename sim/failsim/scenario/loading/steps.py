@@ -138,7 +138,8 @@ class StepLoader:
 
     def _list_earlier_steps(self, items: list[YamlNode], number: int) -> list[int]:
         """Return the steps that are due before this one, in order of time. A time range counts as its end."""
-        time, times = 0, []
+        time = 0
+        times = []
         for position, item in enumerate(items):
             with suppress(ScenarioError):  # reported when that step is loaded
                 wait = item.get("wait")
@@ -149,7 +150,8 @@ class StepLoader:
         return by_time[: by_time.index(number)]
 
     def _with_repeat(self, item: YamlNode, step: Step, until: int | None) -> Step:
-        repeat, every = item.get("repeat"), item.get("every")
+        repeat = item.get("repeat")
+        every = item.get("every")
         if repeat is None:
             if every is not None:
                 raise self._source.fail(
@@ -200,9 +202,11 @@ class StepLoader:
             act = self._load_script(item)
         elif wait := item.get("wait"):
             self._check_keys(item, "wait", ())
-            act, when = Do(()), After(self._source.span(wait))
+            act = Do(())
+            when = After(self._source.span(wait))
         elif get_value(item, "fault") == "reboot":
-            act, label = self._load_reboot(item), "a reboot"
+            act = self._load_reboot(item)
+            label = "a reboot"
         elif "fault" in item.value:
             self._check_keys(item, "fault", (*WHEN, *FAULT))
             act = self.fault(item)
@@ -239,8 +243,10 @@ class StepLoader:
         if "for" in item.value:
             raise self._source.fail(item, "fault 'reboot' does not take 'for'; set 'node_boot' under 'timing'")
         self._check_keys(item, "reboot", (*WHEN, "fault", "node"))
-        name, role = self._load_node(item, "node"), self._load_role(node)
-        request, shutdown = OnNode(NodeVerb.STOP, None, FOREVER), Shutdown(restarts=True, waits=True)
+        name = self._load_node(item, "node")
+        role = self._load_role(node)
+        request = OnNode(NodeVerb.STOP, None, FOREVER)
+        shutdown = Shutdown(restarts=True, waits=True)
         return Do((Command("Restart-Computer -Force", Shell.POWERSHELL, request, shutdown=shutdown),), name, role)
 
     def _check_keys(self, item: YamlNode, kind: str, allowed: tuple[str, ...]) -> None:
@@ -273,7 +279,8 @@ class StepLoader:
 
     def _load_script(self, item: YamlNode) -> Script:
         """Load a script step. Its writes are labelled by line number."""
-        script, names = item.value["script"], collect_cluster_names(self.plan)
+        script = item.value["script"]
+        names = collect_cluster_names(self.plan)
         node = self._load_node(item)
         if outside := item.get("outside"):
             node = str(outside.value)
@@ -315,7 +322,10 @@ class StepLoader:
 
     def _strip_prompts(self, item: YamlNode) -> _Lines:
         """Return the lines without their prompts, and the node that the prompts name. It must be the same for all."""
-        lines, node, named, nodes = [], None, None, set()
+        lines = []
+        node = None
+        named = None
+        nodes = set()
         has_unnamed = False  # whether a command has no node of its own
         for line in as_item_list(item.value["do"]):
             if prompt := PROMPT.match(line.value):
@@ -378,7 +388,8 @@ class StepLoader:
 
     def _lower(self, lines: _Lines, shell: str, node: str) -> _Lines | None:
         """Lower the lines to plain commands for one node. Return None if that fails or changes nothing."""
-        commands, nodes = [], set()
+        commands = []
+        nodes = set()
         for line in lines.items:
             try:
                 pieces = scripts.lower_to_commands(line.value, shell, self._cluster_names(), node)
@@ -414,7 +425,8 @@ class StepLoader:
 
     def _load_commands(self, item: YamlNode, lines: _Lines) -> Do | App:
         """Load plain commands, which an operator runs or, with `app:`, a resource. Raises ScenarioError."""
-        app, on = item.get("app"), item.get("on")
+        app = item.get("app")
+        on = item.get("on")
         if "view" in item.value and app is None:
             raise self._source.fail(item.keys["view"], "'view' requires 'app'; for a reg command, use /reg:32")
         commands = tuple(self._parse_command(line, get_value(item, "view", 64)) for line in lines.items)

@@ -124,7 +124,8 @@ def list_doubts(plan: ClusterPlan, splits: list[Split]) -> Iterator[tuple[str, .
         )
         if not is_address or plan.subnet_of(name).nodes:
             continue
-        owner, limits = plan.first_owner(address.group), plan.get_limits(address.group)
+        owner = plan.first_owner(address.group)
+        limits = plan.get_limits(address.group)
         near = tuple(node for node in plan.nodes if all((node in side) == (owner in side) for side in sides))
         hosts = limits.list_possible_owners(name, plan.nodes, owner)
         if name in placed:  # the guess has no effect on its network, which stays on every node

@@ -101,7 +101,8 @@ def _assign_subnets(plan: ClusterPlan, subnets: dict[str, Subnet]) -> ClusterPla
     only = "".join(listed) if len(plan.client_networks) == 1 else ""
     addresses = (resources[name] for name in plan.address_networks)
     for resource in sorted(addresses, key=lambda each: ("SubnetMask" not in each.properties, not each.online)):
-        address, (prefix, is_stated) = resource.read_property("Address"), _read_range(resource)
+        address = resource.read_property("Address")
+        (prefix, is_stated) = _read_range(resource)
         subnet = find_by_network(subnets, resource) or find_by_address(subnets, address) or only or prefix
         is_new = is_stated and all(each.prefix != prefix for each in subnets.values())
         if subnet and (subnet not in subnets or (is_new and not subnets[subnet].prefix)):
@@ -114,7 +115,8 @@ def _assign_subnets(plan: ClusterPlan, subnets: dict[str, Subnet]) -> ClusterPla
 
 def _read_range(resource: ResourcePlan) -> tuple[str, bool]:
     """Return the range of an address, and whether its mask shows that this is the range of its network."""
-    address, mask = resource.read_property("Address"), resource.read_property("SubnetMask")
+    address = resource.read_property("Address")
+    mask = resource.read_property("SubnetMask")
     has_mask = mask not in (None, "", _UNSET, "255.255.255.255")  # the address of a load balancer has the last
     try:
         prefix = str(IPv4Network(f"{address}/{mask if has_mask else 24}", strict=False))
@@ -127,9 +129,11 @@ def _place(plan: ClusterPlan, splits: list[Split], unplaced: Collection[str]) ->
     """Limit each address to the nodes of its subnet. If they are unknown, its own split applies."""
     known = {name: subnet.nodes for name, subnet in plan.subnets.items() if subnet.nodes}
     split_of = {name: split for split in splits for name in split.nodes}
-    resources, guesses = dict(plan.resources), []
+    resources = dict(plan.resources)
+    guesses = []
     for name in plan.address_networks:
-        address, split = resources[name], split_of.get(name)
+        address = resources[name]
+        split = split_of.get(name)
         if known.get(address.subnet, plan.nodes) != plan.nodes and not address.online and _is_invalid(plan, address):
             resources[name] = replace(address, subnet="", off_subnet=plan.nodes)  # its Network has another range
         elif address.subnet in known:
@@ -206,7 +210,8 @@ def _list_contradictions(plan: ClusterPlan) -> Iterator[tuple[str, str, str]]:
 
     for name in plan.address_networks:
         address = plan.resources[name]
-        text, owner = address.read_property("Address"), plan.first_owner(address.group)
+        text = address.read_property("Address")
+        owner = plan.first_owner(address.group)
         is_nowhere = address.off_subnet == plan.nodes
         if other := _find_other_network(plan, address):
             problem = f"{text} is in the subnet of {quoted(other)} ({plan.subnets[other].prefix})"

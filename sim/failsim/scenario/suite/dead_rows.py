@@ -23,7 +23,8 @@ def describe_dead_row(table: Table, row: Row, reason: str) -> str:
 
 def list_unread_rows(folder: Path | None, table: Table, plan: ClusterPlan) -> Iterator[str]:
     """Yield a sentence for each limit or test that no file of the suite looks at."""
-    paths, rows = _index_files(folder), table.select(*LIMITS)
+    paths = _index_files(folder)
+    rows = table.select(*LIMITS)
     limited = {fold(row.test.name) for row in rows if row.limit is not None}
     unread = {name for name in limited & paths.keys() if TABLE not in read_keys(paths[name])}
     known = {*paths, *(fold(row.item) for row in rows if row.is_skip and not row.role)}
@@ -57,7 +58,8 @@ def check_objectives(folder: Path | None, table: Table, stem: str, roles: list[s
     objectives = table.select(Kind.OBJECTIVE)
     paths = _index_files(table.folder) | _index_files(folder) if objectives else {}
     for row in objectives:
-        name, reason = fold(row.test.name), ""
+        name = fold(row.test.name)
+        reason = ""
         if row.item == ALL_TESTS:
             if row.role and row.role not in roles:
                 reason = f"{row.role} is not tested; correct or remove it"

@@ -95,7 +95,11 @@ class Expansion:
     def __init__(
         self, source: Source, name: str, document: YamlNode, cluster: Scenario, table: Table, *, is_new: bool = False
     ) -> None:
-        self._source, self._name, self._document, self._table, self._is_new = source, name, document, table, is_new
+        self._source = source
+        self._name = name
+        self._document = document
+        self._table = table
+        self._is_new = is_new
         self.plan = subjects.read_certain_plan(cluster)
         self._warnings = select_warnings(*cluster.notes)
         self._subject = read_word(source, document.value[FOR_EACH], (*LISTS, RECORD), "list")
@@ -129,13 +133,15 @@ class Expansion:
 
     def _list_tested(self, role: str, name: TestName) -> list[str]:
         """Return the roles that a test is about, without those that skip it."""
-        rows, is_of_all = self._select_rows(role, name), role == CLUSTER and self._subject != RECORD
+        rows = self._select_rows(role, name)
+        is_of_all = role == CLUSTER and self._subject != RECORD
         return [each for each in (self.roles if is_of_all else [role]) if not rows.is_skipped(each)]
 
     def _build_test(
         self, role: str, name: TestName, tested: list[str], names: Names, candidates: list[str]
     ) -> Test | Unfit:
-        is_of_cluster, rows = self._subject in OF_CLUSTER, self._select_rows(role, name)
+        is_of_cluster = self._subject in OF_CLUSTER
+        rows = self._select_rows(role, name)
         if self._subject != RECORD:  # in a test of the cluster, references are to the candidate with the most owners
             main = max(candidates, key=lambda each: len(list_other_owners(self.plan, each)))
             names = subjects.describe_role(self.plan, main) | names
@@ -180,7 +186,8 @@ class Expansion:
         lost: dict[tuple[str, TestName], Test] = {}
         needs = {(each.role, fold(str(each.name))): each.unmet.description for each in found if isinstance(each, Unfit)}
         kinds = (*LIMITS, Kind.UNTESTED) if self._is_new else LIMITS
-        rows, by_role = [row for row in self._rows if row.kind in kinds], _group_by_role(found)
+        rows = [row for row in self._rows if row.kind in kinds]
+        by_role = _group_by_role(found)
         for row in sorted(rows, key=lambda row: bool(row.role)):  # the cluster's row speaks for those of its roles
             owner = CLUSTER if self._subject in OF_CLUSTER else row.role
             if self._is_read(row) and (problem := self._explain_loss(row, by_role[owner])):

@@ -34,7 +34,8 @@ def expand_file(
     clusters = _share_clusters(source, shared, load)
     table = table or _load_table(source, document)
 
-    stem, expansions = PurePath(source.file).stem, {}
+    stem = PurePath(source.file).stem
+    expansions = {}
     for variant, each in clusters.items():
         cluster = load(own := SuiteSource(source.file, source.folder), each)
         source.remark(own.remarks)

@@ -41,7 +41,10 @@ class TestRows:
     """The rows that cover one test of `role`. `is_new`: limits are being measured, so none applies."""
 
     def __init__(self, role: str, test: TestName, table: Table, default: Row, *, is_new: bool) -> None:
-        self._test, self._table, self._default, self._is_new = test, table, default, is_new
+        self._test = test
+        self._table = table
+        self._default = default
+        self._is_new = is_new
         self._rows: dict[str, list[Row]] = {}
         own = [row for row in self.select(role, *OF_TESTS) if row.role == role]
         self.is_recorded = is_new or any(row.kind in LIMITS and row.item != ALL_TESTS for row in own)
@@ -114,7 +117,9 @@ def apply_bounds(
     spellings = {fold(name): name for name in reversed(stated_roles.value)}
     lowered: dict[str, dict[str, str | int]] = {}
     for role, kind, row in bounds:
-        key, limit, is_count = _KEYS[kind], _get_limit(row), kind is Kind.OUTAGES
+        key = _KEYS[kind]
+        limit = _get_limit(row)
+        is_count = kind is Kind.OUTAGES
         name = spellings.get(fold(role))
         stated = stated_roles.value[name].get(key) if name else None
         if key in lowered.get(role, ()):

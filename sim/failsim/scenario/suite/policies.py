@@ -47,7 +47,9 @@ _MAY_FALL = (
 _WAITS = ("ResiliencyPeriod", "ResiliencyDefaultPeriod", "RestartDelay")
 """Neither direction is harmless: a longer wait delays a recovery, and a shorter one outlasts fewer interruptions."""
 
-_CLASSES, _SITE, _WITNESS_HOST = "AntiAffinityClassNames", "PreferredSite", "the witness's host or storage"
+_CLASSES = "AntiAffinityClassNames"
+_SITE = "PreferredSite"
+_WITNESS_HOST = "the witness's host or storage"
 
 _OF_MACHINES = ("ResiliencyPeriod", CLUSTER_LIMIT, *settings.ONLY_IN_DEFAULTS)
 """Their defaults can change, which matters only to virtual machines."""

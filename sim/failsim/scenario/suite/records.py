@@ -27,8 +27,10 @@ _NO_SITE = "no node"
 _NO_DOMAIN = "none"
 """0.8.0 wrote this instead, and without fault domains, it did so wherever the witness was."""
 
-_OWNERS, _NETWORK_NODES = "possible owners", "nodes on {}"
-_VOTERS, _NON_VOTERS = "voters", "nodes without a vote"
+_OWNERS = "possible owners"
+_NETWORK_NODES = "nodes on {}"
+_VOTERS = "voters"
+_NON_VOTERS = "nodes without a vote"
 
 _DIRECT = "a direct connection"
 """The path of storage that needs no network."""
@@ -107,7 +109,8 @@ def _list_cluster_parts(plan: ClusterPlan) -> Iterator[Row]:
 
 
 def _list_role_parts(plan: ClusterPlan, role: str) -> Iterator[Row]:
-    group, modes = plan.groups[role], plan.replica_modes.get(role, {})
+    group = plan.groups[role]
+    modes = plan.replica_modes.get(role, {})
     owners = {
         _OWNERS: sorted((plan.first_owner(role), *list_other_owners(plan, role))),
         "preferred owners": group.preferred_owners,
@@ -199,7 +202,8 @@ def _judge_nodes(plan: ClusterPlan, old: Row, nodes: list[str], recorded: list[R
 
 def _name_limiting(plan: ClusterPlan, role: str, owners: list[str]) -> str:
     """Return a clause that names the resources which exclude one of these nodes, or an empty string."""
-    limits, owner = plan.get_limits(role), plan.first_owner(role)
+    limits = plan.get_limits(role)
+    owner = plan.first_owner(role)
     excluding = {name for node in owners if node in plan.nodes for name in limits.list_excluding(node, owner)}
     names = [name for name in limits.resources if name in excluding]
     limit = "subnet" if all(set(owners) & set(plan.resources[name].off_subnet) for name in names) else _OWNERS
@@ -208,12 +212,14 @@ def _name_limiting(plan: ClusterPlan, role: str, owners: list[str]) -> str:
 
 def compare_policies(plan: ClusterPlan, role: str, recorded: list[Row]) -> Iterator[Difference]:
     """Yield the differences in the policies. `recorded`: all records of the role."""
-    current, defaults = policies.read_policies(plan, role), policies.read_defaults(plan, role, plan.release)
+    current = policies.read_policies(plan, role)
+    defaults = policies.read_defaults(plan, role, plan.release)
     implied = _read_implied(plan, role, recorded, dict.fromkeys(current, "") | defaults)
     rows = {row.key: row for row in recorded if row.kind is Kind.POLICY}
 
     for policy, value in current.items():
-        row, is_default = Row(role, Kind.POLICY, str(policy), value), value == defaults.get(policy, "")
+        row = Row(role, Kind.POLICY, str(policy), value)
+        is_default = value == defaults.get(policy, "")
         old = rows.pop(row.key, None)
         # The default of this threshold follows the number of nodes, so the release cannot imply it.
         new = None if is_default and policy.name != "FailoverThreshold" else row

@@ -99,7 +99,8 @@ def describe_host(plan: ClusterPlan, role: str) -> Names:
 
 def describe_role(plan: ClusterPlan, role: str) -> Names:
     """Return the placeholders that every test of the role can use."""
-    fails_back, group = _fails_back(plan, role), _find_group(plan, role)
+    fails_back = _fails_back(plan, role)
+    group = _find_group(plan, role)
     service = group or _list_services(plan, role)[0]
     instance = plan.availability_groups.get(group or "", DEFAULT_INSTANCE)
     resynchronization = math.ceil(longest(plan.timing["replica_synchronization"]) / MINUTE)
@@ -125,7 +126,8 @@ def describe_role(plan: ClusterPlan, role: str) -> Names:
 
 def _list_servers(plan: ClusterPlan, role: str) -> Iterable[tuple[str, str]]:
     """Yield the reference to each node that starts with a clustered replica of the role, and that server's name."""
-    hosts, others = plan.list_first_replicas(role), list_other_owners(plan, role)
+    hosts = plan.list_first_replicas(role)
+    others = list_other_owners(plan, role)
     references = ("<first-owner>", *["<other-node>"][: len(others)], *_list_other_nodes(plan, role))
     for reference, node in zip(references, (plan.first_owner(role), *others[:1], *others), strict=True):
         if engine := plan.resources.get(hosts.get(node, "")):
@@ -150,7 +152,8 @@ def _list_client_networks(plan: ClusterPlan, role: str) -> list[str]:
 def _list_spare_networks(plan: ClusterPlan, _: str) -> Iterable[Names]:
     """Yield the heartbeat networks whose nodes all have another, each with one of those nodes."""
     for network in plan.internal_networks:
-        nodes, others = plan.nodes_on(network), set(plan.internal_networks) - {network}
+        nodes = plan.nodes_on(network)
+        others = set(plan.internal_networks) - {network}
         if nodes and all(others.intersection(plan.networks_of(node)) for node in nodes):
             yield {"network": network, "network-node": nodes[0] if network in plan.network_nodes else "<first-owner>"}
 

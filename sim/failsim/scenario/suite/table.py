@@ -19,7 +19,8 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.quoting import quote_path
 from failsim.syntax.yaml_document import FileKind, ScenarioError, did_you_mean, quoted, read_bytes
 
-_COLUMNS, _COMMENT = ("role", "kind", "item", "value"), "comment"
+_COLUMNS = ("role", "kind", "item", "value")
+_COMMENT = "comment"
 _KINDS = {kind.value: kind for kind in Kind}
 _UNIQUE = (*LIMITS, Kind.OBJECTIVE, Kind.DEFAULT, Kind.POLICY)
 _UNCHANGED = re.compile(r"\*|0|[1-9]\d{0,10}")  # a spreadsheet saves these as they are
@@ -43,9 +44,13 @@ class Table:
     def __init__(
         self, name: str, header: Sequence[str] = (*_COLUMNS, _COMMENT), delimiter: str = ",", head: str = ""
     ) -> None:
-        self._file, self.name, self.folder = name, Path(name).name, Path(name).parent
+        self._file = name
+        self.name = Path(name).name
+        self.folder = Path(name).parent
         self.encoding = ""  # empty for plain ASCII, which can still become UTF-8
-        self._header, self._delimiter, self._head = header, delimiter, head
+        self._header = header
+        self._delimiter = delimiter
+        self._head = head
         self._newline = _get_line_end(head)
         titles = [*_to_titles(header), _COMMENT]  # without a column for comments, they follow the last one
         self._positions = [titles.index(title) for title in (*_COLUMNS, _COMMENT)]
@@ -141,7 +146,9 @@ class Table:
         own[-1].append(line)
 
     def _regroup(self) -> None:
-        lines, self._blocks, self._by_role = chain(*self._blocks), [], {}
+        lines = chain(*self._blocks)
+        self._blocks = []
+        self._by_role = {}
         for line in lines:
             self._append(line)
 

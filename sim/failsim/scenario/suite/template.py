@@ -16,7 +16,9 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.quoting import quote_powershell
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted, to_yaml_node
 
-FOR_EACH, ONLY_IF, RECORDED = "for_each", "only_if", "recorded"
+FOR_EACH = "for_each"
+ONLY_IF = "only_if"
+RECORDED = "recorded"
 LISTS = ("role", *OF_ROLE, *OF_CLUSTER)
 
 _GENERATED_LIMITS = {
@@ -51,7 +53,10 @@ class Template:
     """
 
     def __init__(self, source: Source, plan: ClusterPlan, roles: list[str], rows: TestRows) -> None:
-        self._source, self._plan, self._roles, self._rows = source, plan, roles, rows
+        self._source = source
+        self._plan = plan
+        self._roles = roles
+        self._rows = rows
         self.uses: list[LimitUse] = []
         self.has_own_limit = False
 
@@ -61,7 +66,8 @@ class Template:
         for entry in as_item_list(stated) if stated else ():
             word = read_word(self._source, entry, (*CONDITIONS, *LISTS, RECORDED), "condition", "not ")
             if word == RECORDED:
-                needed, holds = "a row", self._rows.is_recorded
+                needed = "a row"
+                holds = self._rows.is_recorded
             elif word in CONDITIONS:
                 needed, test = CONDITIONS[word]
                 holds = "role" in names and bool(test(self._plan, names["role"], names))
@@ -77,7 +83,8 @@ class Template:
         result = copy(item)
         self.has_own_limit |= key in _GENERATED_LIMITS and item.value not in _GENERATED_LIMITS[key]
         if item.is_mapping:
-            result.value, result.keys = {}, {}
+            result.value = {}
+            result.keys = {}
             for name, child in item.items():
                 for each, inner in self._expand_key(item.keys[name], names):
                     if name == ONLY_IF or self.find_unmet(child, inner):

@@ -101,7 +101,8 @@ class BatchCoverage(CommandLedger):
 
     def jump(self, after: int, last: int, why: str, *, routine: bool) -> None:
         """Record a jump over the lines after `after`, up to `last`."""
-        over, pending = self.index.between(after, last), self.pending
+        over = self.index.between(after, last)
+        pending = self.pending
         self.skip(over & self.index.following(after), why)
         self.expect(pending)  # a caller's unfinished statement may be among these lines
         if not routine:  # after a subroutine, its caller may still run them
@@ -134,7 +135,8 @@ class BatchCoverage(CommandLedger):
 
     def _explain(self, number: int) -> Finding | None:
         """Return why a site did not run; None if the account need not list it."""
-        site, recorded = 1 << number, self.find(number)
+        site = 1 << number
+        recorded = self.find(number)
         if recorded and recorded.status is Status.UNRESOLVED:
             return recorded
         if site & self.ahead:  # the interpreter neither read it nor recorded a jump over it
@@ -147,7 +149,8 @@ class BatchCoverage(CommandLedger):
 
     def _explain_by_jumps(self, number: int) -> Finding | None:
         """Explain a change that was never read, by the jumps that could have led to it."""
-        index, site = self.index, 1 << number
+        index = self.index
+        site = 1 << number
         if site & index.behind(self.missed.sites | self.pending):
             return None  # the jump that leads here is the unresolved command
         for jumps, finding in self.skipped.groups:
@@ -181,4 +184,5 @@ class BatchAccount(dict[BatchSource, BatchCoverage]):
         """Record that a source starts to run."""
         if changes := source.inventory.changes:
             ledger = self.setdefault(source, BatchCoverage(source))
-            ledger.ahead, ledger.called_at = changes, called_at
+            ledger.ahead = changes
+            ledger.called_at = called_at

@@ -115,7 +115,8 @@ class _Parser:
 
     def assignment(self) -> int:
         if len(self.tokens) > 1 and self.tokens[0].kind == "name" and self.tokens[1].text.endswith("="):
-            name, sign = self.tokens.pop(0).text, self.tokens.pop(0).text
+            name = self.tokens.pop(0).text
+            sign = self.tokens.pop(0).text
             value = self.nested(self.assignment)
             if sign != "=":
                 value = _to_int32(_OPERATIONS[sign[:-1]](self.value(name), value))

@@ -73,7 +73,8 @@ def _run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | No
         return shell.pass_over(node.line, unknowns.format_with_unknowns(text), effect_reason(reason))
     builtin = BUILTIN_NAME.match(text)
     if builtin:
-        name, rest = builtin[1].lower(), text[builtin.end() :]
+        name = builtin[1].lower()
+        rest = text[builtin.end() :]
         return BUILTINS[name](shell, rest if name in _KEEP_PLACEHOLDERS else decode_assumed(rest), node.line)
     if DRIVE.fullmatch(decode_assumed(text)):
         return None
@@ -225,7 +226,8 @@ def _find_label(script: ScriptFrame, label: str) -> int | None:
 
 
 def _goto(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
-    label, script = parse_label(rest), shell.script
+    label = parse_label(rest)
+    script = shell.script
     if script is None:
         return None
     why = Reason.of("jump", how=f"line {line} jumps to ':{label}'", where=shell.location(line))
@@ -294,11 +296,14 @@ def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     if isinstance(shell.status, UnknownStatus):
         # An unknown exit code is an error if an earlier test has shown that it is not 0.
         if conditions.is_implied(shell, IfCondition("neq", shell.status.mark, "0")):
-            explicit_code, code = 1, "of a failed command"
+            explicit_code = 1
+            code = "of a failed command"
         else:
-            explicit_code, code = None, "of its last command"
+            explicit_code = None
+            code = "of its last command"
 
-    why, here = f"line {line} ends the script with exit code {code}", shell.location(line)
+    why = f"line {line} ends the script with exit code {code}"
+    here = shell.location(line)
     unreached_change = None
     if shell.status not in SUCCESS_CODES:
         unreached_change = skipped.report_next_change(shell, exit_reason(why, here), in_section=True)
@@ -334,9 +339,11 @@ def _shift(shell: BatchState, rest: str, _: int) -> None:
 def run_if(shell: BatchState, node: If, letters: LoopVariables) -> ShellRequest | None:
     """Run the body of an `if`, or its `else` branch."""
     test = node.test
-    left, right = shell.expand(test.left, letters), shell.expand(test.right, letters)
+    left = shell.expand(test.left, letters)
+    right = shell.expand(test.right, letters)
     if test.what != "exist" and left != right:
-        left, right = expansion.mark_folders(left), expansion.mark_folders(right)
+        left = expansion.mark_folders(left)
+        right = expansion.mark_folders(right)
 
     # `met` includes the `not`: it says whether the body runs. None: that cannot be decided.
     met: bool | None

@@ -167,7 +167,8 @@ def _classify(text: str) -> tuple[SiteKind, str | None]:
     if builtin is None:
         return "harmless" if _is_harmless_program(text) else "change", None
 
-    name, rest = builtin[1].lower(), text[builtin.end() :].lstrip(BLANK)
+    name = builtin[1].lower()
+    rest = text[builtin.end() :].lstrip(BLANK)
     label = None if _ANY in parse_label(rest) else parse_label(rest)
     if name == "goto":
         return "goto", label
@@ -187,7 +188,8 @@ def _is_harmless_program(text: str) -> bool:
         return False
     if not words or batch.DRIVE.fullmatch(text) or _SETS_ERRORLEVEL.fullmatch(text):
         return True
-    name, arguments = command_name(words[0]), [None if _ANY in word else word for word in words[1:]]
+    name = command_name(words[0])
+    arguments = [None if _ANY in word else word for word in words[1:]]
     return is_query(name, arguments) or is_harmless(name, arguments)
 
 

@@ -23,7 +23,8 @@ _IGNORED = "'-"
 def compare(test: IfCondition, left: str, right: str) -> bool:
     """Apply a comparison to two known texts, ignoring `not`."""
     if test.folded:
-        left, right = left.lower(), right.lower()
+        left = left.lower()
+        right = right.lower()
     if test.what == "==":
         return left == right
 
@@ -32,7 +33,8 @@ def compare(test: IfCondition, left: str, right: str) -> bool:
         first, second = (max(-(2**31), min(number, 2**31 - 1)) for number in numbers)
         order = (first > second) - (first < second)
     else:
-        left_key, right_key = _sort_key(left), _sort_key(right)
+        left_key = _sort_key(left)
+        right_key = _sort_key(right)
         order = (left_key > right_key) - (left_key < right_key)
     return order in ORDERS[test.what]
 

@@ -272,10 +272,12 @@ def _continues(shell: BatchState, branch: Node | None) -> bool:
 
 def _trim_common_text(test: IfCondition) -> tuple[str, str]:
     """Remove the known text with which both sides begin and end, such as quotes."""
-    left, right = test.left, test.right
+    left = test.left
+    right = test.right
     for _ in range(2):  # each pass trims the start and reverses the texts, so the second trims the end
         same = len(DOUBTFUL.split(commonprefix([left, right]))[0])  # noqa: RUF071 - not paths
-        left, right = left[same:][::-1], right[same:][::-1]
+        left = left[same:][::-1]
+        right = right[same:][::-1]
     return left, right
 
 

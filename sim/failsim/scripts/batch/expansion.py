@@ -187,7 +187,8 @@ def apply_modifier(value: str, change: str) -> str:
     if '"' not in old:  # the real folder may contain any other text
         value = mark_folders(value)
     matches = re.finditer(re.escape(old.removeprefix("*")), decode_assumed(value), re.IGNORECASE)
-    result, position = "", 0
+    result = ""
+    position = 0
     for match in matches:
         if old.startswith("*"):  # replaces everything up to the end of the first match
             return new + value[match.end() :]

@@ -55,7 +55,8 @@ def _find(shell: BatchState, words: list[Word]) -> tuple[int, str]:
         return _filter_lines(shell, pattern, letters, [], "[{}]")
 
     # The result for each file follows a heading. A count is on the same line.
-    exit_codes, outputs = [], []
+    exit_codes = []
+    outputs = []
     for file in files:
         exit_code, output = _filter_lines(shell, pattern, letters, [file], "[{}]")
         if isinstance(exit_code, UnknownStatus):
@@ -67,7 +68,9 @@ def _find(shell: BatchState, words: list[Word]) -> tuple[int, str]:
 
 
 def _findstr(shell: BatchState, words: list[Word]) -> tuple[int, str]:
-    letters, phrases, rest = "", [], []
+    letters = ""
+    phrases = []
+    rest = []
     for word in words:
         switch = _FINDSTR_SWITCH.fullmatch(word.text)
         if switch is None:
@@ -95,7 +98,8 @@ def _findstr(shell: BatchState, words: list[Word]) -> tuple[int, str]:
 
 def _translate_pattern(pattern: str) -> str:
     r"""Translate findstr's syntax to `re`: `.`, `*`, `^`, `$`, `[class]`, `\x`, `\<` and `\>`."""
-    regex, at = "", 0
+    regex = ""
+    at = 0
     while at < len(pattern):
         char = pattern[at]
         if char == "\\" and at + 1 < len(pattern):

@@ -125,7 +125,8 @@ class BatchInterpreter(BatchState):
         """`line`: the line of another script in which this text is embedded."""
         inputs = surroundings.inputs
         given = "" if typed else " ".join(map(_quoted, inputs.arguments))
-        lines, arguments = split_script_lines(text), (name, *split_quoted_words(given))
+        lines = split_script_lines(text)
+        arguments = (name, *split_quoted_words(given))
         script = ScriptFrame(lines, 0, arguments, 0, line, batch=not typed, shell=True, given=given)
         super().__init__(
             surroundings=surroundings,
@@ -167,15 +168,18 @@ class BatchInterpreter(BatchState):
             notes = (self._accept_if_declared(Note(entry)) for entry in entries)
             self.closing = (*notes, replace(request, accounted=True, failed=self.failed))
 
-        first, self.closing = self.closing[0], self.closing[1:]
+        first = self.closing[0]
+        self.closing = self.closing[1:]
         return first
 
     def _accept_if_declared(self, request: ShellRequest) -> ShellRequest:
         """An unresolved command becomes an assumption if the user has declared it harmless."""
         if isinstance(request, Skipped):
-            text, location = request.text, request.location or Location(request.line)
+            text = request.text
+            location = request.location or Location(request.line)
         elif isinstance(request, Note) and request.entry.status is Status.UNRESOLVED:
-            text, location = request.entry.text, request.entry.location
+            text = request.entry.text
+            location = request.entry.location
         else:
             return request
 
@@ -196,13 +200,16 @@ class BatchInterpreter(BatchState):
             request = replace(request, job=job or request.job)
         elif isinstance(request, ScriptEnd) and self.pending_report is not None and not questions.has_asked():
             # After a question, another case may make the change without arguments.
-            report, self.pending_report, self.waiting = self.pending_report, None, (request,)
+            report = self.pending_report
+            self.pending_report = None
+            self.waiting = (request,)
             return report
         return request
 
     def _resume(self, answer: Answer | None) -> ShellRequest:
         """Run tasks until one makes a request, or the script ends or reaches a limit."""
-        self.answer, self.jumps = answer or Answer(), {}
+        self.answer = answer or Answer()
+        self.jumps = {}
         self.set_folders(*self.folders)
         self.request_count += 1
         if self.request_count > MAX_REQUESTS:
@@ -255,7 +262,8 @@ class BatchInterpreter(BatchState):
             case ForCountTask():
                 self._run_next_count(task)
             case ForOutputTask():
-                text, self.status = self.take_text(), task.status
+                text = self.take_text()
+                self.status = task.status
                 self.restore(task.before)
                 loops.loop_over_text(self, task.loop, text, task.letters)
             case ResultTask():
@@ -354,7 +362,8 @@ class BatchInterpreter(BatchState):
         found = answer.error is None and (isinstance(query, CompareKeys) or not answer.status)
         exists, why_unknown = self.surroundings.finds(query, found=found, node=self.node, output=answer.output)
 
-        output, mark = answer.output, ""
+        output = answer.output
+        mark = ""
         if why_unknown:
             about = str(query.target.key).lower() if isinstance(query, QueryKey) and query.name is None else ""
             mark = self.unknown(why_unknown, "1", about)
@@ -395,7 +404,8 @@ class BatchInterpreter(BatchState):
     def _report_missing_arguments(self, script: ScriptFrame, after: int) -> None:
         """Report, once, that a line needs arguments that the script was not given."""
         for at in range(script.at, min(after, len(script.lines))):
-            text, line = script.lines[at], script.line or at + 1
+            text = script.lines[at]
+            line = script.line or at + 1
             report = Skipped(line, text.strip(), _explain_no_arguments(text), script.location(line))
             has_default = expansion.has_default(text, script.lines)
             if expansion.needs_arguments(text) and not has_default:

@@ -102,7 +102,9 @@ class For(Frozen):
 Node = SimpleCommand | CommandBlock | CommandChain | If | For
 Nodes = tuple[Node, ...]
 
-STDIN, STDOUT, STDERR = 0, 1, 2
+STDIN = 0
+STDOUT = 1
+STDERR = 2
 
 NOTHING = CommandBlock(())
 """A comment or a label."""
@@ -296,8 +298,11 @@ class _Parser:
 
     def parse_simple(self, in_block: bool) -> Node:
         """Parse a command up to the next operator. Its text keeps quotes, but loses carets and redirections."""
-        line, text, redirects = self.line, "", []
-        start, (line_start, _) = self.at, self.starts[-1]
+        line = self.line
+        text = ""
+        redirects = []
+        start = self.at
+        (line_start, _) = self.starts[-1]
         quoted = False
         while (char := self.peek()) and char != "\n":
             if ordinary := _ORDINARY.match(self.text, self.at):
@@ -347,7 +352,8 @@ class _Parser:
 
     def read_operand(self, ends: str = "") -> str:
         """Consume the text up to the next unquoted delimiter."""
-        text, quoted = "", False
+        text = ""
+        quoted = False
         while (char := self.peek()) and char != "\n":
             if char == '"':
                 quoted = not quoted
@@ -447,7 +453,8 @@ class _Parser:
 
     def read_for_set(self, line: int) -> str:
         """Consume the set of a `for` loop, up to its closing parenthesis."""
-        text, quoted = "", False
+        text = ""
+        quoted = False
         while True:
             char = self.peek()
             if not char and not self.read_next_line("\n"):
@@ -455,7 +462,8 @@ class _Parser:
             if char == '"':
                 quoted = not quoted
             elif char == "\n":
-                quoted, char = False, " "
+                quoted = False
+                char = " "
             elif not quoted and char == "^":
                 self.at += 1
                 char = self.peek()

@@ -58,7 +58,8 @@ from failsim.windows.windows_defaults import UNSUPPORTED_32_BIT, has_non_hklm_ke
 
 def run_program(shell: BatchState, text: str, line: int) -> ShellRequest | None:
     """Run a command that is not built into cmd.exe."""
-    marked, text = text, format_with_unknowns(text)
+    marked = text
+    text = format_with_unknowns(text)
     try:
         words = split_arguments(text)
     except CommandError as error:
@@ -85,7 +86,8 @@ def run_program(shell: BatchState, text: str, line: int) -> ShellRequest | None:
                 return _sqlcmd(shell, shell.show(marked), arguments, line)
             words = [words[0], *arguments]
         if tool in _LAUNCHERS and UNKNOWN.search(marked):
-            text, words = marked, split_arguments(marked)
+            text = marked
+            words = split_arguments(marked)
     return _dispatch(shell, tool, text, marked, words, line)
 
 
@@ -197,7 +199,8 @@ def _assume_unmodelled(shell: BatchState, tool: str, *, may_fail: bool = False) 
 
 def _query_unlisted(shell: BatchState, words: list[Word]) -> None:
     """Run `sc` or `net` for an unlisted service, or `reg query` for a user key."""
-    tool, texts = normalize_program_name(words[0]), _texts(words)
+    tool = normalize_program_name(words[0])
+    texts = _texts(words)
     key = "".join(texts[2:3]) if tool == "reg" else ""
     _assume_unmodelled(shell, " ".join((tool, *texts[1:3])), may_fail=not has_non_hklm_key(key) or "/v" in texts)
 
@@ -337,7 +340,8 @@ def _cmd(shell: BatchState, text: str, words: list[Word], line: int) -> ShellReq
 
 def _start(shell: BatchState, text: str, words: list[Word], line: int) -> None:
     """`start ["title"] [/wait] ... COMMAND`: the first word in quotes is the title, also behind a switch."""
-    at, has_title = 0, False
+    at = 0
+    has_title = False
     while at < len(words):
         word = words[at]
         if not has_title and text[word.offset] == '"':
@@ -375,7 +379,8 @@ def _psexec(shell: BatchState, text: str, words: list[Word], line: int) -> Shell
 
 def _winrs(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """`winrs -r:NODE COMMAND`."""
-    node, at = shell.node, 0
+    node = shell.node
+    at = 0
     while at < len(words) and words[at].text.startswith(("-", "/")):
         name, _, value = words[at].text[1:].partition(":")
         if name.lower() in ("r", "remote"):
@@ -468,7 +473,8 @@ def _shutdown(shell: BatchState, text: str, words: list[Word], line: int) -> She
 
 def _shut_down_here(shell: BatchState, stop: requests.Command, line: int, *, restarts: bool) -> ShellRequest:
     """The script ends with the node that it runs on."""
-    node, here = shell.node, shell.location(line)
+    node = shell.node
+    here = shell.location(line)
     why = Reason.of("own-node-down", node=node)
     unreached_change = skipped.report_next_change(shell, why)
     shell.executed()
@@ -529,7 +535,8 @@ def _only_if_harmless(
 
 def _note_node_setting(shell: BatchState, text: str, line: int) -> Note | None:
     """Return a note if a harmless program changes a setting that the other nodes need, too."""
-    words, replicas = _texts(split_arguments(text)), shell.surroundings.names.replica_services
+    words = _texts(split_arguments(text))
+    replicas = shell.surroundings.names.replica_services
     entry = find_local_setting(words, format_with_unknowns(text), shell.location(line), replicas)
     return make_setting_note(entry, words, shell.surroundings.node) if entry else None
 
@@ -592,10 +599,13 @@ _SWITCHES_WITH_VALUE = ("ex", "ep", "ve", "w", "in", "if", "of", "o", "ps", "con
 
 def _powershell(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """`powershell -Command "..."`, `-File x.ps1` and `-EncodedCommand`: the other shell runs it, on this line."""
-    at, code, file = 0, None, ""
+    at = 0
+    code = None
+    file = ""
     arguments: tuple[str, ...] = ()
     while at < len(words) and code is None:
-        option, is_switch = words[at].text[1:].lower(), words[at].text.startswith(("-", "/"))
+        option = words[at].text[1:].lower()
+        is_switch = words[at].text.startswith(("-", "/"))
         if is_switch:
             at += 1
 

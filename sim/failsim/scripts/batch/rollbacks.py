@@ -49,7 +49,8 @@ def excuse_undo(shell: BatchState) -> None:
 
 def decide_failure(shell: BatchState, text: str, line: int, *, is_access: bool = False, is_query: bool = False) -> bool:
     """Return whether a command fails in this case. If so, it has ended with an error message and the exit code 1."""
-    text, location = text.strip(), shell.location(line)
+    text = text.strip()
+    location = shell.location(line)
     is_retry = text in shell.failed_changes
 
     def ask() -> bool | None:

@@ -336,7 +336,8 @@ class BatchState:
 
     def cut_off(self, status: int, why: str) -> ShellRequest:
         """End a script that has reached a limit of the interpreter. It is unresolved even if no change follows."""
-        script, line = self.script, self.line
+        script = self.script
+        line = self.line
         request = self.end(status, why)
         self.failed = False  # the limit is failsim's, so the real script may succeed
         if script is None:
@@ -375,7 +376,8 @@ class BatchState:
 
     def executed(self) -> None:
         """Record that the current command has taken effect."""
-        command, self.current = self.current, None
+        command = self.current
+        self.current = None
         if command is not None:
             ledger = self.ledger
             ledger.execute(ledger.site(command))
@@ -431,7 +433,8 @@ class BatchState:
 
     def location(self, line: int) -> Location:
         """The location of a line. If the latest command is on it, this has that command's site."""
-        script, (_, latest) = self.script, self.command
+        script = self.script
+        (_, latest) = self.command
         location = Location(line) if script is None else script.location(line)
         return latest if latest == location else location
 
@@ -446,7 +449,8 @@ class BatchState:
     @contextmanager
     def asking_at(self, location: Location) -> Iterator[None]:
         """Attribute the questions in this block to a location."""
-        reached, self.reached = self.reached, location.main_line
+        reached = self.reached
+        self.reached = location.main_line
         try:
             yield
         finally:
@@ -517,7 +521,8 @@ class BatchState:
     def restore_status(self, mark: str, source: ExitCode | None = None) -> None:
         """Make an unknown value the error level."""
         self.status = UnknownStatus(0)
-        self.status.mark, self.status.source = mark, source
+        self.status.mark = mark
+        self.status.source = source
 
     def origin(self, mark: str) -> UnknownOrigin:
         return self.unknowns[unknowns.decode_placeholder_index(mark)]
@@ -666,7 +671,9 @@ class BatchState:
 
     def wait_for(self, machine: NestedShell, line: int, file: str = "") -> None:
         """Suspend this script until a script of another shell, which this line starts, has ended."""
-        self.inner, self.inner_line, self.inner_file = machine, line, file
+        self.inner = machine
+        self.inner_line = line
+        self.inner_file = file
         self.answer = None
         self.executed()
 

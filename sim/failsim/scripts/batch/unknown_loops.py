@@ -33,7 +33,8 @@ def ask_rounds(
 
     length: int | None = 1  # enough for a body that only prints and copies
     if shell.out != CONSOLE or not _only_prints_and_copies(loop.body, letters):
-        line, location = shell.source_line(loop.line), shell.location(loop.line)
+        line = shell.source_line(loop.line)
+        location = shell.location(loop.line)
         head = _LOOP_HEAD.search(line)
         with shell.asking_at(location):
             length = questions.ask_length(location, head[0] if head else line, identity=identity)
@@ -69,7 +70,8 @@ def forget_counters(shell: BatchState, task: ForEachTask) -> tuple[tuple[str, st
         shell.set(name, mark)
 
         # More rounds would move a number further in the same direction, so its present value is a bound.
-        old_number, number = parse_integer(old_value), parse_integer(value)
+        old_number = parse_integer(old_value)
+        number = parse_integer(value)
         if old_number is not None and number is not None and shell.has_identity(mark):
             conditions.learn(shell, mark, IfCondition("geq" if number > old_number else "leq", mark, value), True)
 

@@ -32,7 +32,8 @@ def with_stand_ins(shell: BatchState, text: str) -> tuple[list[Word], str] | Non
     Return None for any other command, and if an unknown part can change what the command does or where.
     """
     try:
-        words, data = split_arguments(text), ""
+        words = split_arguments(text)
+        data = ""
     except CommandError:
         return None
     if len(words) < 3 or normalize_program_name(words[0]) != "reg" or _may_be_unset(shell, text):
@@ -42,10 +43,12 @@ def with_stand_ins(shell: BatchState, text: str) -> tuple[list[Word], str] | Non
     edits = verb in ("add", "delete")
     known_words = []
     for at, word in enumerate(words):
-        switch, known = words[at - 1].text.lower(), decode_assumed(word.text)
+        switch = words[at - 1].text.lower()
+        known = decode_assumed(word.text)
         # `switch` is the word before this one. For data, "0" parses as any type; `with_unknown_data` replaces it.
         if verb == "add" and switch == "/d" and DOUBTFUL.search(word.text):
-            data, known = word.text, "0"
+            data = word.text
+            known = "0"
         elif UNKNOWN.search(word.text) is None:
             pass
         elif edits and switch == "/v":

@@ -58,7 +58,10 @@ class StoredValue(Frozen):
     facts: tuple[tuple[IfCondition, bool], ...] = ()
 
 
-_UNKNOWN, _UNSET, _ASSUMED, _STORED = 0xE000, 0xE100, 0xF0000, 0x100000
+_UNKNOWN = 0xE000
+_UNSET = 0xE100
+_ASSUMED = 0xF0000
+_STORED = 0x100000
 _MAX_PLACEHOLDER = 255
 
 FILE_DETAILS = 0

@@ -35,7 +35,8 @@ class PowerShellScript:
     def resume(self, answer: Answer | None) -> ShellRequest:
         """Run until the script's next request."""
         if self._shared:
-            self._state, self._shared = deep_copy(self._state, {}), False
+            self._state = deep_copy(self._state, {})
+            self._shared = False
         self._key = None
         self._state.disks = self.disks
         asked = self._state.go_on(answer)
@@ -71,7 +72,8 @@ class PowerShellScript:
     def follow(self, before: ScriptMachine) -> None:
         """Inherit the variables and functions of an earlier script in the same console."""
         assert isinstance(before, PowerShellScript)
-        ended, state = deep_copy(before._state, {}), self._state
+        ended = deep_copy(before._state, {})
+        state = self._state
         state.root.inherit(ended.root)
         state.processes, state.jobs = ended.processes, ended.jobs
         state.run_frame().process = ended.processes[None]

@@ -44,7 +44,8 @@ class Acceptance:
 
     def conclude(self, passed: Result, summary: str) -> tuple[Result, str]:
         """The result and its last line."""
-        parts, count = [summary.removesuffix(".")], len(self.warnings)
+        parts = [summary.removesuffix(".")]
+        count = len(self.warnings)
         if self.strict and count:
             failing = f"{format_count(count, 'warning')} {inflect(count, 'fails', 'fail')} --strict"
             if passed is False:

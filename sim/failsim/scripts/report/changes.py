@@ -177,7 +177,8 @@ def _find_restored_data(verdict: Verdict) -> dict[int, object]:
 
 def _find_checkpoint_data(verdict: Verdict, write: WriteVerdict) -> object:
     """The data that the deciding checkpoint has in place of a write at the end."""
-    monitor, resource = verdict.monitor, verdict.judged(write.id).resource
+    monitor = verdict.monitor
+    resource = verdict.judged(write.id).resource
     event = write.event
     for name, key in monitor.covering(event):
         image = monitor.newest.get((name, key))

@@ -218,7 +218,8 @@ class FindingPrinter:
             self._row(row._replace(text=f"{row.text}  [{reason.removesuffix('.')}{suffix}]"))
 
     def _row(self, row: FindingRow) -> None:
-        where, text = self._file, row.text
+        where = self._file
+        text = row.text
         self.rows += 1
         if row.location is not None and row.location.line:
             file, line, text = locate_finding(row.location, text, self._file)

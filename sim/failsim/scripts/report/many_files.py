@@ -24,7 +24,8 @@ from failsim.syntax.sequences import distinct
 
 def show_reports(reports: Sequence[FileReport], out: Console, *, full: bool = False) -> None:
     """Print every file. `full`: as if each were checked alone. The caller prints the errors."""
-    brief, detailed = [], []
+    brief = []
+    detailed = []
     for report in reports:
         if _list_findings(report) or report.passed is False or (full and report.text):
             detailed.append(report)
@@ -93,11 +94,16 @@ def _show_heading(report: FileReport, out: Console) -> None:
     """The file's name and its own last line. The name is first, so that only the total starts with PASS or FAIL."""
     if report.error:
         reason = "an internal error" if report.is_internal_error else "invalid input"
-        word, style, text = "ERROR", STYLES[False], f"not checked, because of {reason}."
+        word = "ERROR"
+        style = STYLES[False]
+        text = f"not checked, because of {reason}."
     elif report.loaded_by:
-        word, style, text = "SKIPPED", "dim", f"only defines functions; loaded by {summarize_names(report.loaded_by)}."
+        word = "SKIPPED"
+        style = "dim"
+        text = f"only defines functions; loaded by {summarize_names(report.loaded_by)}."
     else:
-        word, style = RESULT_WORDS[report.passed], STYLES[report.passed]
+        word = RESULT_WORDS[report.passed]
+        style = STYLES[report.passed]
         text = report.reason
     print_parts(out, (f"{report.name}: ", "bold"), (word, style), (f": {text}", ""))
 

@@ -48,7 +48,9 @@ class Explanation(NamedTuple):
 
 def explain_change(verdict: Verdict, write: WriteVerdict) -> Explanation:
     """Why a write does not survive."""
-    event, record, resource = write.event, verdict.monitor.records[write.id], verdict.judged(write.id).resource
+    event = write.event
+    record = verdict.monitor.records[write.id]
+    resource = verdict.judged(write.id).resource
     if write.fate is Fate.REJECTED:
         return explain_rejection(verdict, event.command)
     if event.node not in verdict.begin.nodes:
@@ -103,7 +105,8 @@ _REJECTION_ADVICE: dict[tuple[Win32, str | tuple[str, ...]], str] = {
 
 
 def explain_rejection(verdict: Verdict, command: int) -> Explanation:
-    error, location = verdict.monitor.refused[command], verdict.monitor.locations.get(command)
+    error = verdict.monitor.refused[command]
+    location = verdict.monitor.locations.get(command)
     where = "" if location is None else f" on {_name_line(verdict, command)}"
 
     text = verdict.monitor.commands[command].text
@@ -115,7 +118,8 @@ def explain_rejection(verdict: Verdict, command: int) -> Explanation:
 
 def _name_line(verdict: Verdict, command: int) -> str:
     """The line of a command. In a function, the calling line tells when it runs."""
-    location, caller = verdict.monitor.locations[command], verdict.monitor.statements[command].calling_line
+    location = verdict.monitor.locations[command]
+    caller = verdict.monitor.statements[command].calling_line
     is_called = not location.file and caller != location.line
     return f"{location} ({_CALLED} {caller})" if is_called else str(location)
 
@@ -164,7 +168,8 @@ def _describe_offline(verdict: Verdict, record: WriteRecord, resource: str) -> s
 
 def _explain_restore(verdict: Verdict, record: WriteRecord, resource: str, cause: Cause) -> tuple[str, ...]:
     """The restore that reverts a change, or that will."""
-    undone, node = record.undone, record.event.node
+    undone = record.undone
+    node = record.event.node
     if isinstance(undone, events.Restored):
         line = _find_causing_line(verdict, undone)
         restores = "the cluster restores its old checkpoint"
@@ -185,7 +190,8 @@ def _explain_restore(verdict: Verdict, record: WriteRecord, resource: str, cause
 
 def _find_causing_line(verdict: Verdict, event: events.Event) -> str | None:
     """The line whose command led to an event. None if a failure did, or if no line did."""
-    monitor, causes = verdict.monitor, set(event.because)
+    monitor = verdict.monitor
+    causes = set(event.because)
     while causes:  # follow the causes backward, the latest first
         latest = verdict.history[max(causes) - 1]  # event ids count from 1
         if isinstance(latest, events.Command):

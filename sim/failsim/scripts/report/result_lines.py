@@ -164,7 +164,8 @@ def _separate_rollback(failures: list[str], rollback: Rollback | None, when: str
     if rollback is None:
         return failures
 
-    name, trigger = name_rollback(rollback), describe_trigger(rollback)
+    name = name_rollback(rollback)
+    trigger = describe_trigger(rollback)
     if rollback.result:
         return [*failures, "the change itself fails, not its rollback"] if rollback.change is False else failures
     if rollback.result is None:

@@ -509,11 +509,14 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
     """Where the procedure runs, and who owns its roles."""
     begin = verdict.begin
     if context.where:
-        nodes, where = [context.where], "the script runs"
+        nodes = [context.where]
+        where = "the script runs"
     elif context.script_node is not None:
-        nodes, where = [context.script_node], "the script runs on"
+        nodes = [context.script_node]
+        where = "the script runs on"
     else:
-        nodes, where = list(distinct(write.node for write in verdict.writes)), "the changes are made on"
+        nodes = list(distinct(write.node for write in verdict.writes))
+        where = "the changes are made on"
 
     written = select_instances(events.Write, verdict.history)
     resources = (name for event in written for name, _ in verdict.monitor.covering(event) if name in begin.resources)

@@ -21,7 +21,8 @@ def describe_cases(found: Uncertainty) -> Iterator[str]:
     if found.cases is None or not found.cases.questions:
         return
 
-    questions, parts = found.cases.questions, []
+    questions = found.cases.questions
+    parts = []
     for kind, what in SUMMARIES.items():
         if lines := {question.location.main_line for question in questions if question.kind is kind}:
             parts.append(f"{what} ({format_line_ranges(lines)})")

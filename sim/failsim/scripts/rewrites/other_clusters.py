@@ -28,7 +28,8 @@ class Addressing(Frozen):
         """Return the next state and the replacement for a request (see `failsim.scripts.rewrites.rewriting`)."""
         if not isinstance(asked, Execute | Query) or isinstance(asked.command.request, RegistryRequest):
             return self, (asked,)
-        command, name = asked.command, asked.command.cluster
+        command = asked.command
+        name = asked.command.cluster
         if is_simulated_cluster(name, names):
             if isinstance(asked, Execute) and not is_read_only(command) and not self.first:
                 return replace(self, local=True), (asked,)

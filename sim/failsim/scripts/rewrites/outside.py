@@ -29,7 +29,8 @@ class Outside(Frozen):
         """Return the next state and the replacement for a request (see `failsim.scripts.rewrites.rewriting`)."""
         if not isinstance(asked, Execute | Query) or asked.node not in (None, self.computer):
             return self, (asked,)
-        command, request = asked.command, asked.command.request
+        command = asked.command
+        request = asked.command.request
         here = (None, self.computer)
         location = (asked.location if isinstance(asked, Execute) else None) or Location(line)
 

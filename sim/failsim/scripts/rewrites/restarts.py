@@ -94,7 +94,9 @@ class Restarts(Frozen):
 
     def _begin(self, asked: Execute) -> tuple[Restarts, tuple[ShellRequest | Answer, ...]]:
         """Schedule a node's departure and return. If the script or the operator waits, run them at once."""
-        command, request, shutdown = asked.command, asked.command.request, asked.command.shutdown
+        command = asked.command
+        request = asked.command.request
+        shutdown = asked.command.shutdown
         assert shutdown is not None
         assert asked.location is not None
         assert isinstance(request, OnNode)
@@ -158,7 +160,8 @@ def _to_requests(due: list[_Scheduled], now: int) -> tuple[list[ShellRequest], i
     for event in due:
         if event.enter is None:
             continue
-        gap, now = event.after - now, event.after
+        gap = event.after - now
+        now = event.after
         if isinstance(event.enter, Pause):
             requests.append(replace(event.enter, length=gap))
         else:

@@ -56,7 +56,8 @@ class RewritingMachine:
                 requests = self.declared(asked) if self.declared else [asked]
                 self.pending = tuple(step for request in requests for step in self._apply_rules(request))
 
-            first, self.pending = self.pending[0], self.pending[1:]
+            first = self.pending[0]
+            self.pending = self.pending[1:]
             if isinstance(first, Offered):
                 self.restarts, replacement = self.restarts.take_answer(first.asked, answer)
                 self.pending = (*replacement, *self.pending)

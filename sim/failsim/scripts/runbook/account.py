@@ -41,7 +41,8 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
     if searched.left and not fails:
         unresolved.append(_too_many_cases(searched))
     if not (unresolved or fails or may_stop):
-        scenario, progress = main.scenario, [case.progress for case in cases]
+        scenario = main.scenario
+        progress = [case.progress for case in cases]
         if reason := find_nothing_checked(scenario, progress, not_reached, partial(_suggest_input, scenario)):
             unresolved.append(reason)
         else:
@@ -206,10 +207,12 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
 
 def _stops_in_new_scope(failed: set[Statement], entry: Entry, idle: Entry) -> bool:
     """Whether a failure enters a handler or function that does not usually run, and another error then ends it."""
-    own, usual = get_argument(entry.why, "scope"), get_argument(idle.why, "scope")
+    own = get_argument(entry.why, "scope")
+    usual = get_argument(idle.why, "scope")
     if not (own and usual and get_argument(entry.why, "unplanned")):
         return False
-    (file, sites, ran), (usual_file, _, usually_ran) = own, usual
+    (file, sites, ran) = own
+    (usual_file, _, usually_ran) = usual
     is_new = file == usual_file and sites & ran and not sites & usually_ran
     stop = replace(get_argument(entry.why, "where").statement, script=entry.location.script)
     return bool(is_new) and stop not in failed
@@ -235,7 +238,8 @@ def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed: s
 
     In `if ($apply) { Set-X; exit }`, a failure of `Set-X` that stops the script has not passed the `exit`.
     """
-    write, test = idle.location, get_argument(idle.why, "where")
+    write = idle.location
+    test = get_argument(idle.why, "where")
     if not (failed and isinstance(test, Location) and isinstance(stop, Location)):
         return False
 
@@ -280,7 +284,8 @@ def _too_many_cases(searched: Searched) -> Entry:
     if searched.left == OUT_OF_TIME:
         remedy = f"raise --within, or {remedy}"
     elif searched.left == NO_TIME_FOR_OWNERS:
-        why, remedy = f"every case was checked with the stated owners, but {searched.left}", "raise --within"
+        why = f"every case was checked with the stated owners, but {searched.left}"
+        remedy = "raise --within"
     return Entry(Status.UNRESOLVED, Location(0), "the script", why, remedy, code=account.TOO_MANY_CASES)
 
 

@@ -58,7 +58,8 @@ class Action(NamedTuple):
 
     @staticmethod
     def of(failure: Failure) -> "Action":
-        location, label = failure.location, failure.name if failure.subject is Subject.WRITES else ""
+        location = failure.location
+        label = failure.name if failure.subject is Subject.WRITES else ""
         return Action(failure.key, location, None, location.statement if location else None, label)
 
 
@@ -98,7 +99,8 @@ class CheckedCase:
         """The shortest run to each failure, and to each fate and cause of a write, by token."""
         if self.check is None:
             return {}
-        scenario, tokens = self.check.scenario, list_example_tokens(self.check)
+        scenario = self.check.scenario
+        tokens = list_example_tokens(self.check)
         return {token: replay_recipe(decode_token(token, scenario), scenario) for token in tokens}
 
     @cached_property
@@ -236,7 +238,8 @@ class CheckedCase:
         """Whether the default timing asks about a start, and has a write after that resource has begun to start."""
         if start.kind is not QuestionKind.START or start not in self.run.monitor.questions:
             return False
-        starts, resource = 0, start.text
+        starts = 0
+        resource = start.text
         for event in self.run.history:
             if starts > -start.occurrence and isinstance(event, Write):  # see `Question` for the sign
                 return True
@@ -311,7 +314,8 @@ def list_example_tokens(check: Check) -> list[str]:
 
 def to_action(verdict: Verdict, write: WriteVerdict) -> Action:
     """Return the action of a write. Unknown data and names count by their expression, which no answer affects."""
-    event, label = write.event, verdict.name_source(write.id)
+    event = write.event
+    label = verdict.name_source(write.id)
     unknown = read_unknown(event.data)
     name = None if write.value is None else _by_expression(write.value)
     change = _by_expression(write.key), name, event.data if unknown is None else unknown.expression

@@ -69,7 +69,8 @@ def list_script_facts(case: CheckedCase) -> list[Fact]:
         times_asked[place] += 1
         answer = case.answers.get(question.name, question.answers[0])
 
-        text, noticed = question.describe(answer), ""
+        text = question.describe(answer)
+        noticed = ""
         if times_asked[place] > 1:
             text += f" the {_format_ordinal(times_asked[place])} time"
             text += " and after that" if question.occurrence > MAX_OCCURRENCES else ""
@@ -217,9 +218,11 @@ def explain_disputes(actions: Sequence[Action], cases: Sequence[CheckedCase]) ->
         unnamed = "the command" if location.line else "the procedure"
         text = result.text or find_command(failing.verdicts, action.location) or unnamed
         if action.change:
-            subject, outcome = f"the change of {location} is", result.outcome
+            subject = f"the change of {location} is"
+            outcome = result.outcome
         else:
-            subject, outcome = f"{location if location.line else text}", f"fails ({result.outcome})"
+            subject = f"{location if location.line else text}"
+            outcome = f"fails ({result.outcome})"
 
         why = _explain_condition(ways, outcome, is_change=bool(action.change))
         entries[location] = Entry(Status.UNRESOLVED, location, text, why, _choose_remedy(ways, holder_facts))

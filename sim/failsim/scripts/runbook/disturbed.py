@@ -43,7 +43,8 @@ class DisturbedChecks:
 
     def run(self, conditions: Sequence[OwnerCondition], expect: Expect) -> Iterator[tuple[str, Decision]]:
         """Yield each disturbance in words, with its result. `expect` learns which searches can start early."""
-        policy, acts = self._search.settings.policy, dict[str, Fault | Do]()
+        policy = self._search.settings.policy
+        acts = dict[str, Fault | Do]()
         for case in self.undisturbed.cases:
             acts |= list_disturbances(case.scenario, policy)
         scenarios = (with_disturbance(case.scenario, act) for act in acts.values() for case in self.undisturbed.cases)
@@ -64,7 +65,8 @@ class DisturbedChecks:
 
     def _measure(self, act: Fault | Do, case: Scenario) -> Measured:
         """A procedure that fails without a disturbance has no windows to measure."""
-        calm, policy = self.undisturbed, self._search.settings.policy
+        calm = self.undisturbed
+        policy = self._search.settings.policy
         if calm.passed is False:
             return self.explore(with_disturbance(case, act)), ()
         collector = WindowCollector()

@@ -268,7 +268,8 @@ def _make_correction(search: _Search, best: _Version, result: Decision, refusal:
     is_obstructed = best.lost and not manual and refusal.startswith(tuple(search.rejected))
     has_recipe = refusal and not manual and not find_key_wiping_lines(best.run)
     recipe = _offer_recipe([best.run.verdict]) if has_recipe else ""
-    refusal, goal = refusal + recipe, _state_goal(best, recipe) if is_obstructed else ""
+    refusal = refusal + recipe
+    goal = _state_goal(best, recipe) if is_obstructed else ""
     return Correction(
         best.run.text,
         result.verdict,
@@ -345,7 +346,8 @@ def _advise_new_checkpoint(result: Decision) -> str:
     for verdict in (case.verdict for case in result.cases):
         reading = verdict.reading
         for write in (each for each in verdict.writes if each.needs_fix):
-            name, (at, _) = _find_replacement_for_edit(verdict, write), reading.writes[write.id]
+            name = _find_replacement_for_edit(verdict, write)
+            (at, _) = reading.writes[write.id]
             if (reading.state_at(name, at), reading.host_at(name, at)) != (ONLINE, write.node):
                 return f"{_word_new_checkpoint(names)}; make the change after that start, on the owner node"
     return _word_new_checkpoint(names)
@@ -483,7 +485,9 @@ class _Search:
         The first round tries each change to `best`. A safe change that gains nothing becomes the start of a later
         round, because a second change may complete it: an edit may need both another position and another node.
         """
-        starts, self.rejected, self.remedies = [best], [], []
+        starts = [best]
+        self.rejected = []
+        self.remedies = []
         for start in islice(starts, STARTS):  # `starts` grows while this loop runs
             least_lossy = best
             for version in self._list_safe_changes(start):

@@ -48,7 +48,8 @@ def find_script(scenario: Scenario) -> Script | None:
 
 def resolve_host(name: str, cluster: Scenario) -> str:
     """Return the node of this name, or else the name of a computer outside the cluster. Raises InputError."""
-    names, short = collect_cluster_names(cluster.cluster), name.partition(".")[0]
+    names = collect_cluster_names(cluster.cluster)
+    short = name.partition(".")[0]
     if node := find_name(name, names.nodes) or find_name(short, names.nodes):
         return node
 

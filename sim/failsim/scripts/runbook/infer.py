@@ -110,7 +110,8 @@ class _Inference:
         guess = guess_cluster(clues)
         trial = self._run(clues, guess)
         while self.left > 0:
-            before, trial = trial, self._improve(trial)
+            before = trial
+            trial = self._improve(trial)
             if trial.cluster is before.cluster:
                 break
         self._require_arguments(trial)

@@ -32,7 +32,8 @@ def list_conditions(stated: Decision, found: OtherOwners) -> Iterator[OwnerCondi
 
 def _explain(decision: Decision) -> str:
     """The first reason why the procedure does not pass with the owners of this decision."""
-    verdict, checked = decision.verdict, decision.check
+    verdict = decision.verdict
+    checked = decision.check
     if verdict.failed:
         failure = verdict.failed[0]
         losses = "" if failure.write is None else _losses(verdict)
@@ -56,10 +57,13 @@ def _losses(verdict: Verdict) -> str:
 
 def _condition(stated: Decision, role: str, others: tuple[OtherOwner, ...], untried: tuple[str, ...]) -> OwnerCondition:
     plan = stated.scenario.cluster
-    owner, script = plan.first_owner(role), find_script(stated.scenario)
-    guard, shell = f"On the node that owns {role}:", None
+    owner = plan.first_owner(role)
+    script = find_script(stated.scenario)
+    guard = f"On the node that owns {role}:"
+    shell = None
     if script is not None and script.shell == "tsql":  # it has no command that could test the owner
-        guard, script = f"-- Run this only while {owner} owns {role}.", None
+        guard = f"-- Run this only while {owner} owns {role}."
+        script = None
 
     if script is not None:
         # If the script only edits the owner that it runs on, and never names it, the guard names no node either.

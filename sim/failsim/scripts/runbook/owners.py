@@ -81,7 +81,8 @@ def find_worst(decisions: Sequence[Decision], *, complete: bool) -> Decision:
 
 def try_other_owners(stated: Decision, search: CaseSearch, check: CheckCase | None, *, every: bool) -> OtherOwners:
     """Decide for other assignments of owners, those with the fewest moves first. `every`: do not stop after a few."""
-    result, plan = OtherOwners(), search.scenario.cluster
+    result = OtherOwners()
+    plan = search.scenario.cluster
     changed_roles = _list_changed_roles(stated)
     queue = deque(_add_a_move(stated, plan))
     seen = {frozenset(owners.items()) for owners in queue}
@@ -123,7 +124,8 @@ def list_moves(owners: Answers) -> list[tuple[str, str]]:
 
 
 def _add_a_move(decision: Decision, plan: ClusterPlan) -> Iterator[Answers]:
-    owners, cluster = decision.searched.owners, initial_cluster(plan)
+    owners = decision.searched.owners
+    cluster = initial_cluster(plan)
     for role, node in list_moves(owners):
         cluster = with_group(cluster, role, owner=node)
     for role in _list_touched_roles(decision):
@@ -134,7 +136,8 @@ def _add_a_move(decision: Decision, plan: ClusterPlan) -> Iterator[Answers]:
 
 def _make_room(cluster: ClusterState, role: str, node: str) -> Answers:
     """The answers that put a role on a node; none if it cannot run there. A rival changes places with it."""
-    moves, vacated = {role: node}, cluster.groups[role].owner
+    moves = {role: node}
+    vacated = cluster.groups[role].owner
     if rival := cluster.find_barring_rival(node, role):
         moves[cluster.plan.resources[rival].group] = vacated
     for moved, target in moves.items():
@@ -145,7 +148,8 @@ def _make_room(cluster: ClusterState, role: str, node: str) -> Answers:
 
 def _list_touched_roles(decision: Decision) -> list[str]:
     """The roles that any case changes, and then those whose state it reads."""
-    roles, groups = _list_changed_roles(decision), decision.searched.search.scenario.cluster.groups
+    roles = _list_changed_roles(decision)
+    groups = decision.searched.search.scenario.cluster.groups
     for case in decision.cases:
         used = find_used_groups(case.scenario, decision.settings.policy, groups.keys() - roles)
         roles += [role for role in groups if role in used]

@@ -102,7 +102,8 @@ class PairChecks:
         if any(done.is_interrupted for done in (self._calm, *self._singles.values())):
             return PairSummary(refusal="the check was interrupted")
 
-        pairs, completed = self._list_pairs(), list[str]()
+        pairs = self._list_pairs()
+        completed = list[str]()
         unmoved = (pair for pair in pairs if pair.owners == self._calm.searched.owners)  # their cases are built
         scenarios = (with_disturbance(case.scenario, *pair.events) for pair in unmoved for case in self._calm.cases)
         expect(scenarios, False)  # False: no windows are measured
@@ -132,7 +133,8 @@ class PairChecks:
 
     def _list_pairs(self) -> list[Pair]:
         """All pairs. Those whose members each cause a loss come first, because they disturb what the procedure uses."""
-        plan, owners = self._calm.scenario.cluster, self._calm.searched.owners
+        plan = self._calm.scenario.cluster
+        owners = self._calm.searched.owners
         # Every node counts, because the first disturbance can make any of them the owner.
         of_nodes = dict(make_disturbances(plan, plan.nodes, ()))
         everything = make_disturbances(plan, plan.nodes, plan.resources)
@@ -170,7 +172,8 @@ class PairChecks:
 
         Any failure of a pair is new, because `_check_case` has removed the known ones.
         """
-        check, entries_before = decision.outcome, len(self._seen_entries)
+        check = decision.outcome
+        entries_before = len(self._seen_entries)
         self._seen_entries |= {
             (entry.location, entry.text, entry.status, entry.code) for entry in (*check.unresolved, *check.assumptions)
         }

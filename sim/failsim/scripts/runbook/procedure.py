@@ -185,7 +185,8 @@ class Procedure:
     def decide_once(self, text: str) -> Decision:
         """Decide over all cases of a text, each in its default timing."""
         if text not in self._plain:
-            scenario, settings = self.single_run(text), RunSettings(policy=self.options.policy)
+            scenario = self.single_run(text)
+            settings = RunSettings(policy=self.options.policy)
             is_own = scenario is self.own_scenario and self.options.seed is None
             search = self._own_search if is_own else self._searches.get(text)
             self._plain[text] = decide(search or CaseSearch(scenario, settings))
@@ -327,7 +328,8 @@ class Procedure:
         # The stated owners come first: their runs show which roles matter, and only a pass needs other owners.
         check_case = self._check_case if options.every and options.any_owner else None
         owners = self._try_other_owners(stated, check_case, every=options.any_owner)
-        decision, other_owners = stated, []
+        decision = stated
+        other_owners = []
         if options.any_owner:  # the other owners are part of the result, and not only conditions of it
             other_owners = owners.decisions = list(map(self.confirm_timings, owners.decisions))
             decision = find_worst([stated, *owners.problems], complete=owners.complete)
@@ -426,7 +428,8 @@ class Procedure:
         return self._start_search(self.own_scenario)
 
     def _start_search(self, scenario: Scenario) -> CaseSearch:
-        policy, seed = self.options.policy, self.options.seed
+        policy = self.options.policy
+        seed = self.options.seed
         seeded = None if seed is None else partial(run_scenario, seed=seed, policy=policy)
         return CaseSearch(scenario, RunSettings(policy=policy, run=seeded))
 

@@ -172,7 +172,8 @@ class Reduction(Generic[Pending]):
 
         for each in self._deferred:
             visit, answer = each[0]
-            other, usual = futures.get((visit.fork, answer)), futures.get((visit.fork, visit.answer), {"": set()})
+            other = futures.get((visit.fork, answer))
+            usual = futures.get((visit.fork, visit.answer), {"": set()})
             if other is None or not is_on_counted_path(visit.earlier):
                 continue
             is_new = False
@@ -209,7 +210,8 @@ class Reduction(Generic[Pending]):
 
 def _prepare(items: list[Item], answers: Mapping[str, str]) -> Iterator[Item]:
     """Yield a trail's items, with each question once, and only if it can be a fork."""
-    names, has_failed_start = set[str](), False
+    names = set[str]()
+    has_failed_start = False
     for item in items:
         if not isinstance(item, Asked):
             # A resource that has failed with changed settings starts again only if all of them are changed back.
@@ -259,7 +261,8 @@ def _tell(effects: Story, place: str) -> Story:
 def _prepend(effects: Story, later: Stories) -> Stories:
     stories = {}
     for place in (*later, *(each.place for each in effects if isinstance(each, Write))):
-        first, rest = _tell(effects, place), later.get(place, later[""])
+        first = _tell(effects, place)
+        rest = later.get(place, later[""])
         stories[place] = {first + ending for ending in rest} if first else rest
     return stories
 

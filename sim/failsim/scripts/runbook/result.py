@@ -303,7 +303,8 @@ class ProcedureResult:
         failing = (
             self.examples[shown.replay] for shown in self.check.failing.values() if shown.replay in self.examples
         )
-        run, checked = next(failing, self.verdict).to_json(), self.check.to_json()
+        run = next(failing, self.verdict).to_json()
+        checked = self.check.to_json()
         return run | {key: checked[key] for key in ("failures", "passed_over", "left") if checked.get(key)}
 
     def show(self, out: Console | None = None, *, timeline: bool = False, verbose: bool = False) -> None:
@@ -351,7 +352,8 @@ class ProcedureResult:
 
     def list_scope(self) -> Iterator[str]:
         """Yield the page's sentences on what was assumed and what was explored."""
-        pace, check = self.context.pace, self.check
+        pace = self.context.pace
+        check = self.check
         if not self.cluster.inferred:
             yield f"The cluster and its registry values start as described in the cluster file ({self.cluster.title})."
         if self.context.where:

@@ -150,10 +150,12 @@ def _list_edits(case: CheckedCase, verdict: Verdict) -> Iterator[_Edit]:
     has_failed = case.stopped or bool(case.forced_failures)
     first_written: dict[object, Value | None] = {}
     for write in verdict.writes:
-        action, event = to_action(verdict, write), write.event
+        action = to_action(verdict, write)
+        event = write.event
         if action.statement is None or action.change is None:
             continue
-        target, original = action.change[:2], get_original(verdict.monitor, event, write.node)
+        target = action.change[:2]
+        original = get_original(verdict.monitor, event, write.node)
         # If the original is not known, an error handler that overwrites the change is taken to restore it.
         is_unknown = original is None or (isinstance(original, Value) and contains_unknown(original))
         overwrites = first_written.setdefault(target, event.data) != event.data
@@ -314,7 +316,8 @@ def _is_part_of(work: _Work, complete: _Work, undone_nodes: set[str]) -> bool:
     remaining = iter(complete.writes)
     if all(write in remaining for write in work.writes):  # in the same order
         return True
-    end, (_, had_checkpoint) = work.states[-1], work.target
+    end = work.states[-1]
+    (_, had_checkpoint) = work.target
     if had_checkpoint and not end:  # the original data is back, but its protection is not
         return False
     # A rollback that can never reach a changed node has missed it, in whichever order the nodes were changed.
@@ -361,7 +364,8 @@ def list_unfinished_work(cases: Sequence[CheckedCase]) -> tuple[UnfinishedWork, 
         for work in _list_work(case):
             if not work.excused or (location := work.excused[0].site.location) in found:
                 continue
-            condition, nodes = describe_when([case], normal, most=1), summarize_names(list(work.states[-1]))
+            condition = describe_when([case], normal, most=1)
+            nodes = summarize_names(list(work.states[-1]))
             start = f"If {condition}, the script ends" if condition else "The script can end"
             text = f"{start} with this value changed only on {nodes}."
             if not nodes:

@@ -68,7 +68,8 @@ class Decision:
     @cached_property
     def scenario(self) -> Scenario:
         """The scenario of all cases with these owners."""
-        base, owners = self.searched.search.scenario, self.searched.owners
+        base = self.searched.search.scenario
+        owners = self.searched.owners
         if not owners:
             return base
         node = get_failing_node(self.cases[0].scenario)
@@ -84,7 +85,8 @@ class Decision:
 
     @cached_property
     def _failing(self) -> dict[Action, bool]:
-        sites, cases = self._rollback_sites, self.cases
+        sites = self._rollback_sites
+        cases = self.cases
         failing = {
             action: always
             for action, always in find_failing(cases, is_partial=bool(self.searched.left)).items()
@@ -195,7 +197,8 @@ class Decision:
     @cached_property
     def check(self) -> Check | None:
         """The main case's check, with the result of all cases; None if timings were not checked."""
-        main, uncertainty = self.main.check, self.uncertainty
+        main = self.main.check
+        uncertainty = self.uncertainty
         if main is None:
             return None
 
@@ -232,7 +235,8 @@ class Decision:
         advised = case.scenario
         if conditions.has_default_holders(case):  # advice must not name a holder that is only assumed
             advised = replace(advised, assumed_checkpoints=self.scenario.assumed_checkpoints)
-        policy, until = self.settings.policy, self.settings.until
+        policy = self.settings.policy
+        until = self.settings.until
         token = partial(make_token, case.scenario, result, seed=seed, policy=policy, until=until)
         adviser = Adviser(advised, result.taken, policy, until)
         return Run(

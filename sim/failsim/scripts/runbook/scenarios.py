@@ -41,7 +41,8 @@ def run_all_cases(
     warnings = _collect_warnings(decision)
 
     # The decision's own verdict is cached, so the findings are added to a new one.
-    shown, cases = decision.to_run(main, main.run, seed=main.verdict.begin.seed), decision.uncertainty.cases
+    shown = decision.to_run(main, main.run, seed=main.verdict.begin.seed)
+    cases = decision.uncertainty.cases
     assert cases is not None
     cases = replace(
         cases,
@@ -78,7 +79,8 @@ def check_all_cases(
     decision = decide(CaseSearch(scenario, RunSettings(policy=policy, until=until)), lambda case: (check(case), ()))
     assert decision.check is not None
     losses = dict.fromkeys(map(str, _list_quorum_losses(decision)), Shown(schedules=0, replay="", departures=()))
-    checked, warnings = decision.check, _collect_warnings(decision)
+    checked = decision.check
+    warnings = _collect_warnings(decision)
     errors = _list_script_errors(decision, warnings)
     if list_own_limits(scenario) and not checked.estimate.warnings:
         warnings += _estimate_worst_case(decision).warnings

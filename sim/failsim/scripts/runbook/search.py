@@ -204,7 +204,8 @@ class CaseSearch:
                     return case
                 for name in case.cluster.resources.keys() & list_written_resources(verdict)[:1]:
                     self._owner_question = OWNER + case.cluster.resources[name].group
-                node, is_confirmed = confirm_failing_node(case, verdict, self.settings.policy) or default, True
+                node = confirm_failing_node(case, verdict, self.settings.policy) or default
+                is_confirmed = True
                 if node != get_failing_node(case):
                     continue
             self._built[key] = case
@@ -273,7 +274,8 @@ class CaseSearch:
         tally = failures.Tally(evaluate)
         last_resorts = tally.find_last_resorts()
         agenda = _Agenda(tally, reduction)
-        normal, trials = agenda.normal, agenda.trials
+        normal = agenda.normal
+        trials = agenda.trials
         normal.append(_Pending(owners))
         left = ""  # why the search ends early
         while (normal or trials) and not left:
@@ -401,7 +403,8 @@ class CaseSearch:
 
 def _make_case(scenario: Scenario, answers: Answers) -> Scenario:
     """The other holders are other cases, and the text of a case is not that of the file."""
-    built, key = scenario.built_cases, tuple(answers.items())
+    built = scenario.built_cases
+    key = tuple(answers.items())
     if key not in built:
         built[key] = share_default_run(replace(with_case(scenario, answers), assumed_checkpoints=(), sha256=""))
     return built[key]

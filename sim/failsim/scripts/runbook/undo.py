@@ -214,7 +214,8 @@ def _check_other_modes(
     result.warnings = sorted(first.values(), key=lambda warning: warning.location.main_line)
     if len(result.decisions) > earlier_runs:
         # A move explains why a local edit is lost in the undo, although it is kept in the change.
-        before, after = own.scenario.cluster, changed.cluster
+        before = own.scenario.cluster
+        after = changed.cluster
         moved = (role for role in after.groups if after.first_owner(role) != before.first_owner(role))
         moves = join_with_and([f"{role} to {after.first_owner(role)}" for role in moved])
         text = f"Also checked: the script with {' or '.join(done) or modes[0].name}, run after the change"
@@ -333,7 +334,8 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
     scenario = change.scenario
     running = start_run(replace(scenario, steps=scenario.steps[:-1]) if get_failing_node(scenario) else scenario)
     running.finish()
-    world, plan = running.world, cluster.cluster
+    world = running.world
+    plan = cluster.cluster
 
     for role in plan.groups:
         if role in world.cluster.groups and world.cluster.groups[role].owner != plan.first_owner(role):

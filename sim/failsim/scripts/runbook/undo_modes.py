@@ -205,11 +205,13 @@ _SHIFTS = re.compile_nocase(r"\bshift\b|%\*")
 
 def _find_batch_modes(code: str, tests: InputTests, index: int, inputs: Inputs) -> Iterator[UndoMode]:
     """The modes that the argument with this index selects."""
-    choices, given = _rate_choices(tests, name_argument(index)), inputs.arguments
+    choices = _rate_choices(tests, name_argument(index))
+    given = inputs.arguments
     typed = [argument.strip('"').lower() for argument in given]
     for word in filter(choices.get, choices):
         others = [other for other in choices if choices[other] < choices[word]]
-        head, rest = (*given, *[""] * index)[:index], given[index:]
+        head = (*given, *[""] * index)[:index]
+        rest = given[index:]
         to_undo = [(*head, word, *rest[1:])]
         is_given = bool(rest) and _selects(typed[index], word, choices)
         if _SHIFTS.search(code):  # the word may be one option among others, in any place
@@ -253,8 +255,10 @@ def _find_powershell_modes(tree: ast.Script, tests: InputTests, inputs: Inputs) 
         if (call := next((each for each in commands if ast.constant_name(each.name) in functions), None)) is None:
             return
         starts = [*(argument.at for argument in call.arguments), call.end]
-        tree, words = functions[ast.constant_name(call.name)], [inputs.call[a:b].strip() for a, b in pairwise(starts)]
-        before, after = inputs.call[: starts[0]].rstrip(), inputs.call[call.end :]
+        tree = functions[ast.constant_name(call.name)]
+        words = [inputs.call[a:b].strip() for a, b in pairwise(starts)]
+        before = inputs.call[: starts[0]].rstrip()
+        after = inputs.call[call.end :]
         with_words = lambda words: replace(inputs, call=" ".join((before, *words)) + after)  # noqa: E731
 
     parameters = [Parameter(each.name, each.type_name, each.attributes) for each in tree.parameters]
@@ -336,7 +340,8 @@ def _group_arguments(parameters: Sequence[Parameter], words: Sequence[str]) -> _
     given: _Given = []
     rest = list(words)
     while rest:
-        group, parameter = [rest.pop(0)], None
+        group = [rest.pop(0)]
+        parameter = None
         if named := re.fullmatch(r"-([A-Za-z_]\w*)(:.*)?", group[0]):
             name = named[1].lower()
             exact = [each for each in parameters if name in (each.key, *each.aliases)]

@@ -105,7 +105,8 @@ class _AmbiguityChecker:
     def __init__(self, reading: ParsedTicket, page: TicketLayout, names: ClusterNames) -> None:
         self.page = page
         self.names = names
-        steps, self.apart = reading.steps, reading.apart
+        steps = reading.steps
+        self.apart = reading.apart
         self.talk = {clause.line for clause in reading.talk}
         self.commands = [command for command in select_commands(steps) if not COMMENT.match(command.text)]
         self.reported = {step.line for step in steps if not isinstance(step, Instruction | Precondition)}

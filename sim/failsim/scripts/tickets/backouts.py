@@ -241,7 +241,8 @@ class BackoutReader:
         if edit.is_writer:  # its write is made outside the ticket's runner, so it would not count as the backout's
             return UnparsedInstruction(edit.line, step, "--writes does not apply in a backout")
         if prose := _match_prose_edit(edit, page):
-            name, data = prose["name"] or "", prose["data"] or ""
+            name = prose["name"] or ""
+            data = prose["data"] or ""
             key = self.change.editor.tree.at(prose["key"].split("\\"))
             value = None if key is None else key.values.get(name)
             is_changed = any(each.name.lower() == name.lower() for each in self.edits if each.name)

@@ -101,7 +101,8 @@ class ClauseHandler(LineHandler):
 
     def read_prose(self, at: int, text: str) -> None:
         """Convert a prose or GUI instruction to commands, or record it as unclassified."""
-        before, parts = len(self.context.out), []
+        before = len(self.context.out)
+        parts = []
         # A part is None if `sql` has handled it. `place` returns True if it has handled it, as a repetition.
         for part in self.sql.other_clauses(at, text):
             parts.append(part)
@@ -328,7 +329,8 @@ class ClauseHandler(LineHandler):
             self.context.doubt(at, text, commands)
 
     # The released names of these methods.
-    window, beside = read_prose, read_caption
+    window = read_prose
+    beside = read_caption
 
     def doubt(self, at: int, text: str, behind: str) -> None:
         """Record the rest of a clause, which may be commentary unless it is a step in a SQL Server tool."""

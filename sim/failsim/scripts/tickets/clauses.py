@@ -35,7 +35,8 @@ def split_clauses(text: str) -> list[str]:
         begin = 0
         separators = () if _CONDITION.match(sentence) else _SEPARATOR.finditer(sentence)
         for separator in separators:
-            before, after = sentence[begin : separator.start()], sentence[separator.end() :]
+            before = sentence[begin : separator.start()]
+            after = sentence[separator.end() :]
             if ":" in separator[0] and not _is_topic(before, after):
                 continue
             # In `do not stop it and move it`, the negation may cover both verbs.

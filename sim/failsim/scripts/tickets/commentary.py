@@ -171,7 +171,8 @@ def is_command_lead_in(said: UnclassifiedClause, page: TicketLayout, following: 
     It must be one sentence directly above them or beside them, and name no change that they do not make.
     """
     # `lines` has the line of the first command, if any. It counts from 1, and `at` and `below` from 0.
-    at, lines = said.line - 1, [command.line for command in following[:1]]
+    at = said.line - 1
+    lines = [command.line for command in following[:1]]
     commands = format_commands(following)
     _, after = page.paragraph(at, "")
     below = page.find_line(after, lambda line: page.at(line) and not FENCE.match(page.at(line)))

@@ -22,7 +22,10 @@ from failsim.scripts.tickets.entities import name_fragments
 from failsim.scripts.tickets.lexicon import make_word_set
 from failsim.syntax import lazy_re as re
 
-NODE, ROLE, RESOURCE, PART = "<node>", "<role>", "<resource>", "<part>"
+NODE = "<node>"
+ROLE = "<role>"
+RESOURCE = "<resource>"
+PART = "<part>"
 VALUE, SETTING, CLOCK, NUMBER, DONE = "<value>", "<setting>", "<clock>", "<number>", "<done>"
 """Placeholders: cluster names and their fragments; a number or value name from the commands; times and other
 numbers; a verb that the commands perform."""
@@ -104,7 +107,8 @@ TITLE_BONUS = 60
 
 def predict_commentary(said: Sequence[str], by: ClassifierModel, least: int = 0) -> bool:
     """Return whether the sum of the feature weights is below the threshold `least`."""
-    bias, features = by.weights[""], set(extract_ngrams(said, by.groups))
+    bias = by.weights[""]
+    features = set(extract_ngrams(said, by.groups))
     return bias + sum(by.weights.get(feature, 0) for feature in features) < least
 
 

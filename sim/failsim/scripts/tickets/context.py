@@ -297,7 +297,8 @@ class TicketContext:
             self.report_line(at, "it is unclear whether this line sets the value or only describes it")
         elif re.search(r"\w", text) and not node_mentions.is_location_only(text, self.names):
             clause = UnclassifiedClause(at + 1, self.page.step(at), NO_COMMAND, self.given, clause=text)
-            title, value = self.page.is_title(at), self.editing and self.names_a_value(text)
+            title = self.page.is_title(at)
+            value = self.editing and self.names_a_value(text)
             self.out.append(replace(clause, behind=behind, title=title, places=self.places(text), value=value))
 
     def names_a_value(self, text: str) -> bool:
@@ -333,7 +334,8 @@ class TicketContext:
         """Classify the remaining clauses and return the result. Each line is reported at most once."""
         reported = {item.line for item in self.out if type(item) is UnparsedInstruction}
         command_lines = {command.line for command in self.commands}
-        every, talk = self.every, list(self.talk)
+        every = self.every
+        talk = list(self.talk)
         steps: list[ParsedStep] = []
         guesses: list[tuple[int, ClassifierGuess]] = []
         guessed = False
@@ -451,7 +453,8 @@ class TicketContext:
         return format_commands(self.out)
 
     # The released names of these methods.
-    leave, spare = report_line, skip_contingency
+    leave = report_line
+    spare = skip_contingency
 
 
 class LineHandler:

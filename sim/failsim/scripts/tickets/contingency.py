@@ -96,7 +96,8 @@ def find_end_of_steps(page: TicketLayout, at: int, first: int) -> int:
     first = page.find_line(first, page.at)
     if first == len(page) or page.is_code(first):
         return at
-    indent, is_item = measure_indent(page.lines[at]), page.is_marked(at)
+    indent = measure_indent(page.lines[at])
+    is_item = page.is_marked(at)
     if not (is_item or page.is_marked(first)):
         return page.find_line(first, lambda line: not page.at(line) or page.is_marked(line))
     if page.number(first + 1) == page.number(at + 1) + 1 > 1 and measure_indent(page.lines[first]) <= indent:

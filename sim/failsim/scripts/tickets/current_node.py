@@ -106,7 +106,8 @@ class NodeTracker(LineHandler):
         steps = re.search_nocase(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence)
         repeated = [command for command in self.context.commands if not _ROLE_MOVE.match(command.text)]
         if steps:
-            first, last = int(steps[1]), int(steps[2] or steps[1])
+            first = int(steps[1])
+            last = int(steps[2] or steps[1])
             repeated = [command for command in repeated if first <= self.page.number(command.line) <= last]
         elif repeated:
             repeated = [command for command in repeated if command.nodes == repeated[-1].nodes]

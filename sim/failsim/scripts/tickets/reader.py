@@ -180,7 +180,9 @@ class _Reader:
     def read_excerpt(self, page: TicketLayout, editor: RegeditState, where: NodeNames) -> TicketContext:
         """Parse the lines of a backout. They may refer to the role, checkpoint and server of the change."""
         reader = _Reader(page, self.names, editor.tree, {}, self.context.programs)
-        context, theirs, own = reader.context, reader.sentences.clauses, self.sentences.clauses
+        context = reader.context
+        theirs = reader.sentences.clauses
+        own = self.sentences.clauses
         context.editor, context.where, context.server = editor, where, self.context.server
         context.about = own.role or self.context.about
         keys = {key.strip("'\"") for key in _CHECKPOINT_KEY.findall(self.context.every)}
@@ -290,14 +292,17 @@ class _Reader:
 
     def order(self, at: int) -> None:
         """Report a step whose time or number is earlier than that of a step above it."""
-        before, now, remedy = self.clock, self.page.clock(at), "list the steps in the order they run"
+        before = self.clock
+        now = self.page.clock(at)
+        remedy = "list the steps in the order they run"
         self.clock = before if now is None else now
         if before is not None and now is not None and 0 < before - now < _HALF_A_DAY:
             self.context.report_line(at, f"this step has an earlier time than the step above it; {remedy}")
 
         numbered = _NUMBERED.match(self.page.lines[at])
         if numbered and self.context.not_run is None:
-            number, above = int(numbered[2]), self.numbers.setdefault(numbered[1], [])
+            number = int(numbered[2])
+            above = self.numbers.setdefault(numbered[1], [])
             if number not in above and number + 1 in above:
                 self.context.report_line(at, f"this step has a lower number than a step above it; {remedy}")
             above.append(number)
@@ -346,7 +351,8 @@ class _Reader:
         depth = count_open_braces(text)
         after = at + 1
         while after < len(self.page):
-            line, last = self.page.lines[after], self.context.last_item
+            line = self.page.lines[after]
+            last = self.context.last_item
             if depth > 0 or self.page.lines[after - 1].rstrip().endswith(("^", " `")):
                 self.context.take(after, line)
                 depth += count_open_braces(line)

@@ -70,7 +70,9 @@ _CHOOSES = make_word_set("""
     press hit right double
 """)
 _CALLS = make_word_set("name named call called")
-_DELETES, _ADDS, _RENAMES = frozenset(("delete", "remove")), frozenset(("add", "create", "new")), frozenset(("rename",))
+_DELETES = frozenset(("delete", "remove"))
+_ADDS = frozenset(("add", "create", "new"))
+_RENAMES = frozenset(("rename",))
 _VERBS = _SETS | _PUTS | _CHOOSES | _CALLS | _DELETES | _ADDS | _RENAMES
 
 _FILLERS = make_word_set("""
@@ -168,14 +170,16 @@ def _join_click_path(text: str, tree: KeyTree) -> str:
     if root is None:
         return text
 
-    path, rest = root[0], text[root.end() :]
+    path = root[0]
+    rest = text[root.end() :]
     while step := re.match(r"\s*(?:>|,|/|->|\u2192|\u00bb|and)\s*(?P<name>[\w-]+(?:[ .][\w-]+)*)", rest):
         # Take the longest known subkey. Below a key without known subkeys, take all the words of this step.
         names = [name for name, _ in tree.keys if re.match_nocase(rf"{re.escape(name)}(?![\w-])", step["name"])]
         name = max(names, key=len, default=None if tree.keys else step["name"])
         if name is None:
             break
-        path, rest = rf"{path}\{name}", rest[step.start("name") + len(name) :]
+        path = rf"{path}\{name}"
+        rest = rest[step.start("name") + len(name) :]
         tree = tree.keys.get(name) or EMPTY
     return f"{text[: root.start()]}{path}{rest}"
 
@@ -187,7 +191,8 @@ def find_key_mention(text: str, tree: KeyTree = EMPTY) -> KeyMention | None:
     if root is None:
         return None
 
-    behind, quote = root["behind"], root["quote"]
+    behind = root["behind"]
+    quote = root["quote"]
     if quote and quote in behind:
         key, _, rest = behind.partition(quote)
     else:
@@ -196,7 +201,8 @@ def find_key_mention(text: str, tree: KeyTree = EMPTY) -> KeyMention | None:
         if not end or behind.startswith("\\", end):
             separator = _PATH_END.search(behind, end)
             end = separator.start() if separator else len(behind)
-        key, rest = behind[:end], behind[end:]
+        key = behind[:end]
+        rest = behind[end:]
     return KeyMention(key.strip().rstrip("\\. "), text[: root.start()], rest)
 
 
@@ -249,7 +255,10 @@ class RegeditState:
         self.renames = self.went = False
 
     def go(self, key: str) -> None:
-        self.key, self.chosen, self.makes, self.renames = key, "", "", False
+        self.key = key
+        self.chosen = ""
+        self.makes = ""
+        self.renames = False
 
     def knows(self, name: str) -> bool:
         """Return whether the open key has a value with this name."""
@@ -297,7 +306,8 @@ class RegeditState:
 
         If the sentence deletes, renames or sets the last name of the path, open its parent and keep that name.
         """
-        behind, before = _PLACE.sub("", mention.behind), _LEADS_TO.sub(" ", mention.before)
+        behind = _PLACE.sub("", mention.behind)
+        before = _LEADS_TO.sub(" ", mention.before)
         parent, _, name = mention.key.rpartition("\\")
         tokens_before = _tokenize(before)
         words_before = _words(tokens_before)
@@ -324,10 +334,12 @@ class RegeditState:
 
         In `set Port to 8080`, the pivot is `to`; `left` and `right` are the names and data on its two sides.
         """
-        known, words = self.known, _words(phrase)
+        known = self.known
+        words = _words(phrase)
         pivot = _find_pivot(phrase, verb, known)
         start = words.index(verb) if verb in words[:pivot] else 0
-        left, right = _select_names(phrase[start:pivot], known), _select_names(phrase[pivot + 1 :], known)
+        left = _select_names(phrase[start:pivot], known)
+        right = _select_names(phrase[pivot + 1 :], known)
 
         # The first rule that fits decides. A rename or a creation in progress takes phrases that would otherwise edit.
         if "rename" in words or (self.renames and verb in _PUTS):
@@ -377,7 +389,8 @@ class RegeditState:
         value_type = next((_TYPES[word] for word in words if word in _TYPES), "")
         says_key = _KEYS.intersection(words)
         if verb in _ADDS or value_type or not self.makes:
-            self.makes, self.chosen = value_type or ("Key" if says_key else "New"), ""
+            self.makes = value_type or ("Key" if says_key else "New")
+            self.chosen = ""
         elif says_key and self.makes == "New":
             self.makes = "Key"
 
@@ -387,7 +400,8 @@ class RegeditState:
         if len(names) > 1 or self.makes == "New" or ("values" in words and not right):
             return None
 
-        kind, self.makes = self.makes, ""
+        kind = self.makes
+        self.makes = ""
         if kind == "Key":
             self.go(rf"{self.key}\{names[0]}")
             return [f"New-Item -Path {self._path()}"]
@@ -399,7 +413,8 @@ class RegeditState:
     def _rename(self, left: list[str], right: list[str]) -> list[str] | None:
         """Rename an item, or select it for renaming. Return None if the new name is missing."""
         if not right and not self.renames:
-            self.chosen, self.renames = (left[0] if left else self.chosen), True
+            self.chosen = left[0] if left else self.chosen
+            self.renames = True
             return []
         if not right and not left:
             return None
@@ -407,7 +422,8 @@ class RegeditState:
         # `rename Port to Old` has both names. `rename it to Old` and a later `type Old` have only the new one.
         old = left[0] if right and left else self.chosen
         new = (right or left)[0]
-        self.renames, self.chosen = False, new
+        self.renames = False
+        self.chosen = new
         if self._is_key(old):
             path = self._path(old)
             if self._is_open_key(old):

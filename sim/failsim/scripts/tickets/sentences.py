@@ -268,7 +268,8 @@ class SentenceHandler(LineHandler):
     def leave_steps(self, at: int) -> None:
         """End a contingency plan after the last of the steps that its condition introduces."""
         if 0 < self.steps_end <= at:
-            self.context.not_run, self.steps_end = None, 0
+            self.context.not_run = None
+            self.steps_end = 0
 
     def say(self, at: int, text: str, *, marked: bool) -> None:
         """Handle one sentence: a location, an action, or the start of a contingency plan."""
@@ -426,7 +427,8 @@ class SentenceHandler(LineHandler):
 
         `written`: the text with its emphasis, which may be part of a command.
         """
-        heading, text = self.page.is_marked_heading(at), _WIKI_HEADING.sub("", text)
+        heading = self.page.is_marked_heading(at)
+        text = _WIKI_HEADING.sub("", text)
         title = text.lstrip("# ")
         is_label = _BACK_OUT_LABEL.match(title) or (_BACK_OUT.match(title) and (heading or _PLAN.match(text)))
         if heading and _COUNTEREXAMPLE.fullmatch(title):
@@ -434,7 +436,8 @@ class SentenceHandler(LineHandler):
         elif is_label or (heading and ((_IN_CASE.match(title) and _FAILURE.match(title)) or self.after_failure(title))):
             label, *rest = _LABEL_END.split(written or text, maxsplit=1)
             if heading and not any(map(_find_commands, rest)):  # `## Rollback: Port` has no step yet
-                label, rest = title, []
+                label = title
+                rest = []
             # Inside a backout, a heading with a condition starts one of several alternatives.
             is_alternative = self.is_backout and re.search(r"(?i)\b(?:if|in case)\b", label) is not None
             self.context.begin_plan(at, label, "".join(rest), is_step=is_alternative)
@@ -502,7 +505,8 @@ class SentenceHandler(LineHandler):
         if (end := self.find_end_of_steps(at, text)) <= at:
             return
         if is_failure:
-            self.context.not_run, self.steps_end = "section", end
+            self.context.not_run = "section"
+            self.steps_end = end
         else:
             self.context.report_line(at, _UNCLEAR_CONDITION)
 
@@ -529,7 +533,8 @@ class SentenceHandler(LineHandler):
 
     def typed(self, at: int, text: str) -> None:
         """Record the commands embedded in sentences, unless the text forbids them."""
-        plain, commands = _strip_emphasis(text), _find_commands(text)
+        plain = _strip_emphasis(text)
+        commands = _find_commands(text)
         outer_nodes = self.context.where
         self.place(plain)
         # The prose of the sentence: all but the code spans, or the text before a command without backticks.

@@ -139,7 +139,8 @@ def parse_preconditions(
 
     state = next(iter(states), "")
     if negated and not owner and state in _OPPOSITE:
-        state, negated = _OPPOSITE[state], False
+        state = _OPPOSITE[state]
+        negated = False
     return [
         Precondition(line, whole, NO_COMMAND, thing=subject, state=state, node=owner, denied=negated)
         for subject in subjects

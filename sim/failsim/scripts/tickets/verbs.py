@@ -31,9 +31,11 @@ def conjugate(base: str) -> Iterator[tuple[str, str]]:
     elif base in DOUBLED:
         stem = base + base[-1]
 
-    present, past = f"{base}s", f"{stem}ed"
+    present = f"{base}s"
+    past = f"{stem}ed"
     if base.endswith("y") and base[-2] not in "aeiou":
-        present, past = f"{base[:-1]}ies", f"{base[:-1]}ied"
+        present = f"{base[:-1]}ies"
+        past = f"{base[:-1]}ied"
     elif base.endswith(("sh", "ch", "x", "s", "o")):
         present = f"{base}es"
 

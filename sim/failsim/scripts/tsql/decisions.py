@@ -51,7 +51,8 @@ class Decisions:
 
     def decide_jump(self, at: int, jump: nodes.Jump, variables: Variables) -> bool | None:
         """Return whether the condition of a jump is true; None if it does not matter or stays unknown."""
-        steps, guarded = self.program.steps, find_guarded_steps(self.program, at)
+        steps = self.program.steps
+        guarded = find_guarded_steps(self.program, at)
         if not any(_matters(steps[index].action) for index in guarded):
             return None
         if jump.is_loop:
@@ -92,7 +93,8 @@ class Decisions:
     def decide_failure(self, at: int, variables: Variables) -> bool | None:
         """Return whether a statement in a TRY block fails."""
         step = self.program.steps[at]
-        location, progress = locate(step), self._progress(variables)
+        location = locate(step)
+        progress = self._progress(variables)
         self.visits, fails = answer_again(self.visits, at, progress, lambda: questions.ask_failure(location, step.text))
         return fails
 
@@ -109,7 +111,8 @@ class Decisions:
         self, at: int, text: str, test: Expression, variables: Variables, *, default: bool = True
     ) -> bool | None:
         """Decide a condition by the facts, by an earlier answer to it, or else by asking."""
-        step, simplified = self.program.steps[at], conditions.simplify(test, variables)
+        step = self.program.steps[at]
+        simplified = conditions.simplify(test, variables)
         if (holds := conditions.is_implied(simplified, self.facts)) is not None:
             return holds
         identity = conditions.get_identity(simplified)
@@ -124,7 +127,8 @@ class Decisions:
 
     def _decide_next_round(self, at: int, body: range, variables: Variables) -> bool | None:
         """A loop has no, one or two rounds. A loop that only waits, and counts its attempts, also uses them all."""
-        steps, left = self.program.steps, self.rounds.get(at)
+        steps = self.program.steps
+        left = self.rounds.get(at)
         if left is None:
             left = questions.ask_length(locate(steps[at]), steps[at].text)
             if left is None:
@@ -164,12 +168,15 @@ class Decisions:
 def find_guarded_steps(program: nodes.Program, at: int) -> range:
     """Return the steps that may or may not run, depending on a jump. They include the jump."""
     # Widen the range to the target of each jump in it, until no jump leads out of it.
-    start, end, unseen = at, at + 1, [at]
+    start = at
+    end = at + 1
+    unseen = [at]
     while unseen:
         if isinstance(action := program.steps[unseen.pop()].action, nodes.Jump):
             to = program.labels[action.label]
             unseen += [*range(to, start), *range(end, to)]
-            start, end = min(start, to), max(end, to)
+            start = min(start, to)
+            end = max(end, to)
     return range(start, end)
 
 

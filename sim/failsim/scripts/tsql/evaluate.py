@@ -88,7 +88,8 @@ def _compare(one: SqlValue, other: SqlValue, *, ordered: bool) -> int:
         return _to_int(one) - _to_int(other)
     if not (isinstance(one, str) and isinstance(other, str)):
         raise ValueError
-    one, other = one.rstrip(" ").lower(), other.rstrip(" ").lower()
+    one = one.rstrip(" ").lower()
+    other = other.rstrip(" ").lower()
     if ordered and not re.fullmatch(r"[0-9.]*", one + other):
         raise ValueError
     return (one > other) - (one < other)
@@ -104,7 +105,8 @@ def _add(one: SqlValue, other: SqlValue) -> SqlValue:
 
 def _divide(one: SqlValue, other: SqlValue) -> int:
     """T-SQL rounds toward zero, whereas Python's `//` rounds down."""
-    dividend, divisor = _to_int(one), _to_int(other)
+    dividend = _to_int(one)
+    divisor = _to_int(other)
     return abs(dividend) // abs(divisor) * (1 if dividend * divisor > 0 else -1)
 
 
@@ -129,7 +131,9 @@ def _charindex(part: SqlValue, text: SqlValue, start: SqlValue = 1) -> int:
 
 
 def _replace(text: SqlValue, old: SqlValue, new: SqlValue) -> str:
-    text, old, new = _to_str(text), _to_str(old), _to_str(new)
+    text = _to_str(text)
+    old = _to_str(old)
+    new = _to_str(new)
     if len(text) * len(new) > _MAX_LENGTH * 256:  # the result might take too much memory
         raise ValueError
     return re.sub(re.escape(old), lambda _: new, text, flags=re.IGNORECASE) if old else text
@@ -231,7 +235,8 @@ def evaluate(expression: Expression, variables: Mapping[str, SqlValue]) -> SqlVa
     match expression:
         case Constant(value=str(text)) if named := UNKNOWN_TEXT.search(text):
             why = f"depends on {named['expression']}, which is unknown"
-            shown, prefix = show_unknown(text).strip("<>"), text[: named.start()]
+            shown = show_unknown(text).strip("<>")
+            prefix = text[: named.start()]
             return Unknown(why, identity=text, expression=shown, prefix=prefix, may_be_null=False)
         case Constant():
             return expression.value

@@ -174,7 +174,8 @@ class SqlInterpreter:
                 return protocol.Inspect()
             else:
                 self._run(view)
-        first, self.waiting = self.waiting[0], self.waiting[1:]
+        first = self.waiting[0]
+        self.waiting = self.waiting[1:]
         return first
 
     def _resume_child(self, child: ChildShell, answer: Answer | None) -> None:
@@ -188,15 +189,18 @@ class SqlInterpreter:
 
     def _run(self, view: protocol.ClusterView) -> None:
         """Run steps until one makes a request or changes the connection."""
-        steps, connection = self.program.steps, None
+        steps = self.program.steps
+        connection = None
         while not (self.waiting or self.child) and self.at < len(steps):
-            at, step = self.at, steps[self.at]
+            at = self.at
+            step = steps[self.at]
             self.reached = step.line
 
             # These steps need no connection.
             match step.action:
                 case nodes.Connect(server=server):
-                    self.server, self.node = server, ""
+                    self.server = server
+                    self.node = ""
                     self.at += 1
                     return
                 case nodes.Unsupported(command=line) if line and self.runs_commands:
@@ -254,14 +258,17 @@ class SqlInterpreter:
     def _give_up(self, why: Reason) -> None:
         """End the script, and report the changes that remain."""
         if sql_routes.ConnectError(why).is_real:
-            self.failure, self.status, self.failed = str(why), 1, True
+            self.failure = str(why)
+            self.status = 1
+            self.failed = True
             why = Reason(why, why.remedy, why.code if why.code == REJECTED else STOPPED)
         self._report(range(self.at, len(self.program.steps)), why)
         self.at = len(self.program.steps)
 
     def _run_step(self, step: nodes.Step, connection: sql_routes.Connection) -> None:
         """Run one step that needs a connection."""
-        at, self.at = self.at, self.at + 1
+        at = self.at
+        self.at = self.at + 1
 
         def value_of(expression: nodes.Expression) -> SqlValue:
             return evaluate(expression, self.variables)
@@ -399,17 +406,21 @@ class SqlInterpreter:
             if jump.fails:
                 self.error = f"the error from {self.program.steps[at].text}"
                 if not jump.is_caught:
-                    self.failure, self.failed = self.error, True
+                    self.failure = self.error
+                    self.failed = True
                 self.status = 1 if jump.label == nodes.END else 0
                 self._forget(jump, "depends on @@ERROR after an error")
 
             # `known`: the script means to leave these steps out.
-            why, known = jump.why, True
+            why = jump.why
+            known = True
             if self.error and (jump.fails or jump.leaves):
-                why, known = Reason.of("stopped.after-sql-error", error=self.error), False
+                why = Reason.of("stopped.after-sql-error", error=self.error)
+                known = False
             elif jump.is_loop and was_unknown:
                 problem = f"the loop on line {self.program.steps[at].line} ran zero times"
-                why, known = Reason(problem, reasons.DESCRIBE_INPUT, NO_ELEMENTS), False
+                why = Reason(problem, reasons.DESCRIBE_INPUT, NO_ELEMENTS)
+                known = False
             self.decisions.leave_loops(to)
             self.ledger.jump(at, to, why, known=known)
             self.at = to
@@ -439,7 +450,8 @@ class SqlInterpreter:
                 self.waiting += (protocol.Skipped(step.line, step.text, reason, locate(step), node=node),)
 
     def _explain_unsupported(self, step: nodes.Step) -> Reason:
-        action, why = step.action, explain_risk(step.action)
+        action = step.action
+        why = explain_risk(step.action)
         if isinstance(action, nodes.Call):
             remedy = reasons.choose_last_remedy(" ".join((step.text, *self._list_sources(action))))
             if action.procedure == nodes.DYNAMIC:
@@ -461,7 +473,8 @@ class SqlInterpreter:
 
     def _close(self) -> None:
         """Queue a note for each risky step that has not run and for each local setting, and then the end."""
-        steps, ledger = self.program.steps, self.ledger
+        steps = self.program.steps
+        ledger = self.ledger
         notes = [_note(steps[at], finding) for at in site_numbers(ledger.owed) if (finding := ledger.find(at))]
         has_replicas = bool(self.surroundings.names.replica_services)
         server = self.first_server

@@ -150,7 +150,8 @@ def _require_known(values: Sequence[SqlValue]) -> None:
 def _get_value(key: KeyPath, name: str, connection: Connection, around: ScriptEnvironment) -> Value | None:
     """Return a value, or None if the real node lacks it too. Raises NotAnalyzedError if that is unknown."""
     connection.check_read(key)
-    tree, node = connection.registry.at(key), connection.node
+    tree = connection.registry.at(key)
+    node = connection.node
     value = None if tree is None else tree.value(name)
     if is_placeholder(value):
         raise UnknownDataError(HIDDEN_DATA)

@@ -49,7 +49,8 @@ def parse_options(words: Iterable[str]) -> SqlcmdOptions:
     for word in words:
         has_no_value_yet = values.get(letter) == []
         if re.match(r"[-/][A-Za-z]", word) and (letter in _SWITCHES or not has_no_value_yet):
-            letter, word = word[1], word[2:]
+            letter = word[1]
+            word = word[2:]
             if letter not in _WITH_VALUE + _SWITCHES:
                 raise NotAnalyzedError(unsupported(f"the sqlcmd option -{letter}"))
             if letter in _SWITCHES and word.isalpha() and letter != "N":

@@ -60,7 +60,8 @@ class DeclarationParser(ExpressionParser):
 
     def attributes(self) -> list[str]:
         """Consume consecutive attributes, and return the text of each."""
-        texts, start = [], self.at
+        texts = []
+        start = self.at
         while self.attribute():
             texts.append(self.text[start : self.at])
             self.skip(SEPARATORS)
@@ -76,7 +77,9 @@ class DeclarationParser(ExpressionParser):
             if self.takes(")"):
                 return tuple(parameters)
 
-            begin, kind, attributes = self.at, "", self.attributes()
+            begin = self.at
+            kind = ""
+            attributes = self.attributes()
             while self.sees("["):
                 kind = self.type_name()
                 self.breaks()
@@ -136,7 +139,8 @@ class DeclarationParser(ExpressionParser):
 
     def resource(self) -> Node | None:
         """A DSC resource, as a command with a hashtable of its properties; None if none starts here."""
-        begin, header = self.at, self.skip(_RESOURCE)
+        begin = self.at
+        header = self.skip(_RESOURCE)
         if header is None:
             return None
         arguments = (ast.ValueArgument(begin, self.table(begin)),)

@@ -110,7 +110,8 @@ def find(kind: str) -> tuple[str, dict[str, int]] | None:
     """
     defined_name, brace, listed = kind.partition("{")
     if brace:
-        names, next_number = {}, 0
+        names = {}
+        next_number = 0
         for entry in listed.rstrip("}").split(","):
             name, _, number = entry.partition("=")
             names[name] = int(number, 0) if re.fullmatch(r"-?(?:\d+|0x[0-9a-fA-F]+)", number) else next_number

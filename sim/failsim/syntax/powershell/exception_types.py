@@ -43,7 +43,8 @@ _BASES = {name: base.lower() for base, names in _DERIVED.items() for name in nam
 
 def derives_from(name: str, base: str) -> bool:
     """Whether an exception type is known to be `base`, or to derive from it."""
-    name, base = _shorten(name), _shorten(base)
+    name = _shorten(name)
+    base = _shorten(base)
     while name in _BASES:
         if name == base:
             return True

@@ -14,7 +14,9 @@ from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.sequences import has_instance
 
-SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
+SINGLE = "'‘’‚‛"
+DOUBLE = '"“”„'
+DASH = "-–—―"
 # White space within a line, a backtick that continues the line, or `<# a block comment #>`
 _BLANKS = r"`?[^\S\r\n]++|`\r?\n|<#.*?#>"
 BLANK = re.compile(rf"(?:{_BLANKS})+", re.DOTALL)
@@ -182,7 +184,8 @@ class Scanner:
 
     def type_name(self) -> str:
         """`[string]`, `[System.Collections.Generic.List[string]]`, without the brackets around."""
-        start, depth = self.at, 0
+        start = self.at
+        depth = 0
         while self.at < len(self.text):
             char = self.text[self.at]
             depth += {"[": 1, "]": -1}.get(char, 0)
@@ -195,7 +198,8 @@ class Scanner:
         raise self.problem("missing closing ']'", start)
 
     def number(self) -> Node:
-        begin, literal = self.at, self.require(NUMBER, "expected a number")
+        begin = self.at
+        literal = self.require(NUMBER, "expected a number")
         suffix = (literal["type"] or "").lower()
         unit = UNITS.get((literal["unit"] or "").lower(), 1)
         if literal["hex"]:

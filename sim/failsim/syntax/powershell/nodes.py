@@ -280,7 +280,8 @@ def get_target(redirections: tuple[Redirection, ...], stream: str) -> str:
     As observed in PowerShell 7, a merge into the output wins, and then the stream's own number before `*`.
     """
     targets = {each.stream: each.target for each in redirections}
-    own, shared = targets.get(stream, ""), targets.get("*", "")
+    own = targets.get(stream, "")
+    shared = targets.get("*", "")
     return shared if shared == "&1" else own or shared
 
 

@@ -69,7 +69,8 @@ class Parser(DeclarationParser):
         """Parse the body of a script or script block: parameters, then named blocks or statements."""
         self.deeper()
         self.skip(SEPARATORS)
-        outer_not_run, self.not_run = self.not_run, []
+        outer_not_run = self.not_run
+        self.not_run = []
 
         usings: list[Node] = []
         while self.word() == "using" and self.match(USING):
@@ -84,7 +85,9 @@ class Parser(DeclarationParser):
             self.breaks()
             parameters = self.parameters()
         else:  # any attributes belong to the first statement
-            self.at, attributes, self.not_run = back, [], []
+            self.at = back
+            attributes = []
+            self.not_run = []
         self.skip(SEPARATORS)
 
         named: dict[str, Nodes] = {}
@@ -298,7 +301,8 @@ class Parser(DeclarationParser):
         self.breaks()
         self.needs("{", word)
 
-        outer, self.within = self.within, word
+        outer = self.within
+        self.within = word
         start = self.at
         script = self.script(start)
         text = header + self.text[start : self.at]
@@ -320,7 +324,8 @@ class Parser(DeclarationParser):
         return ast.Function(begin, name[0], script, text)
 
     def _try(self, begin: int, word: str) -> Node:
-        body, catches = self.block(word), list[tuple[tuple[str, ...], Nodes]]()
+        body = self.block(word)
+        catches = list[tuple[tuple[str, ...], Nodes]]()
         while self._continues("catch"):
             kinds = []
             while self.sees("["):
@@ -378,7 +383,8 @@ class Parser(DeclarationParser):
     def chain(self) -> Node:
         """Parse pipelines joined by `&&` and `||`."""
         begin = self.at
-        first, rest = self.pipeline(), list[tuple[str, Node]]()
+        first = self.pipeline()
+        rest = list[tuple[str, Node]]()
         while True:
             back = self.at
             self.blank()
@@ -392,7 +398,8 @@ class Parser(DeclarationParser):
             rest.append((operator, self.pipeline()))
 
     def pipeline(self) -> Node:
-        outer_to_file, self.to_file = self.to_file, None
+        outer_to_file = self.to_file
+        self.to_file = None
         self.deeper()
         try:
             return self._pipeline()
@@ -487,7 +494,8 @@ class Parser(DeclarationParser):
             self.blank()
         name = self.argument() if operator else self._command_name()
 
-        arguments, redirections = [], []
+        arguments = []
+        redirections = []
         while True:
             self.blank()
             if self.ends_at("\r\n;|)}#&"):
@@ -560,7 +568,8 @@ class Parser(DeclarationParser):
 
     def _command_name(self) -> Node:
         """Parse a command name. Variables are not expanded in it, and `>` redirects only after white space."""
-        begin, text = self.at, ""
+        begin = self.at
+        text = ""
         while not self.match(END_OF_WORD):
             start = self.at
             if self.sees("`"):

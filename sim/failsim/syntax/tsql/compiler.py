@@ -100,7 +100,9 @@ class _Client:
 
     def read_text(self, text: str, file: str) -> None:
         """Read a file or the main text. The SQL between two client commands is added to the batch."""
-        start, line, end = 0, 1, len(text.rstrip())
+        start = 0
+        line = 1
+        end = len(text.rstrip())
         try:
             for token in tokenize(text, 1, file, self.called_at):
                 if token.kind == "client":
@@ -149,7 +151,8 @@ class _Client:
         """Run a line that the client handles, such as `GO`, `:setvar` or `!!`. `is_last`: it ends its file."""
         parsed = _COMMAND.match(_COMMENT.sub(r"\1", self._expand(token.text)))
         assert parsed is not None
-        name, rest = parsed[1].lower(), parsed[2]
+        name = parsed[1].lower()
+        rest = parsed[2]
         first, _, value = re.sub(r"\s", " ", rest).partition(" ")
 
         if name == "go" and ";" in rest.partition("--")[0]:  # the client sends it as part of the batch
@@ -181,7 +184,8 @@ class _Client:
     def _include(self, path: str, token: Token) -> None:
         """Run `:r PATH`."""
         self.includes += 1
-        text, name = self.read(path), PureWindowsPath(path).name
+        text = self.read(path)
+        name = PureWindowsPath(path).name
         self.included[path] = text
         if text is None:
             remedy = STANDARD_REMEDIES["file-not-supplied"]
@@ -195,10 +199,13 @@ class _Client:
 
     def send(self, repeated: Token | None = None) -> None:
         """Compile the batch. `repeated`: its `GO`, if that has a count."""
-        tokens, problem = self.batch, self.problem
-        self.batch, self.problem = [], None
+        tokens = self.batch
+        problem = self.problem
+        self.batch = []
+        self.problem = None
 
-        steps, first = self.program.steps, len(self.program.steps)
+        steps = self.program.steps
+        first = len(self.program.steps)
         compiler = BatchCompiler(tokens, self.program, stops=self.stops)
         try:
             if problem is None:

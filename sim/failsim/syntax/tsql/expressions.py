@@ -13,7 +13,11 @@ from failsim.syntax.tsql.nodes import HOST_PLATFORM, Apply, Cast, Constant, Expr
 _END = Token("end", "")
 
 # Precedence levels: a higher one binds more tightly.
-_NOT, _COMPARISON, _SUM, _PRODUCT, _UNARY = 3, 4, 5, 6, 7
+_NOT = 3
+_COMPARISON = 4
+_SUM = 5
+_PRODUCT = 6
+_UNARY = 7
 _PRECEDENCE = {
     "or": 1,
     "and": 2,
@@ -67,7 +71,8 @@ class ExpressionParser:
         raise NotImplementedError
 
     def skip_parentheses(self) -> None:
-        start, depth = self.at, 1
+        start = self.at
+        depth = 1
         self.expect("(")
         while depth:
             depth += {"(": 1, ")": -1}.get(self.take().key, 0)
@@ -136,7 +141,8 @@ class ExpressionParser:
 
     def arguments(self) -> tuple[Expression, ...]:
         """Parse a list in parentheses. A subquery counts only if it has no FROM or other clause."""
-        start, undeclared_count = self.at, len(self.undeclared)
+        start = self.at
+        undeclared_count = len(self.undeclared)
         self.expect("(")
         try:
             if self.accept("select") and not self.accept("top", "1"):

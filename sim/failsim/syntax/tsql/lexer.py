@@ -59,7 +59,8 @@ class Token(NamedTuple):
 
 def tokenize(text: str, line: int = 1, file: str = "", called_at: int = 0) -> Iterator[Token]:
     """Yield the tokens of a text that starts on this line. Raises ParseError."""
-    at, spaced = 0, True
+    at = 0
+    spaced = True
     while (match := _TOKEN.match(text, at)) is not None:
         kind = str(match.lastgroup)
         if kind == "unclosed":

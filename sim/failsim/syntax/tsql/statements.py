@@ -148,7 +148,8 @@ class BatchCompiler(ExpressionParser):
 
     def _compile_statement(self) -> None:
         self.start = self.at
-        word, following = self.take().key, self.peek().key
+        word = self.take().key
+        following = self.peek().key
         match word:
             case ";":
                 return
@@ -222,7 +223,8 @@ class BatchCompiler(ExpressionParser):
         return line
 
     def _compile_if(self) -> None:
-        otherwise, end = self.program.label(), self.program.label()
+        otherwise = self.program.label()
+        end = self.program.label()
         line = self._compile_branch(otherwise)
         if self.accept("else"):
             self._add(Jump(end, Reason.of("branch-not-taken", where=f"line {line}", outcome="true")))
@@ -233,8 +235,10 @@ class BatchCompiler(ExpressionParser):
         self.program.place(end)
 
     def _compile_while(self) -> None:
-        top, end = self.program.label(), self.program.label()
-        outer, self.loop = self.loop, {"continue": top, "break": end}
+        top = self.program.label()
+        end = self.program.label()
+        outer = self.loop
+        self.loop = {"continue": top, "break": end}
         self.program.place(top)
         self._compile_branch(end, is_loop=True)
         self._add(Jump(top, ""))
@@ -242,8 +246,11 @@ class BatchCompiler(ExpressionParser):
         self.loop = outer
 
     def _compile_try(self) -> None:
-        line, handler, end = self.tokens[self.start].line, self.program.label(), self.program.label()
-        outer, self.catch = self.catch, handler
+        line = self.tokens[self.start].line
+        handler = self.program.label()
+        end = self.program.label()
+        outer = self.catch
+        self.catch = handler
         self._compile_block("end", "try")
         self.catch = outer
 
@@ -290,7 +297,8 @@ class BatchCompiler(ExpressionParser):
 
     def _compile_assignments(self) -> bool:
         """Compile `@a = 1, @b += 2`. Return False, consuming nothing, if the statement has any other part."""
-        start, assignments = self.at, []
+        start = self.at
+        assignments = []
         try:
             while self.peek().kind == "variable" and self.peek(1).key in _ASSIGNMENT_OPERATORS:
                 target = self.variable(self.take())

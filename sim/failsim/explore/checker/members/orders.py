@@ -76,7 +76,8 @@ def _is_undisturbed(world: World) -> bool:
     """Return whether no step, update or lost heartbeat can single out a node at this instant, and joins take time."""
     if not all(isinstance(flight.running.operation, BY_SIDE) for flight in world.clock.ready):
         return False
-    cluster, timing = world.cluster, world.plan.timing
+    cluster = world.cluster
+    timing = world.plan.timing
     if not cluster.counts_votes or cluster.losses or world.plan.clocks or world.scripts or world.database.underway:
         return False
     return shortest(timing["service_start"]) > longest(timing["heartbeat"]) and all(
@@ -94,7 +95,8 @@ def _has_whole_sides(world: World) -> bool:
     if any(record.frozen or record.state is NodeStatus.JOINING for record in cluster.nodes.values()):
         return False
     for node, side in sides.items():
-        own, first = cluster.nodes[node], cluster.nodes[side[0]]
+        own = cluster.nodes[node]
+        first = cluster.nodes[side[0]]
         if own.leaving or own.mode is not Mode.NORMAL or (own.view, own.stage) != (first.view, first.stage):
             return False
         if any(sides[other] != side for other in side) or cluster.outcasts(node):

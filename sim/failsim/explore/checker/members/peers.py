@@ -106,7 +106,8 @@ def _is_placed_freely(plan: ClusterPlan, group: str) -> bool:
 
 def _label_owners(plan: ClusterPlan, groups: list[str], by_site: Labels) -> Labels:
     """Split the peers further, by the possible owners and node lists of these rivals."""
-    limits, preferred = _list_limits(plan, groups), [plan.groups[group].preferred_owners for group in groups]
+    limits = _list_limits(plan, groups)
+    preferred = [plan.groups[group].preferred_owners for group in groups]
     listed = {node: node for nodes in preferred for node in nodes}
     if not limits and not listed:
         return by_site

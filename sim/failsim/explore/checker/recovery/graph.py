@@ -188,7 +188,8 @@ class LocatingFingerprints(RecoveryFingerprints):
         self._graph = graph
 
     def of(self, run: ActiveRun, region: PathRegion) -> Fingerprint:
-        found, outlook = super().of(run, region), self._graph.locate(run.copy(), region)
+        found = super().of(run, region)
+        outlook = self._graph.locate(run.copy(), region)
         return found if outlook is None else LocatedFingerprint(**asdict(found), outlook=outlook)
 
 
@@ -272,14 +273,16 @@ class RecoveryGraph(AvailabilityMerging):
                 if length is not None and edge.target in longest:
                     total = combine(length, longest[edge.target][0])
                     if key not in longest or total > longest[key][0]:
-                        longest[key], has_grown = (total, edge), True
+                        longest[key] = (total, edge)
+                        has_grown = True
             if not has_grown:
                 return longest
         return {}
 
     def find_worst_route(self, weigh: Callable[[Edge], int | None]) -> tuple[int, list[Mark]] | None:
         """Return the length and the choices of the longest route from the start; None if there is no limit."""
-        longest, key = self.find_longest(weigh), START
+        longest = self.find_longest(weigh)
+        key = START
         route: list[Mark] = []
         if START not in longest:
             return None
@@ -318,7 +321,8 @@ class RecoveryGraph(AvailabilityMerging):
         world.choices.trail = ()
 
     def _fingerprint(self, run: ActiveRun) -> Fingerprint:
-        found, downtimes = super()._fingerprint(run), self.fingerprints.downtimes
+        found = super()._fingerprint(run)
+        downtimes = self.fingerprints.downtimes
         self._arrive(run.world, found.key, downtimes, self.fingerprints.figures)
         monitor = get_monitor(run.world)
         # A running script may still handle its error.
@@ -339,11 +343,15 @@ class RecoveryGraph(AvailabilityMerging):
 
     def _separate_timers(self, run: ActiveRun, found: Fingerprint) -> Fingerprint:
         """Give each timer and each outage a variable that no other time of the state uses, and forget the phases."""
-        world, region, owners = run.world, self.path.region, self.fingerprints.owners
-        times, series = list(found.times), world.beats._series
+        world = run.world
+        region = self.path.region
+        owners = self.fingerprints.owners
+        times = list(found.times)
+        series = world.beats._series
         kept = {variable for place, (variable, _) in enumerate(times) if place not in owners}
         unused = (each if each < region.zone.size else region.zone.add() for each in count() if each not in kept)
-        region.drawn, region.grids = {each: region.drawn[each] for each in region.drawn if each in kept}, {}
+        region.drawn = {each: region.drawn[each] for each in region.drawn if each in kept}
+        region.grids = {}
 
         for name, old in series.items():
             series[name] = UnknownPhase(0, old.interval, old.rank, name, self.path)
@@ -374,7 +382,8 @@ class RecoveryGraph(AvailabilityMerging):
 
     def _resume(self, state: MergedState) -> PathRegion:
         """Replace each role's outages by one that is as long as the worst of their totals."""
-        region, edges = super()._resume(state), get_monitor(state.run.world).edges
+        region = super()._resume(state)
+        edges = get_monitor(state.run.world).edges
         self._arrivals[self._current] = self._arrivals.pop(self._current, [])
         for role, downtimes in self._carried[self._current].items():
             for place, downtime in downtimes.items():

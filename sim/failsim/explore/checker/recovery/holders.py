@@ -17,7 +17,9 @@ from failsim.scenario.model import After, Do, Script
 
 def keeps_majority(world: World, nodes: Sequence[str], failures: int = 0) -> bool:
     """Return whether the module's argument applies to these members, if this number of nodes will fail."""
-    cluster, plan, quorum = world.cluster, world.plan, world.plan.quorum
+    cluster = world.cluster
+    plan = world.plan
+    quorum = world.plan.quorum
     return (
         tuple(nodes) == cluster.active()
         and is_united(cluster)
@@ -39,7 +41,8 @@ def list_distinct_holders(world: World, nodes: Sequence[str]) -> Sequence[str]:
     if not failures:
         return nodes[:1]
 
-    (failure,), restarts = failures, _list_restarts(world)
+    (failure,) = failures
+    restarts = _list_restarts(world)
     if restarts is None or failure.nodes or failure.owner_of or failure.kind in SEPARATIONS:
         return nodes
     others = [node for node in (*restarts, *nodes) if node in nodes and node != failure.node]
@@ -55,7 +58,8 @@ def _list_restarts(world: World) -> list[str] | None:
             return None
         for command in act.commands if isinstance(act, Do) else ():
             assert isinstance(act, Do)
-            request, shutdown = command.request, command.shutdown
+            request = command.request
+            shutdown = command.shutdown
             if isinstance(request, OnNode) and request.verb is NodeVerb.STOP:
                 is_awaited = shutdown and shutdown.restarts and shutdown.waits and not shutdown.delay
                 is_in_turn = all(isinstance(earlier.when, After) for earlier in world.steps[1 : index + 1])

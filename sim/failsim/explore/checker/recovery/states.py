@@ -42,7 +42,8 @@ def _writes(act: Act) -> bool:
 
 def _with_current_copies(cluster: ClusterState) -> ClusterState:
     """Update the votes and revisions of stopped nodes and the witness. Beside a member's, older ones never count."""
-    votes, revision = cluster.votes, max(cluster.witness_revision, *(node.revision for node in cluster.nodes.values()))
+    votes = cluster.votes
+    revision = max(cluster.witness_revision, *(node.revision for node in cluster.nodes.values()))
     nodes = dict(cluster.nodes)
     for name, node in nodes.items():
         if not cluster.is_up(name):
@@ -60,7 +61,8 @@ class RecoveryFingerprints(AvailabilityFingerprints):
 
     def of(self, run: ActiveRun, region: PathRegion) -> Fingerprint:
         world = self._current = run.world
-        cluster, active = world.cluster, world.cluster.active()
+        cluster = world.cluster
+        active = world.cluster.active()
         has_holder = cluster.quorum_owner == cluster.reservation.holder == cluster.view.owner in active
         self._is_any_holder = has_holder and is_calm(world) and keeps_majority(world, active)
         self._is_settled = is_settled(world)
@@ -114,7 +116,8 @@ class RecoveryFingerprints(AvailabilityFingerprints):
     def _databases(self, databases: Databases) -> object:
         if self._keeps_members and (databases.missed_states or databases.outdated_images):
             databases = databases.copy()
-            databases.missed_states, databases.outdated_images = frozenset(), {}
+            databases.missed_states = frozenset()
+            databases.outdated_images = {}
         return super()._databases(databases)
 
     def _cluster(self, cluster: ClusterState) -> object:

@@ -210,7 +210,8 @@ class OtherRoles(Frozen):
 
     def _restart_wait(self, world: World, pending: PendingEffect) -> None:
         """Choose for how long the other roles are busy from now on. On a frozen node, they make no progress."""
-        clock, host = world.clock, pending.running.operation.host
+        clock = world.clock
+        host = pending.running.operation.host
         if host is not None and world.cluster.nodes[host].frozen:
             clock.reschedule(pending, None, pending.order)
             return
@@ -256,7 +257,8 @@ class OtherRoles(Frozen):
         """
         if not (type(condition) is HasReachableHost and condition.group in self.watched):
             return ()
-        group, host = condition.group, condition.node
+        group = condition.group
+        host = condition.node
         nodes = cluster.candidates(group) if cluster.is_paused(host) else ()
         reachable = tuple(node for node in nodes if can_hand_over(cluster, group, host, node))
         if reachable and reachable != nodes:
@@ -361,7 +363,8 @@ def _has_failed_member(cluster: ClusterState) -> bool:
 
 def _only_awaits_faults(world: World) -> bool:
     """Return whether the run could end now, although a `may:` fault or a failback has not occurred yet."""
-    flights, steps = world.clock.flights, world.ledger.run_setup.step_count or 0
+    flights = world.clock.flights
+    steps = world.ledger.run_setup.step_count or 0
     waiting = [pending.effect.index for pending in flights.under(AwaitStep)]
     return min(waiting, default=steps if flights.under(AwaitHour) else -1) >= steps and is_quiescent(world)
 

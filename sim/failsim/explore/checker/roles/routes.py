@@ -48,7 +48,9 @@ class _Follower(AimedChoices):
 
         aim = fault.value if isinstance(fault.value, Period) else None
         super().__init__(PinnedSource(pinned | whole.scenario.choices, choose), aim)
-        self.role, self.owners, self.rivals = role, owners.copy(), whole.scenario.cluster.rivals.get(role, ())
+        self.role = role
+        self.owners = owners.copy()
+        self.rivals = whole.scenario.cluster.rivals.get(role, ())
 
     def pick_node(self, subject: str, nodes: Sequence[str], drawn: int | None = None) -> str:
         wanted: object = None
@@ -107,11 +109,14 @@ def _list_moments(whole: CheckJob, choices: Choices, fault: Mark, searched: str,
         whole.scenario, policy=whole.policy, until=whole.until, source=choices, make_backend=SimulatedBackend
     )
     wanted_role, wanted_nodes = _describe(fault.cluster, searched)
-    world, has_stepped = run.world, True
+    world = run.world
+    has_stepped = True
     times: list[int] = []
     later: list[int] = []
     while has_stepped:
-        since, period, (of_role, of_nodes) = world.now, find_period(world), _describe(world.cluster, role)
+        since = world.now
+        period = find_period(world)
+        (of_role, of_nodes) = _describe(world.cluster, role)
         has_stepped = run.step()
         if (period, of_role, of_nodes) == (fault.value, wanted_role, wanted_nodes):
             times += since, world.now
@@ -150,7 +155,8 @@ def repeat_example(
     count = len(whole.scenario.cluster.nodes)
     of_nodes = ("witness-holder/1", *(f"{entry}/node/{number}" for entry, _, number in entries))
     for seed, turn in product(range(SEEDS), range(count if entries else 1)):
-        source, turned = partial(place, seed), {each: (choices.get(each, 0) + turn) % count for each in of_nodes}
+        source = partial(place, seed)
+        turned = {each: (choices.get(each, 0) + turn) % count for each in of_nodes}
         times = _list_times(whole.run(rest | turned, source))
         before = (time - 1 - min(starts.values()) for time in times if starts)
         for shift in distinct((0, *map(sub, times, in_part), *before)):

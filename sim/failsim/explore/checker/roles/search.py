@@ -124,7 +124,8 @@ class SearchByRoles(AvailabilitySearch):
         self, part: RolePart, searched: dict[Hashable, AvailabilitySearch], working: Callable[[], None]
     ) -> _Findings | None:
         """Return a part's findings, from an alike part if that has no problem. None: a free machine has one."""
-        roles, others = part.scenario.cluster.groups, part.others
+        roles = part.scenario.cluster.groups
+        others = part.others
         key = identify_test(part.scenario)[0], others.first_owners, *map(others.watched.count, roles)
         if key not in searched or not (others.first_owners or _is_shareable(searched[key])):
             searched[key] = self._search_part(part, (part.role,), working)
@@ -141,7 +142,8 @@ class SearchByRoles(AvailabilitySearch):
         """Search a part to its end, and look for its problems in the whole cluster, with its role under each name."""
 
         def explore(search: AvailabilitySearch) -> None:
-            search.endings, search.seeks_worst = Endings(), False
+            search.endings = Endings()
+            search.seeks_worst = False
             if isinstance(part, StandIn):
                 search.use_monitor(part.make_monitor())
             search.on_graph = partial(self._share_quorum_loss, search, part, names[0], working)
@@ -183,7 +185,8 @@ class SearchByRoles(AvailabilitySearch):
             is_lost = edge.target != END and (SPARED, QUORUM) not in graph.aspects[edge.target]
             return None if is_possible(edge) is None else is_lost
 
-        lost, runs = ("problem", QUORUM), follow_longest(self.work, graph, count_lost, part.role, role)
+        lost = ("problem", QUORUM)
+        runs = follow_longest(self.work, graph, count_lost, part.role, role)
         while lost in graph.start.aspects and lost not in self.examples and (result := next(runs, None)):
             self.add_run(result)
             working()

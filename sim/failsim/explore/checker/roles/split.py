@@ -49,7 +49,8 @@ class RolePart(Frozen):
 
 def split_job(work: CheckJob) -> list[RolePart]:
     """Return the parts; empty if the roles must be searched together."""
-    scenario, plan = work.scenario, work.scenario.cluster
+    scenario = work.scenario
+    plan = work.scenario.cluster
     if len(plan.groups) < 2 or not (_has_plain_setup(work) and _has_plain_steps(scenario)):
         return []
     needed = find_parts(plan)
@@ -95,7 +96,8 @@ def _always_drains(scenario: Scenario) -> bool:
 
 def _has_plain_setup(work: CheckJob) -> bool:
     """Return whether the cluster and the expectations are of the kinds that the proof covers."""
-    scenario, plan = work.scenario, work.scenario.cluster
+    scenario = work.scenario
+    plan = work.scenario.cluster
     if scenario.operator or scenario.recorded or scenario.case or plan.has_local_storage or plan.is_nt4:
         return False
     expects = (scenario.expect, *(step.expect for step in scenario.steps if step.expect))

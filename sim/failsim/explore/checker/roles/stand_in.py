@@ -99,11 +99,13 @@ class StandIn(RolePart):
         """Return whether the role can make this choice. A rival may be anywhere, so it may have to avoid any node."""
         if mark.subject == FIRST_OWNER:
             return mark.value == self.whole.first_owner(role)
-        name, preferred = self.role, self.whole.groups[role].preferred_owners
+        name = self.role
+        preferred = self.whole.groups[role].preferred_owners
         if mark.subject not in (f"owner/{name}", NEXT_HOST) or not preferred or self.whole.rivals.get(role):
             return True
         assert mark.cluster is not None
-        cluster, owner = with_preferred_owners(mark.cluster, name, preferred), mark.cluster.groups[name].owner
+        cluster = with_preferred_owners(mark.cluster, name, preferred)
+        owner = mark.cluster.groups[name].owner
         # The members take over from an owner that does not answer. One that is up can move the role itself.
         for is_possible, after in ((not cluster.answers(owner), owner), (cluster.is_up(owner), None)):
             heir = is_possible and cluster.heir(name, besides=owner, after=after)
@@ -148,10 +150,8 @@ def find_free_machines(scenario: Scenario, parts: list[RolePart]) -> list[RolePa
     owners = distinct(map(plan.first_owner, machines))
     found = []
     for role, part in machines.items():
-        others, own = (
-            replace(part.others, watched=(role,), first_owners=owners),
-            project(scenario, part.shared | {role}),
-        )
+        others = replace(part.others, watched=(role,), first_owners=owners)
+        own = project(scenario, part.shared | {role})
         free = others.with_first_owner(without_placement(own.cluster, role), owners[0])
         found.append(RolePart(replace(own, cluster=free), others))
     return found
@@ -203,7 +203,8 @@ def _is_covered(name: str) -> bool:
 
 
 def _is_ordinary_resource(scenario: Scenario, resource: ResourcePlan) -> bool:
-    plan, name = scenario.cluster, resource.name
+    plan = scenario.cluster
+    name = resource.name
     is_watched = name in scenario.expect.resources
     saves = resource.checkpoints and saves_when_disturbed(plan)
     may_fail = list_freezes(scenario) and has_health_check(plan, name)
@@ -230,7 +231,8 @@ def _measure(plan: ClusterPlan, role: str, timer: str) -> int:
 
 
 def _make_stand_in(scenario: Scenario, part: RolePart, roles: RoleNames) -> StandIn:
-    whole, name = scenario.cluster, roles[0]
+    whole = scenario.cluster
+    name = roles[0]
     group = replace(whole.groups[name], resources=whole.groups[name].resources[:1], owner=whole.first_owner(name))
     if not _has_sites(whole, name):
         group = replace(group, preferred_owners=(), properties={})
@@ -242,7 +244,8 @@ def _make_stand_in(scenario: Scenario, part: RolePart, roles: RoleNames) -> Stan
     resource = ResourcePlan(name=group.resources[0], group=name, timing={**timing})
 
     rest = project(scenario, part.shared)
-    plan, expect = rest.cluster, rest.expect
+    plan = rest.cluster
+    expect = rest.expect
     plan = replace(plan, groups={**plan.groups, name: group}, resources={**plan.resources, resource.name: resource})
     expect = replace(expect, roles={**expect.roles, name: _expect(scenario, name)} if scenario.expect.roles else {})
     others = replace(

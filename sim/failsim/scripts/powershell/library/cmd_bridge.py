@@ -108,7 +108,8 @@ def resume(shell: PSState, stage: PipelineStage, machine: BatchInterpreter, begu
 
 def _report_failed_query(shell: PSState, stage: PipelineStage) -> None:
     """Report the error of a registry query. A script that captures the output can test it for a missing value."""
-    answer, target = shell.answer, stage.out
+    answer = shell.answer
+    target = stage.out
     if answer is None or not answer.error or get_error_target(shell, stage):
         return
     if not _SHOWS_QUERY_ERROR.search(stage.get_text("Words")):

@@ -167,7 +167,8 @@ def _find_start(node: ast.Node) -> int:
 
 def _expects_value(words: Sequence[str]) -> bool:
     """Whether the argument after these words may be a required one, or the value of a switch."""
-    tool, last = name_program(words[0]), words[-1].lower()
+    tool = name_program(words[0])
+    last = words[-1].lower()
     operands = [word.lower() for word in words[1:] if not word.startswith(("/", "-"))]
     if tool == "reg" and operands and (verb := operands[0]) in reg_exe.SWITCHES:
         return len(operands) <= reg_exe.ARGUMENTS[verb] or bool(reg_exe.SWITCHES[verb].get(last))

@@ -208,7 +208,8 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 def _bind_input(name: str, given: dict[str, PSValue], item: PSValue) -> tuple[dict[str, PSValue], Filter]:
     """Bind a piped object to the arguments. Raises UnknownValueError if the binding is not documented."""
-    kind, noun = _get_kind(item), name.partition("-")[2]
+    kind = _get_kind(item)
+    noun = name.partition("-")[2]
     if kind == "Cluster" and name in _TAKE_A_CLUSTER:
         return given, None
     if (name, kind) in _FILTERS:
@@ -574,7 +575,8 @@ _BUILTIN_PROPERTIES = frozenset(
 
 def set_property(shell: PSState, of: PSObject, name: str, value: PSValue, text: str) -> None:
     """Change a common property of a node, a group, a resource or the cluster; any other is unresolved."""
-    kind, names = _get_kind(of), shell.names
+    kind = _get_kind(of)
+    names = shell.names
     known = find_name(name, cmdlets.SETTABLE.get(kind, ()))
     items = [None] if value is None else unroll(value)
     unknown = first_unknown(items)

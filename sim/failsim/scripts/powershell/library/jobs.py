@@ -54,7 +54,8 @@ MAY_FAIL = "*may fail"
 
 def start_job(shell: PSState, stage: PipelineStage, *, listed: bool = True) -> Array:
     """Run the frames pushed next as a job, and return its output buffer. `listed`: the script gets a job object."""
-    number, output = len(shell.jobs) + 1, Array()
+    number = len(shell.jobs) + 1
+    output = Array()
     job_id = 2 * number - 1  # each job has a child job, which takes the next ID (about_Job_Details)
     name = to_ps_string(stage.get("Name") or stage.get("JobName") or f"Job{job_id}")
     job = PSObject(JOB, (("Name", name), ("Id", job_id), ("State", "Completed"), ("*output", output)), name)
@@ -257,7 +258,8 @@ def _receive_early(stage: PipelineStage, job: PSObject) -> list[PSValue]:
     """Return what a running job wrote before its last change or sleep. The first poll finds nothing."""
     if to_int(job.get("*polls")) <= 1:
         return []
-    written, count = list(unroll(job.get("*output"))), to_int(job.get("*early"))
+    written = list(unroll(job.get("*output")))
+    count = to_int(job.get("*early"))
     if not stage.get("Keep"):
         job.put("*output", Array(written[count:]))
         job.put("*early", 0)
@@ -319,7 +321,8 @@ def report_abandoned(shell: PSState, *, failed: bool) -> list[Note]:
                 "a background command may not have made its change when its job, session or script ends",
                 "wait for it with Wait-Job or -Wait; after a timeout, stop the script with an error",
             )
-            location, text = Location(to_int(place[0])), to_ps_string(place[1])
+            location = Location(to_int(place[0]))
+            text = to_ps_string(place[1])
             notes.append(Note(Entry(Status.UNRESOLVED, location, text, why, get_remedy(why))))
     return notes
 

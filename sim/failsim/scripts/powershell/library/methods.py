@@ -93,7 +93,8 @@ def _forget_contents(frame: CallFrame, collection: Unknown) -> None:
 
 def skip_unsupported(shell: PSState, name: str, text: str, trouble: ScriptError) -> Unknown:
     """Return the result of a method call that is not supported. Report the call if it could change something."""
-    why, low = trouble.why or trouble.text, name.lower()
+    why = trouble.why or trouble.text
+    low = name.lower()
     is_pure = low in builtin_methods.PURE and low not in ("where", "foreach")
     if not (is_pure or harmless_methods.BY_METHOD_NAME.fullmatch(name)):
         shell.pass_over_line(text, why)

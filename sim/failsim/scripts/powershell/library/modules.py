@@ -90,7 +90,8 @@ def list_scripts(shell: PSState, stage: PipelineStage) -> bool:
         if not isinstance(path, str):
             return False
         folder, leaf = (path, "") if patterns else ntpath.split(path)
-        folder, wanted = shell.located.resolve(folder), patterns or [leaf]
+        folder = shell.located.resolve(folder)
+        wanted = patterns or [leaf]
         is_complete = any(is_same_path(parent, known) for parent in _list_folders(folder) for known in complete)
         if wanted != [ALL_SCRIPTS] or not is_complete or has_wildcards(folder) or shell.disks.below(folder, shell.here):
             return False

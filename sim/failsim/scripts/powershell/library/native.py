@@ -364,7 +364,8 @@ def _is_own_backup(shell: PSState, stage: PipelineStage, file: str) -> bool:
 
 def _returned_then(shell: PSState, stage: PipelineStage, command: requests.Command) -> None:
     """Take the exit code and the output from the simulator's reply."""
-    answer, tool = shell.reply, command.shell
+    answer = shell.reply
+    tool = command.shell
     shell.status = answer.status
     if answer == external.ASSUMED_FAILURE or answer.status == Win32.RESOURCE_FAILED:
         codes = tuple(code for code in external.list_exit_codes(shell) if code not in side_effects.STATE_CODES)

@@ -310,7 +310,8 @@ def reaches_rollback(shell: PSState) -> bool:
 
 def reaches_fallback(shell: PSState) -> bool:
     """Whether the script could continue after an error that is thrown now, or choose a change in a `finally` block."""
-    traits, frames = get_traits(shell), shell.open_calls()
+    traits = get_traits(shell)
+    frames = shell.open_calls()
     for node in walk_all(node for frame in frames for node in _list_guard_nodes(frame, "finally")):
         calls_function = isinstance(node, ast.Command) and traits.defines(get_constant_name(node))
         if (calls_function or isinstance(node, ast.If | ast.Switch)) and Trait.OTHER in traits.of([node]).traits:
@@ -329,7 +330,8 @@ def _list_guard_nodes(frame: CallFrame, kind: str) -> list[ast.Node]:
 
 def _guards_only_reads(shell: PSState, frame: CallFrame) -> bool:
     """Whether an open `try` statement has changes in its handlers alone, so that only a failed read leads to them."""
-    within, changes = frame.source.inventory.within, shell.evidence_of(frame.source).suspects
+    within = frame.source.inventory.within
+    changes = shell.evidence_of(frame.source).suspects
     tries = select_instances(ast.Try, _list_guard_nodes(frame, "try"))
     return any(
         within(handler) & changes and not within(node.body) & changes for node in tries for _, handler in node.catches
@@ -341,7 +343,8 @@ def decide_query(shell: PSState, stage: PipelineStage) -> bool:
 
     Without a handler, it may fail as a last resort if the script expects that: it silences the error or tests for it.
     """
-    traits, frames = get_traits(shell), shell.open_calls()
+    traits = get_traits(shell)
+    frames = shell.open_calls()
     handlers = (node for frame in frames for node in _list_handlers(frame))
     # The output of a `try` statement may be collected, as in `$node = try { ... } catch { 'NODE1' }`.
     guards = ((frame, block) for frame in frames for block in frame.open if isinstance(block, GuardBlock))

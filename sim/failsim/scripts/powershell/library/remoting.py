@@ -428,7 +428,8 @@ def run_in_process(
 ) -> CallFrame:
     """Run code in another PowerShell process. `$?` starts as true; the caller's is set when its pipeline ends."""
     frame = shell.call(code, scope, out)
-    frame.process, shell.succeeded = process, True
+    frame.process = process
+    shell.succeeded = True
     frame.open.append(remote)
     return frame
 
@@ -447,7 +448,8 @@ def forward_error(shell: PSState, record: PSObject, below: int | None = None) ->
         jobs.keep_error(shell, record)
         return
 
-    frame, outer = shell.frames[depth], shell.find_remote(depth)
+    frame = shell.frames[depth]
+    outer = shell.find_remote(depth)
     if block.action != "ignore":
         caller = shell.processes[None] if outer is None else shell.frames[outer[0]].process
         caller.remember(record)

@@ -219,7 +219,8 @@ def _query_state(shell: PSState, then: _OnState, stage: PipelineStage, name: str
 def write_wmi_services(shell: PSState, stage: PipelineStage, wanted: NameFilter, computer: str) -> bool:
     """Output `Win32_Service` objects. Returns False, without output, unless only clustered services can match."""
     selected = _resolve_service(shell, wanted.pattern, display=wanted.display)
-    names, node = shell.names, shell.find_node(computer)
+    names = shell.names
+    node = shell.find_node(computer)
     if node not in names.nodes or node in shell.disks.down or not selected.services:
         return False
     if has_wildcards(wanted.pattern) and not _is_complete(shell, selected):
@@ -236,7 +237,8 @@ def write_wmi_services(shell: PSState, stage: PipelineStage, wanted: NameFilter,
 
 def _is_complete(shell: PSState, selected: _Selected) -> bool:
     """Return whether a pattern matches only SQL Server instances, and the registry lists none that is not clustered."""
-    names, listed = shell.names, (shell.surroundings.registry or EMPTY).at(INSTANCE_NAMES)
+    names = shell.names
+    listed = (shell.surroundings.registry or EMPTY).at(INSTANCE_NAMES)
     if listed is None or selected.doubt or not has_wildcards(selected.name):
         return False
     instances = [SqlInstance(name=name) for name, _ in listed.values]
@@ -274,7 +276,8 @@ def has_method(of: PSValue, method: str) -> bool:
 def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, given: list[PSValue], text: str) -> None:
     """Call a method of a service object. A service that is started or stopped directly changes its state at once."""
     frame.push(NOTHING)
-    selected, line = _resolve_service(shell, of, display=False), shell.line()
+    selected = _resolve_service(shell, of, display=False)
+    line = shell.line()
     node = shell.find_node(selected.machine or ".")
     resource = shell.names.services.get(selected.services[0]) if selected.services else None
     if selected.doubt or (selected.services and (node is None or resource is None)):

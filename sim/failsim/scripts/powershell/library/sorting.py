@@ -150,7 +150,8 @@ def _group_rows(stage: PipelineStage, rows: list[_Row]) -> list[PSValue]:
         _, _, items = groups.setdefault(name.lower(), (name, key, Array()))  # the first spelling names the group
         items.append(item)
 
-    table, result = Hashtable(), list[PSValue]()
+    table = Hashtable()
+    result = list[PSValue]()
     for name, key, items in groups.values():
         table.put(name if stage.get("AsString") or isinstance(key[0], PSObject) else key[0], items)
         group = Array() if stage.get("NoElement") else items
@@ -187,8 +188,10 @@ def _make_comparable(value: PSValue) -> tuple[str, bool] | None:
 
 def _compare(shell: PSState, stage: PipelineStage) -> None:
     """Output the objects that only one side has; each object matches at most once. Raises ScriptError."""
-    given, names = stage.arguments, _read_compared_names(stage)
-    reference, difference = given.get("ReferenceObject"), given.get("DifferenceObject", stage.scratch)
+    given = stage.arguments
+    names = _read_compared_names(stage)
+    reference = given.get("ReferenceObject")
+    difference = given.get("DifferenceObject", stage.scratch)
     if "DifferenceObject" not in given and not difference:  # an empty pipeline
         return
     if None in as_list(reference) or None in as_list(given.get("DifferenceObject", [])):
@@ -203,7 +206,8 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
     def make_key(item: PSValue) -> list[tuple[str, bool] | None]:
         return list(map(_make_comparable, list_values([item])))
 
-    left, only_right = unroll(reference), []
+    left = unroll(reference)
+    only_right = []
     unmatched = dict(enumerate(map(make_key, left)))
     equal: dict[tuple[int, bool], PSValue] = {}
     for right_at, item in enumerate(unroll(difference)):

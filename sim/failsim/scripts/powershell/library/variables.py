@@ -132,7 +132,8 @@ def _assign(shell: PSState, stage: PipelineStage, scope: Scope, name: str, value
 
 def _select_scope(shell: PSState, stage: PipelineStage) -> Scope:
     """Return the scope that `-Scope` selects; 1 is the caller's."""
-    scope, named = shell.scope, stage.get_text("Scope").lower()
+    scope = shell.scope
+    named = stage.get_text("Scope").lower()
     for _ in range(int(named[:3]) if named.isdecimal() else 0):
         scope = scope.outer or scope
     return scope.root if named in ("script", "global") else scope
@@ -151,7 +152,8 @@ def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
         shell.emit(stage, Unknown("depends on the full list of variables, which is unknown"))
         return
     scope = _select_scope(shell, stage)
-    value, holder = shell.variable(name, scope), scope.holder(name.lower())
+    value = shell.variable(name, scope)
+    holder = scope.holder(name.lower())
     elsewhere = "Scope" in stage.arguments and holder not in (None, scope)
     if elsewhere or (value is None and holder is None):
         text = f"Cannot find a variable with the name '{name}'."
@@ -163,7 +165,8 @@ def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 
 def _remove_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
-    scope, patterns = _select_scope(shell, stage), [operators.wildcard(name) for name in _list_names(stage)]
+    scope = _select_scope(shell, stage)
+    patterns = [operators.wildcard(name) for name in _list_names(stage)]
     for name in [name for name in scope.variables if any(pattern.fullmatch(name) for pattern in patterns)]:
         if name in scope.read_only_names and not stage.get("Force"):
             continue
@@ -185,7 +188,8 @@ def _find_installed(shell: PSState, stage: PipelineStage, _: object) -> None:
             is_function = shell.scope.function(low) is not None
             is_present = is_function or resolve_alias(name) in ALL_CMDLETS or is_program(name)
         else:
-            kind, is_present = "ModuleInfo", low in _MODULES
+            kind = "ModuleInfo"
+            is_present = low in _MODULES
 
         info = PSObject(kind, text=name, Name=name)
         if is_present or _comes_with_sql_server(shell, stage, low):

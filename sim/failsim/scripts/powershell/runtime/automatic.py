@@ -70,7 +70,8 @@ def _choose_by_edition(shell: Any, name: str, desktop: tuple[PSValue, ...], core
     is_local = shell.node is None
     edition = "PowerShell"
     if _is_core(shell) or (is_local and _requires(shell, r"PSEdition\W+Core")):
-        among, edition = core, "exact PowerShell 7"
+        among = core
+        edition = "exact PowerShell 7"
     elif is_local and not _requires(shell, "PSEdition"):
         among = desktop + core
     else:
@@ -144,10 +145,13 @@ def make_my_invocation(shell: Any, scope: Any = None) -> PSObject:
     path = get_script_path(shell.surroundings.file or "change.ps1")
 
     if stage is None:  # the main script
-        invoked_as, name, is_script = path, ntpath.basename(path), True
+        invoked_as = path
+        name = ntpath.basename(path)
+        is_script = True
     else:
         typed = stage.call.name if isinstance(stage.call.name, str) else ""
-        invoked_as, name = stage.call.operator or typed, ntpath.basename(typed)
+        invoked_as = stage.call.operator or typed
+        name = ntpath.basename(typed)
         source = stage.code.source
         is_script = source.called and not stage.code.body
         if source.file:

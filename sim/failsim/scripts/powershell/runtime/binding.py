@@ -123,7 +123,9 @@ def _argument(kind: str, name: str, value: PSValue, written: str | None) -> bind
 
 def _message(wanted: Cmdlet, error: BindingError) -> str:
     """Return PowerShell's message for a binding error."""
-    typed, value, names = error.argument.name, error.argument.value, " -".join(error.parameters)
+    typed = error.argument.name
+    value = error.argument.value
+    names = " -".join(error.parameters)
     match error.code:
         case CommandErrorCode.UNKNOWN_PARAMETER:
             return f"A parameter cannot be found that matches parameter name '{typed}'."

@@ -196,7 +196,10 @@ class Compiler:
 
     def body(self, node: ast.Script, text: str = "") -> Code:
         """Compile the body of a script, function or script block."""
-        begin, params, named, body = node.at, node.parameters, node.named, node.body
+        begin = node.at
+        params = node.parameters
+        named = node.named
+        body = node.body
         attributes = "".join(node.attributes)
         number = self.inventory.point(command_sites.BODY, begin).bit_length() - 1
         code = self.code([*body, *chain(*named.values())], number)
@@ -431,7 +434,8 @@ class Emitter:
         In `(...) 2>&1` and `$(...) 2>&1`, the errors stay in order with the output of the statements inside. Any other
         expression is computed first, so its errors come before its value.
         """
-        at, expression = node.at, node.expression
+        at = node.at
+        expression = node.expression
         if isinstance(expression, ast.Parenthesized):
             self.apply(at, ops.WriteOp(keeps_status=True), node)
             return
@@ -444,7 +448,8 @@ class Emitter:
 
     def _redirected(self, node: ast.Redirected) -> None:
         """Push the output of a redirected expression. Like any output, an array of one element becomes that element."""
-        at, redirections = node.at, node.redirections
+        at = node.at
+        redirections = node.redirections
         match node.expression:
             case ast.Parenthesized(inner=ast.Assignment() as inner):  # the redirections apply to its right side
                 right = ast.Parenthesized(at, inner.value) if isinstance(inner.value, ast.Statement) else inner.value
@@ -488,7 +493,8 @@ class Emitter:
     def _chain(self, node: ast.Chain) -> None:
         self.statement(node.operands[0])
         for left, (operator, right) in zip(node.operands, node.links(), strict=False):
-            is_or, end = operator == "||", self.new_label()
+            is_or = operator == "||"
+            end = self.new_label()
             self.emit(node.at, ops.ChainOp(is_or, end, SkippedBranch(self.compiler, (right,), int(not is_or), left)))
             self.statement(right)
             self.bind(end)
@@ -564,7 +570,8 @@ class Emitter:
 
     def _store_converted(self, at: int, target: Node) -> None:
         """Like `_store`, for a target with types or attributes, such as `[ValidateRange(1, 9)][int]$n`."""
-        attributes, kinds = [], []
+        attributes = []
+        kinds = []
         while isinstance(target, ast.Cast):
             if target.type_name.startswith("["):  # an attribute is a cast whose name keeps its brackets
                 attributes.append(target.type_name)
@@ -601,7 +608,8 @@ class Emitter:
             self.emit(node.at, ops.SetSucceededOp())
 
     def _if(self, node: ast.If) -> None:
-        clauses, otherwise = node.branches, node.otherwise or ()
+        clauses = node.branches
+        otherwise = node.otherwise or ()
         end = self.new_label()
         remaining = (*(part for condition, body in clauses for part in (condition, *body)), *otherwise)
         for condition, body in clauses:
@@ -654,7 +662,9 @@ class Emitter:
                 self.apply(node.at, ops.PopOp(), node)
 
     def _do(self, node: ast.Do) -> None:
-        at, body, condition = node.at, node.body, node.condition
+        at = node.at
+        body = node.body
+        condition = node.condition
         branch = self._loop_body(node, condition, body)
         again, next_round, end = self.new_labels(3)
         self.emit(at, ops.OpenLoopOp(end, node.label, next_round, branch))
@@ -675,7 +685,9 @@ class Emitter:
             self.emit(at, ops.CheckEnumerationOp(source.name, source is not collection, self.branch(*body)))
 
     def _foreach(self, node: ast.ForEach) -> None:
-        at, collection, body = node.at, node.collection, node.body
+        at = node.at
+        collection = node.collection
+        body = node.body
         branch = self._loop_body(node, collection, body)
         again, end, after = self.new_labels(3)
         self._result(collection)
@@ -691,7 +703,9 @@ class Emitter:
 
     def _switch(self, node: ast.Switch) -> None:
         """Compile a `switch`: a loop over its subject, in which every matching clause runs."""
-        at, subject, clauses = node.at, node.subject, node.clauses
+        at = node.at
+        subject = node.subject
+        clauses = node.clauses
         again, end, after = self.new_labels(3)
         self._result(subject)
         bodies = self._loop_body(node, subject, [statement for _, body in clauses for statement in body])
@@ -735,7 +749,10 @@ class Emitter:
         self.emit(test.at, ops.CallTestOp(code), points=code.whole.points)
 
     def _try(self, node: ast.Try) -> None:
-        at, body, catches, final = node.at, node.body, node.catches, node.final
+        at = node.at
+        body = node.body
+        catches = node.catches
+        final = node.final
         cleanup, caught, end = self.new_labels(3)
 
         if final is not None:
@@ -890,7 +907,9 @@ class Emitter:
             self.emit(node.at, ops.PopOp())
 
     def _choice(self, node: ast.Ternary | ast.Coalesce) -> None:
-        at, otherwise, end = node.at, self.new_label(), self.new_label()
+        at = node.at
+        otherwise = self.new_label()
+        end = self.new_label()
         if isinstance(node, ast.Coalesce):
             self.value(node.value)
             self.emit(at, ops.JumpUnlessNullOp(end, SkippedBranch(self.compiler, (node.fallback,), 1, node.value)))
@@ -986,7 +1005,10 @@ def _evaluate_number(node: ast.Number) -> Number:
 
 def _evaluate_unsigned(node: ast.Number) -> Number:
     """Return the value of a literal such as `0xFF`, `1.5d` or `2GB`, without its sign."""
-    kind, digits, unit, suffix = node.form, node.digits, node.unit, node.suffix
+    kind = node.form
+    digits = node.digits
+    unit = node.unit
+    suffix = node.suffix
     if suffix == "d":
         return Decimal(digits) * unit
     if kind == "real":

@@ -87,7 +87,8 @@ def format_number(value: Number, form: str) -> str:
 
     # The digits after the letter are the number of decimals, or the minimum width of an integer.
     letter, digits = standard.groups()
-    decimals, width = int(digits or 2), int(digits or 0)
+    decimals = int(digits or 2)
+    width = int(digits or 0)
     match letter.upper():
         case "N":
             return f"{value:,.{decimals}f}"

@@ -64,7 +64,8 @@ def mark_registry_value(value: Unknown, holder: PSValue, name: str) -> Unknown:
 
     ID tells this reading from others, and ENTRY names the value, so that `learn` can report what it was found to equal.
     """
-    entry, ending = "", f"\\\\{upcase(name)}"
+    entry = ""
+    ending = f"\\\\{upcase(name)}"
     for candidate in holder.among if type(holder) is Unknown else (holder,):
         if has_member(candidate, ENTRY) and not candidate.has(name):
             entry = f"{candidate.get(ENTRY)}{ending}"

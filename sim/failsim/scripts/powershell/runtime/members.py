@@ -57,7 +57,8 @@ NODE = "*node"
 """The internal property that names the node on which a key was opened; None for the script's own node."""
 QUERY = "CommandText"
 """The only property of an opaque object whose assigned value is kept."""
-BY_NAME, BY_EXACT_NAME = "NamedCollection", "CaseSensitiveNamedCollection"
+BY_NAME = "NamedCollection"
+BY_EXACT_NAME = "CaseSensitiveNamedCollection"
 BY_NAME_UNTIL_LISTED = "UnlistedNamedCollection"
 NAMED_COLLECTIONS = (BY_NAME, BY_EXACT_NAME, BY_NAME_UNTIL_LISTED)
 """The element types of arrays that are also indexed by `Name`. The real collection may have more elements."""
@@ -403,7 +404,8 @@ def _get_named_element(of: Array, index: PSValue) -> PSValue:
         return of[index]
 
     fold = str if of.of == BY_EXACT_NAME else str.lower
-    name, names = to_ps_string(index), [_get_name(item) for item in of]
+    name = to_ps_string(index)
+    names = [_get_name(item) for item in of]
     element = next((item for item in of if fold(_get_name(item)) == fold(name)), None)
     why = Reason.of("unknown-name.element", name=name, others=", ".join(names) or "unknown elements")
     return element or Unknown(why if names else Reason(str(why), CORRECT_NAME))

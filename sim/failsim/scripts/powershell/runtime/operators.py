@@ -67,7 +67,8 @@ def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
     if operator in ("shl", "shr"):
         if type(as_number(left)) is not int:
             raise not_modelled_error(f"-{operator} on a value of type [{values.type_name(left)}]")
-        number, places = to_int(left), to_int(right) & 31
+        number = to_int(left)
+        places = to_int(right) & 31
         shifted = number << places if operator == "shl" else number >> places
         return (shifted + 2**31) % 2**32 - 2**31  # wrap around, as an Int32 does
 
@@ -202,7 +203,8 @@ def _calculate(operator: str, left: PSValue, right: PSValue) -> PSValue:
 def _calculate_integers(operator: str, one: int, other: int) -> PSValue:
     """Calculate with two integers. A result that has a fraction or overflows their type is a Double."""
     kind = _get_wider_type(type(one), type(other))
-    one, other = int(one), int(other)
+    one = int(one)
+    other = int(other)
     result = _calculate_exact(operator, one, other)
 
     if operator in "/%":
@@ -340,7 +342,8 @@ def _three_way(left: Any, right: Any) -> int:
 
 def compare_strings(one: str, other: str, *, cased: bool = False) -> int:
     """Compare two strings three-way. Raises UnknownValueError if their order depends on the culture."""
-    left, right = one.lower(), other.lower()
+    left = one.lower()
+    right = other.lower()
     if left == right:  # lowercase comes first
         return _three_way(other, one) if cased else 0
 
@@ -408,7 +411,8 @@ def _order_number(left: values.Number, right: PSValue) -> int:
     if number is None:
         raise ScriptError("ComparisonFailure", f'Could not compare "{to_ps_string(left)}" to "{to_ps_string(right)}".')
     if isinstance(left, float) or isinstance(number, float):  # Python cannot order a Decimal and NaN
-        left, number = float(left), float(number)
+        left = float(left)
+        number = float(number)
     return _three_way(left, number)
 
 
@@ -562,10 +566,13 @@ def _replace(left: PSValue, right: PSValue, cased: bool) -> PSValue:
 
 
 def _replace_text(pattern: safe_patterns.Pattern, template: str, text: str) -> str:
-    parts, start, length = [], 0, 0
+    parts = []
+    start = 0
+    length = 0
     for match in pattern.finditer(text):
         parts.append(text[start : match.start()] + (_expand_template(template, match) if "$" in template else template))
-        start, length = match.end(), length + len(parts[-1])
+        start = match.end()
+        length = length + len(parts[-1])
         check_length(length - len(text))
     return "".join(parts) + text[start:]
 

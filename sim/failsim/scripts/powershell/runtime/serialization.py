@@ -46,6 +46,7 @@ def copy_error(record: PSObject, computer: str) -> PSObject:
     copy = PSObject(record.kind, record.members.values(), record.text, OriginInfo=origin)
     thrown = record.get("Exception")
     if isinstance(thrown, PSObject) and thrown.kind != REMOTE_EXCEPTION and not thrown.has(UNKNOWN_DETAILS):
-        members, text = thrown.members.values(), f"{REMOTE_EXCEPTION}: {record.text}"
+        members = thrown.members.values()
+        text = f"{REMOTE_EXCEPTION}: {record.text}"
         copy.put("Exception", PSObject(REMOTE_EXCEPTION, members, text, SerializedRemoteException=thrown))
     return copy

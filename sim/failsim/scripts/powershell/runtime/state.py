@@ -184,7 +184,8 @@ class PSState:
     evidence: dict[int, SourceCoverage] = field(default_factory=dict)  # for each text that has run, by its identity
 
     def __post_init__(self, collects: bool, initial_errors: Sequence[PSValue], initial_status: PSValue) -> None:
-        code, process = self.code, ShellProcess(status=initial_status, errors=ArrayList(initial_errors))
+        code = self.code
+        process = ShellProcess(status=initial_status, errors=ArrayList(initial_errors))
         process.location = [self.surroundings.folder or SCRIPT_FOLDER]
         self.result = [] if collects else None
         self.processes = {None: process}
@@ -594,11 +595,13 @@ class PSState:
         if self.preference(action) in SILENT_ACTIONS:
             return
 
-        stage, is_redirected = self.acting(), self.get_error_target() in ("&1", "$null")
+        stage = self.acting()
+        is_redirected = self.get_error_target() in ("&1", "$null")
         # The caller's error action applies too, unless the remote code has redirected the error.
         caller_action = ""
         if (remote := self.find_remote()) and not self.find_redirection("2", start=remote[0])[0]:
-            caller_action, record = remote[1].action, copy_error(record, remote[1].computer)
+            caller_action = remote[1].action
+            record = copy_error(record, remote[1].computer)
         if caller_action not in STOP_ACTIONS + SILENT_ACTIONS:
             self.merge_into_output("2", [record])
         if caller_action:
@@ -791,7 +794,8 @@ class PSState:
 
     def _unwind_cause(self, signal: Signal) -> SkipCause:
         """Return why unwinding skips statements. The cause is known unless an error is involved."""
-        keyword, where = signal.keyword, self.location()
+        keyword = signal.keyword
+        where = self.location()
         if isinstance(signal, ErrorSignal):
             reached = max(map(self._line_of, self.open_calls()), default=1)
             origin = ErrorOrigin(

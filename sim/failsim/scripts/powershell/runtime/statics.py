@@ -81,7 +81,8 @@ def get_clock_dependency(of: PSValue, name: str) -> str:
 
 def get_static_property(of: TypeLiteral, name: str) -> PSValue:
     """Evaluate `[of]::name`."""
-    full, low = to_lower_string(of), name.lower()
+    full = to_lower_string(of)
+    low = name.lower()
     if (kind := INTEGER_TYPES.get(full)) and low in ("maxvalue", "minvalue"):
         return kind(INTEGER_RANGES[kind][low == "maxvalue"])
 
@@ -107,7 +108,8 @@ def get_static_property(of: TypeLiteral, name: str) -> PSValue:
 def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSValue:
     """Evaluate `[of]::name(...)` for a method that needs no simulator request. Raises ScriptError."""
     kind = to_ps_string(of)
-    full, low = kind.lower(), name.lower()
+    full = kind.lower()
+    low = name.lower()
     method = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
     is_harmless = opaque_types.is_harmless_static(full, low)
     is_integer = "int" in full.rpartition(".")[2]
@@ -230,10 +232,12 @@ def to_dotnet_match(found: re.Match[str] | None) -> PSObject:
     """Convert a Python match to a .NET Match object with its groups."""
     namespace = "System.Text.RegularExpressions"
     groups = Array(of="Group")
-    text, start = "", 0
+    text = ""
+    start = 0
 
     if found is not None:
-        text, start = found[0], found.start()
+        text = found[0]
+        start = found.start()
         names = {place: name for name, place in found.re.groupindex.items()}
         places = sorted(range(found.re.groups + 1), key=names.__contains__)  # named ones are last
         for number, place in enumerate(places):
@@ -291,7 +295,8 @@ def _compare(one: PSValue, other: PSValue, comparison: PSValue = False) -> int:
 def _round(value: PSValue, digits: PSValue = 0) -> float:
     if isinstance(digits, str):  # a MidpointRounding
         raise TypeError
-    number, places = to_number(value), to_int(digits)
+    number = to_number(value)
+    places = to_int(digits)
     return float(round(number, places) if isinstance(number, Decimal) else round(float(number), places))
 
 

@@ -135,7 +135,8 @@ def _evaluate_binary(operator: str, left: PSValue, right: PSValue, unknown: Unkn
     case = operator.removesuffix(name)
 
     # An operator and its opposite share an identity, so that an answer about one decides the other.
-    test, negated = _OPPOSITES.get(name, name), name in _OPPOSITES
+    test = _OPPOSITES.get(name, name)
+    negated = name in _OPPOSITES
     if test in ("like", "match") and left is unknown and not unknown.single and "." not in unknown.expression:
         test, negated = name, False  # it may be lines of output, of which some match and some do not
 

@@ -205,7 +205,8 @@ class Hashtable(Instance):
         self._changed()
 
     def clear(self) -> None:
-        self.items, self.unknown = {}, None
+        self.items = {}
+        self.unknown = None
         self._changed()
 
     def pairs(self) -> Iterator[tuple[PSValue, PSValue]]:

@@ -173,13 +173,15 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
     For a handler that was not, add whether it `guards` a command that ran and can fail.
     For one that was, `scope` has its file, its points, and all points that ran in that file.
     """
-    inventory, file = evidence.source.inventory, evidence.source.file
+    inventory = evidence.source.inventory
+    file = evidence.source.file
     for point in reversed(inventory.points[:number]):  # the innermost handler first
         match point.node:
             case ast.Try(body=body, catches=catches):
                 handler = [statement for _, block in catches for statement in block]
             case ast.Trap():
-                body, handler = (inventory.script,), list(point.node.body)
+                body = (inventory.script,)
+                handler = list(point.node.body)
             case _:
                 continue
         if (sites := inventory.within(handler)) >> number & 1:
@@ -205,7 +207,8 @@ def _list_passed_tests(evidence: SourceCoverage, number: int, stop: Statement) -
         clauses = node.branches if isinstance(node, ast.If) else node.clauses if isinstance(node, ast.Switch) else ()
         started = [block for block in list_statements(node) if inventory.within(block) & evidence.executed]
         for block in filter(None, list_statements(node)):
-            sites, last = inventory.within(block), block[-1]
+            sites = inventory.within(block)
+            last = block[-1]
             if sites >> number & 1 and block in started:
                 passed += (test or node for test, _ in clauses)
             elif isinstance(last, _JUMPS) and (jump := inventory.point(STATEMENT, last.at) & earlier):

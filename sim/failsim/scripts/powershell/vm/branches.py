@@ -71,7 +71,8 @@ def skip(shell: PSState, frame: CallFrame, unknown: Unknown, branch: SkippedBran
 def decide_clause(shell: PSState, frame: CallFrame, op: CaseOp, item: PSValue, test: PSValue) -> bool | None:
     """Return whether a `switch` clause matches. If that stays unknown, skip the clause and return None."""
     unknown = test if type(test) is Unknown else expect(item, Unknown)
-    text, matches = op.body.quote_test(), test
+    text = op.body.quote_test()
+    matches = test
     if op.flags is not None:  # the test is a value, so evaluate the comparison that the clause stands for
         operator = next((_OPERATORS[flag[0]] for flag in sorted(op.flags) if flag[0] in _OPERATORS), "eq")
         if any(flag.startswith("c") for flag in op.flags):  # -CaseSensitive
@@ -119,12 +120,14 @@ def decide_round(
 
     `unknown` is its condition, and `repeats_if` the value with which it repeats: False for `do ... until`.
     """
-    end, loop = frame.loop.target, frame.loop
+    end = frame.loop.target
+    loop = frame.loop
     if conditions.is_passive(shell, body.loop):
         skip(shell, frame, unknown, body, end)
         return None
     if loop.is_last and loop.rounds == 0:  # the unknown tests are in the body, so the last round must run
-        loop.rounds, loop.doubted = MAX_ROUNDS, True
+        loop.rounds = MAX_ROUNDS
+        loop.doubted = True
         return True
     if loop.rounds >= MAX_ROUNDS:
         forget_counters(shell, frame, body.loop)
@@ -149,7 +152,8 @@ def end_round(shell: PSState, frame: CallFrame) -> bool:
     The loop's flags tell what the round did: `waited` (it slept or prompted), `changed` (it changed something) and
     `doubted` (it depended on the answer to a question). Raises ScriptExit if the loop hangs.
     """
-    loop, body = frame.loop, frame.loop.body
+    loop = frame.loop
+    body = frame.loop.body
 
     # Stop the script if the loop cannot end.
     is_idle = loop.waited and not (loop.changed or loop.doubted)

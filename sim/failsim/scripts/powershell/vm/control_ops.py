@@ -287,7 +287,8 @@ def _test_case(shell: PSState, frame: CallFrame, op: ops.CaseOp) -> None:
         if isinstance(test, ScriptBlock):
             what = "a switch test that is a script block in a variable, or has parameters or named blocks,"
             shell.pass_over_line(op.body.quote_test(), unsupported(what))
-        item, test = _hide_assumed(item), _hide_assumed(test)
+        item = _hide_assumed(item)
+        test = _hide_assumed(test)
 
     if type(test) is Unknown or (type(item) is Unknown and op.flags is not None):
         holds = branches.decide_clause(shell, frame, op, item, test)
@@ -315,7 +316,8 @@ def _matches(frame: CallFrame, op: ops.CaseOp, item: PSValue, test: PSValue) -> 
         return operators.like(item, test, is_cased)
     if any(flag.startswith("r") for flag in op.flags):  # -Regex
         return value_ops.match_and_capture(frame, item, test, is_cased)
-    one, other = to_ps_string(item), to_ps_string(test)
+    one = to_ps_string(item)
+    other = to_ps_string(test)
     return one == other if is_cased else one.lower() == other.lower()
 
 
@@ -338,7 +340,8 @@ def _build_invocation(_: PSState, frame: CallFrame, op: ops.CommandOp) -> None:
         value = frame.pop_or_null() if argument.kind in ("value", "named") else None
         arguments.insert(0, (argument.kind, argument.name, value, argument.literal))
 
-    source, offset = frame.source, frame.offset
+    source = frame.source
+    offset = frame.offset
     call = Invocation(frame.pop(), op.operator, arguments, op.text, frame.code.lines[frame.at - 1])
     call.location, call.source = source.location(offset), source.identity
     call.redirections = op.redirections
@@ -376,7 +379,8 @@ def _return(shell: PSState, signal: ReturnSignal) -> None:
 
 
 def _exit(shell: PSState, frame: CallFrame, _op: ops.ExitOp) -> None:
-    status, shell.succeeded = 0, True
+    status = 0
+    shell.succeeded = True
     try:
         status = to_int(frame.pop_or_null())
     except ScriptError:

@@ -116,7 +116,8 @@ def _expand_preference(action: PSValue) -> PSValue:
     """Return the full name of an action preference that is given as a number or abbreviated."""
     if type(action) not in (str, int):
         return action
-    names, given = KNOWN_ENUMS["System.Management.Automation.ActionPreference"], to_lower_string(action)
+    names = KNOWN_ENUMS["System.Management.Automation.ActionPreference"]
+    given = to_lower_string(action)
     matching = (name for name, number in names.items() if name.lower().startswith(given) or given == str(number))
     return next(matching, action)
 
@@ -205,7 +206,8 @@ def _find_parameter(code: Code, name: str) -> Parameter | None:
 
 def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Process one pipeline object, or run without input if `item` is NOTHING. Raises ScriptError."""
-    code, scope = expect(stage.code, Code), expect(stage.scope, Scope)
+    code = expect(stage.code, Code)
+    scope = expect(stage.scope, Scope)
     bound = []
     if item is not NOTHING:
         scope.variables |= {**stage.arguments, "_": item}  # reset the parameters that the previous object bound
@@ -235,7 +237,8 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def run_end_block(shell: PSState, stage: PipelineStage) -> None:
-    code, scope = expect(stage.code, Code), expect(stage.scope, Scope)
+    code = expect(stage.code, Code)
+    scope = expect(stage.scope, Scope)
     if stage.scratch and "process" not in code.named:
         scope.variables["input"] = Array(stage.scratch[0], INPUT)
     if "end" in code.named:

@@ -131,7 +131,8 @@ class PowerShellVM(PSState):
         if answer is not None and isinstance(self.wanted, Execute):
             rollbacks.excuse_undo(self, answer)
 
-        self.answer, self.wanted = answer, None
+        self.answer = answer
+        self.wanted = None
         self.asks += 1
         if self.asks > MOST_ASKS and not self.over.accounted:
             self._stop_at_limit(endless(f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)"))
@@ -200,7 +201,8 @@ class PowerShellVM(PSState):
             self.over = replace(self.over, accounted=True, failed=failed, last_failed=self.succeeded is False)
         if not self.notes:
             return self.over
-        note, self.notes = self.notes[0], self.notes[1:]
+        note = self.notes[0]
+        self.notes = self.notes[1:]
         return note
 
     def _stop_at_limit(self, why: str) -> None:
@@ -243,7 +245,8 @@ class PowerShellVM(PSState):
             frame.ask = None
             rollbacks.decide_change(self, asked)
         elif frame.ask is not None:
-            self.wanted, frame.ask = frame.ask, None
+            self.wanted = frame.ask
+            frame.ask = None
         else:
             self.frames.pop()
             pipeline.run_continuation(self, frame)
@@ -274,7 +277,9 @@ class PowerShellVM(PSState):
         pipe = self.innermost(CallFrame, PipelineFrame)
         if type(pipe) is not PipelineFrame:
             return False
-        text, out, top = self._current_text(), pipe.stages[-1].out, self.frames.index(pipe)
+        text = self._current_text()
+        out = pipe.stages[-1].out
+        top = self.frames.index(pipe)
         while len(self.frames) > top:
             self.abandon(self.frames.pop(), SkipCause(why, known=False))
         self.write([Unknown(depends_on_unsupported(text))], out)
@@ -342,7 +347,8 @@ class PowerShellVM(PSState):
 
         With two commands, phases 0 and 1 begin them, 2 feeds the first, 3 and 4 end them, and 5 ends the pipeline.
         """
-        phase, count = pipe.phase, len(pipe.stages)
+        phase = pipe.phase
+        count = len(pipe.stages)
         if phase == count and (waiting := next((stage for stage in pipe.stages[::-1] if stage.early_input), None)):
             self.frames.append(FeedFrame(waiting.early_input, waiting))
             waiting.early_input = ()

@@ -55,7 +55,8 @@ def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
         # `C:` is a built-in function that runs Set-Location. On the current drive, the folder stays the same.
         here = shell.current_path
         goal = here if type(here) is str and here.lower().startswith(typed.lower()) else typed
-        typed, stage.call.arguments = "Set-Location", [Argument("value", value=goal)]
+        typed = "Set-Location"
+        stage.call.arguments = [Argument("value", value=goal)]
 
     known = resolve_alias(typed).rpartition("\\")[2]
     cmdlet = table.CMDLETS.get(known) or wmi.find_cmdlet(shell, stage, known)

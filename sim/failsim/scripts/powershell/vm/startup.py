@@ -30,7 +30,8 @@ _CONSTANTS = {"$true": True, "$false": False, "$null": None}
 
 def launch(shell: PSState) -> None:
     """Prepare a script to run. Raises ParseError for invalid arguments or an invalid `--call`."""
-    inputs, code = shell.surroundings.inputs, shell.code
+    inputs = shell.surroundings.inputs
+    code = shell.code
     shell.processes[None].environment.update(inputs.environment)
     if inputs.call:
         try:

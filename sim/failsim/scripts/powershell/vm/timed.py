@@ -190,7 +190,8 @@ def _matters(shell: PSState, branch: SkippedBranch, *, holds: bool, polls: bool)
     """Whether the side that the simulated result rules out could lead to other changes. `polls`: it is in a poll."""
     traits = get_traits(shell)
     statements = branch.nodes[branch.first :] if holds else branch.nodes[: branch.first]
-    ruled_out, errors = traits.of(statements), Trait.STOPS | Trait.COMPLAINS
+    ruled_out = traits.of(statements)
+    errors = Trait.STOPS | Trait.COMPLAINS
     # A timeout that only stops the script makes no further change, unless a handler makes one or continues.
     if ruled_out.traits & errors and ruled_out.has_only(QUIET | errors):
         if outcomes.reaches_rollback(shell) or outcomes.reaches_fallback(shell):

@@ -120,7 +120,8 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
         raise ScriptError("VariableIsUndefined", text)
 
     if low == "input" and type(value) is Array and value.of == INPUT and (holder := frame.scope.holder(low)):
-        value, holder.variables[low] = Array(value), Unknown("depends on $input, which can be read only once")
+        value = Array(value)
+        holder.variables[low] = Unknown("depends on $input, which can be read only once")
     frame.push(value)
 
 
@@ -243,7 +244,8 @@ def _store_attribute(_: PSState, frame: CallFrame, op: ops.AttributeOp) -> None:
 
 
 def _set_member(shell: PSState, frame: CallFrame, _op: ops.SetMemberOp) -> None:
-    key, of = frame.pop(), frame.pop()
+    key = frame.pop()
+    of = frame.pop()
     value = identities.identify(nothing_to_null(frame.top))
     _may_change_object(shell, of)
     if isinstance(of, Hashtable) and isinstance(key, int | Unknown):
@@ -275,7 +277,8 @@ def _may_change_object(shell: PSState, of: PSValue) -> None:
 
 
 def _set_index(shell: PSState, frame: CallFrame, _op: ops.SetIndexOp) -> None:
-    index, of = frame.pop(), frame.pop()
+    index = frame.pop()
+    of = frame.pop()
     frame.top = identities.identify(frame.top)
     _may_change_object(shell, of)
     value = frame.top if isinstance(of, Hashtable) else nothing_to_null(frame.top)
@@ -309,7 +312,8 @@ def _make_array(_: PSState, frame: CallFrame, op: ops.ArrayOp) -> None:
 
 
 def _make_table(_: PSState, frame: CallFrame, op: ops.TableOp) -> None:
-    parts, table = frame.pop_values(2 * op.count), Hashtable()
+    parts = frame.pop_values(2 * op.count)
+    table = Hashtable()
     for key, value in zip(parts[::2], parts[1::2], strict=True):
         if key is None:
             raise ScriptError("InvalidNullKey", "A null key is not allowed in a hash literal.")
@@ -352,7 +356,8 @@ def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: 
 
 
 def _apply_binary(shell: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
-    right, left = frame.pop(), frame.pop()
+    right = frame.pop()
+    left = frame.pop()
     if isinstance(left, Date) and dates.is_time_of_day(right):
         shell.reads_time()
     if op.operator.endswith(("replace", "split")):
@@ -428,9 +433,11 @@ def _short_circuit(shell: PSState, frame: CallFrame, op: ops.ShortCircuitOp) -> 
 
 
 def _apply_logical(shell: PSState, frame: CallFrame, op: ops.LogicalOp) -> None:
-    right, left = truth_or_unknown(shell, frame.pop()), frame.pop()
+    right = truth_or_unknown(shell, frame.pop())
+    left = frame.pop()
     if type(left) is Unknown and type(right) is Unknown:
-        left, right = identities.identify(left), identities.identify(right)
+        left = identities.identify(left)
+        right = identities.identify(right)
         identity = identities.combine(left.identity, right.identity, is_or=op.is_or)
         # The candidates of one operand do not describe the combination.
         left = Unknown(left.why, identity=identity)
@@ -470,7 +477,8 @@ def _jump_unless_null(shell: PSState, frame: CallFrame, op: ops.JumpUnlessNullOp
 
 
 def _get_member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
-    key, of = frame.pop(), frame.pop_or_null()
+    key = frame.pop()
+    of = frame.pop_or_null()
     name = to_ps_string(key)
 
     # Either `[datetime]::Now` or `$watch.Elapsed`. `push_time` replaces the None once the simulator has answered.
@@ -549,8 +557,10 @@ def _explain_method_error(error: ScriptError, name: str) -> str:
 
 def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
     given = list(map(nothing_to_null, frame.pop_values(op.count)))
-    name, of = frame.pop(), frame.pop_or_null()
-    depth, frame_count = len(frame.values), len(shell.frames)
+    name = frame.pop()
+    of = frame.pop_or_null()
+    depth = len(frame.values)
+    frame_count = len(shell.frames)
     source = frame.source
     evidence = shell.evidence_of(source)
     point = source.inventory.point(METHOD, frame.offset)
@@ -596,7 +606,8 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
 
 
 def _get_index(shell: PSState, frame: CallFrame, _op: ops.IndexOp) -> None:
-    index, of = frame.pop_or_null(), frame.pop_or_null()
+    index = frame.pop_or_null()
+    of = frame.pop_or_null()
     if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
         text = "Set-StrictMode does not allow an index outside the array"
         raise ScriptError("Refused", text, "System.IndexOutOfRangeException")
@@ -725,7 +736,9 @@ def _run_for_candidates(
 ) -> PSValue:
     """Execute an instruction for each candidate of an Unknown. The result is known if all cases agree."""
     place = next(at for at, value in enumerate(operands) if value is unknown)
-    depth, frame_count, results = len(frame.values) - len(operands), len(shell.frames), []
+    depth = len(frame.values) - len(operands)
+    frame_count = len(shell.frames)
+    results = []
     for candidate in unknown.among:
         frame.values[depth:] = [*operands[:place], candidate, *operands[place + 1 :]]
         try:

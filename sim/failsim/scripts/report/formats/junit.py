@@ -29,11 +29,14 @@ def _build_test_case(report: FileReport) -> Element:
     output = [format_item(item) for item in problems]
     if report.error or not report.passed:
         if report.error:
-            tag, kind = "error", "internal-error" if report.is_internal_error else "invalid-input"
+            tag = "error"
+            kind = "internal-error" if report.is_internal_error else "invalid-input"
         elif report.passed is False:
-            tag, kind = "failure", "fail"
+            tag = "failure"
+            kind = "fail"
         else:
-            tag, kind = "error", "inconclusive"
+            tag = "error"
+            kind = "inconclusive"
 
         first = next((item for item in problems if item.level == "error"), problems[0])
         more = f" (and {len(problems) - 1:,} more)" if len(problems) > 1 else ""

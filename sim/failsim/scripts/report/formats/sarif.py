@@ -105,7 +105,8 @@ def _list_results(report: FileReport) -> Iterator[JsonObject]:
     script = to_uri(to_repository_path(report.file)), report.name.removeprefix(report.file)
     seen: Counter[str] = Counter()
     for item in (*list_problems(report), *list_suppressed(report)):
-        location, kind = item.finding.location, item.finding.rule
+        location = item.finding.location
+        kind = item.finding.rule
         about_whole_file = item.line == 1 and kind in (FAILED, NOT_DECIDED, INVALID)
         has_text = not location.file and item.line <= len(lines) and not about_whole_file
         anchor = anchors[item.line - 1] if has_text else (location.file, _LINE_NUMBERS.sub("", item.finding.message))

@@ -72,7 +72,8 @@ def _allow_rejections(expect: Expect) -> Expect:
 
 def _rebuild_from_text(text: str, scenario: Scenario) -> Scenario:
     """Rebuild the scenario from YAML text, which gives shorter tokens. It has no locations and no suppressions."""
-    document, expect = parse_scenario_text(text, ""), scenario.expect
+    document = parse_scenario_text(text, "")
+    expect = scenario.expect
     stated: JsonObject = dict(document.get("expect", {}))
     if expect.writes:
         stated["writes"] = {label: [str(fate) for fate in expected.fates] for label, expected in expect.writes.items()}
@@ -118,7 +119,8 @@ def make_disturbances(
 
 def _find_touched(scenario: Scenario, result: RunResult) -> tuple[list[str], list[str]]:
     """Return the resources and nodes that the procedure could touch, starting with those that this run does."""
-    plan, monitor = scenario.cluster, result.monitor
+    plan = scenario.cluster
+    monitor = result.monitor
     writes = [record.event for record in monitor.courses.values()]
     covering = {name for write in writes for name, _ in monitor.covering(write)}
     # Without its checkpoint, a role that moves can lose a setting that nothing writes.

@@ -33,7 +33,8 @@ BRANCHES = 20_000
 
 def find_idle_groups(scenario: Scenario, policy: Policy | None, groups: Iterable[str]) -> frozenset[str]:
     """Return those of the groups that need not be disturbed, on any cluster that the scenario allows."""
-    undisturbed, idle = replace(scenario, may=()), frozenset(groups)
+    undisturbed = replace(scenario, may=())
+    idle = frozenset(groups)
     if plan_slice(undisturbed, policy, idle, restless=True) is None:
         return frozenset()
     result = run_scenario(undisturbed, policy=policy)

@@ -72,7 +72,8 @@ def load_procedure(
 
     Raises ScenarioError, or InputError for inputs that this kind of text cannot take.
     """
-    text, first_node = decode_transcript(data, file, cluster.code_page), cluster.cluster.nodes[0]
+    text = decode_transcript(data, file, cluster.code_page)
+    first_node = cluster.cluster.nodes[0]
     if not text.strip():
         raise ScenarioError(
             file, 1, 1, "the file is empty; check that it was saved and not overwritten by a '>' redirect"
@@ -88,7 +89,8 @@ def load_procedure(
 
     # Any other text is typed by a person, line by line. `with_suppressions` reads its suppressions later.
     if (bare := without_suppressions(text)) != text:
-        text, detected = bare, detect(bare, file, environment)
+        text = bare
+        detected = detect(bare, file, environment)
     if re.search(r"^scenario:\s", text, re.MULTILINE):
         raise ScenarioError(
             file, 1, 1, "this file is a scenario, not a script or ticket; use 'failsim run' for scenarios"
@@ -196,7 +198,8 @@ class ScriptProcedure:
 
     def check_typing(self, unresolved: Sequence[Entry], *, has_commands: bool) -> None:
         """Raise ScenarioError for a mistake in a plain list of commands. The arguments describe its default run."""
-        script, plan = self._script, self.cluster.cluster
+        script = self._script
+        plan = self.cluster.cluster
         # In a script, a name may be computed. With these options, a line may mean more than it says.
         is_plain = script.shell == ProcedureForm.COMMANDS and not shell_for_pasted_script(script.text)
         if is_plain and len(self._hosts) == 1 and script.node in plan.nodes and not script.inputs.writes:

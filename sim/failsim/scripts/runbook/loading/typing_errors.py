@@ -37,7 +37,8 @@ def check_for_typing_errors(
     if has_commands if first is None else first.code in _NO_TYPING_ERROR:
         return
 
-    loader, is_empty = StepLoader(source, plan), True
+    loader = StepLoader(source, plan)
+    is_empty = True
     for line in read_typed_lines(text):
         try:
             for command in _list_plain_commands(line, source, plan):

@@ -113,7 +113,8 @@ class _FlagTests:
             elif line.strip():
                 if (rewritten := self._test_inside(number)) is None:
                     return None
-                line, is_tested = rewritten, False
+                line = rewritten
+                is_tested = False
             result.append(line)
 
         if not is_tested and (test := self._write_test(CommandSite(self.end, "exit /b", "exit"))):
@@ -137,7 +138,8 @@ class _FlagTests:
 
     def _find_leading_end(self, number: int) -> CommandSite | None:
         """The way out on a line that does nothing else, so that its test can have a line of its own."""
-        line, sites = self.lines[number - 1], self._list_sites([number])
+        line = self.lines[number - 1]
+        sites = self._list_sites([number])
         if not sites or ")" in line or not line.lstrip(" \t@").startswith(sites[0].text):
             return None
         if get_ending(sites[0]) is not Ending.SCOPE:
@@ -169,8 +171,10 @@ class _FlagTests:
             return None if any(word in line.lower() for word in ("exit", "goto", "endlocal")) else line
 
         for command in reversed(self.commands.get(number, [])):
-            site, (start, end) = classify_site(command), command.columns
-            written, ending = line[start:end].rstrip(), get_ending(site)
+            site = classify_site(command)
+            (start, end) = command.columns
+            written = line[start:end].rstrip()
+            ending = get_ending(site)
             if ending is Ending.SCOPE and number in self.flagged:
                 # In a .cmd file, `set` clears ERRORLEVEL, which must not hide an error from the next line.
                 tested = f"({_IF_FAILED} (endlocal & {SET_FLAG} & cmd /c exit 1) else ({written}))"

@@ -351,7 +351,8 @@ def _wrap_range(text: str, start: int, end: int, calls: Sequence[tuple[str, list
     tail = text[end:].partition("\n")[0]
     indent = get_indent(head) + "    " * ("{" in head)
     if tail.strip(" \t;")[:1] in ("", "#"):
-        end, tail = end + len(tail), ""
+        end = end + len(tail)
+        tail = ""
     before = text[:start].rstrip(" \t;") + ("\n" if head.strip() else "")
     after = (f"\n{indent}" if tail else "") + text[end:].lstrip(" \t;")
 

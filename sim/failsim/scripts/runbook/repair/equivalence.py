@@ -161,7 +161,8 @@ def trace_effects(scenario: Scenario, verdict: Verdict, records: Sequence[TraceR
         if isinstance(step.act, Do) and index in command_events:
             event = command_events[index]
             location = verdict.monitor.locations.get(event.id)
-            line, answer = location.main_line if location else 0, Answer(event.status, output=event.output)
+            line = location.main_line if location else 0
+            answer = Answer(event.status, output=event.output)
             for command in step.act.commands:
                 record = TraceRecord(Execute(command, ""), index, line, event.node or "", event.at, answer)
                 effects += _list_command_effects(command, record)
@@ -228,7 +229,8 @@ def _list_command_effects(command: Command, record: TraceRecord, on: str | None 
 
     `on`: the node that runs the command, if the script sends it elsewhere.
     """
-    request, answer = command.request, record.answer or Answer()
+    request = command.request
+    answer = record.answer or Answer()
     target: Target | None = getattr(request, "target", None)
     node = ((target and target.node) or on or record.node).lower()
     what: object = request if target is None else replace(request, target=Target(target.key))
@@ -326,10 +328,12 @@ def make_comparable(old: TracedRun, new: TracedRun) -> tuple[TracedRun, TracedRu
 
 def _until_repaired_start(old: TracedRun, new: TracedRun) -> tuple[list[TracedEffect], list[TracedEffect]]:
     """Both traces up to a start that failed after an edit was reverted, and that now succeeds, as after a rollback."""
-    before, after = list(old.effects), list(new.effects)
+    before = list(old.effects)
+    after = list(new.effects)
     changes = ([at for at, effect in enumerate(trace) if is_cluster_change(effect)] for trace in (before, after))
     for old_at, new_at in zip(*changes, strict=False):
-        start, repaired = before[old_at], after[new_at]
+        start = before[old_at]
+        repaired = after[new_at]
         assert isinstance(start.what, tuple), "a cluster change ends with its status"
         *command, status = start.what
         # The same command, a start or a move, failed before and now has exit code 0.
@@ -398,7 +402,9 @@ def _list_edits(effects: Sequence[TracedEffect]) -> list[_Edit]:
     for effect in effects:
         counts[effect.kind] += 1
         if effect.kind is EffectKind.EDIT:
-            edit, fixed, moves = latest.get(_place(effect)), counts[EffectKind.FIXED], counts[EffectKind.MOVE]
+            edit = latest.get(_place(effect))
+            fixed = counts[EffectKind.FIXED]
+            moves = counts[EffectKind.MOVE]
             if edit is None or (edit.effect.what, edit.fixed) != (effect.what, fixed):
                 edit = latest[_place(effect)] = _Edit(effect, set(), fixed, moves, counts[EffectKind.STOP])
                 edits.append(edit)

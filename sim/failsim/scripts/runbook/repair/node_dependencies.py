@@ -324,7 +324,8 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers, *,
         if is_copy and read.kind is EffectKind.EDIT:
             current.add(read.node)
         if run.branches and read.kind is EffectKind.READ and read.target and read.node not in current:
-            read_key, is_deep = physical(read.target.key), getattr(read.what, "recurse", False)
+            read_key = physical(read.target.key)
+            is_deep = getattr(read.what, "recurse", False)
             overlaps = any(key.covers(read_key) or (is_deep and read_key.covers(key)) for key in keys)
             if overlaps and not (read.is_test and isinstance(edit.what, SetValue)):
                 lines.append(read.line_index)

@@ -212,7 +212,8 @@ class FixBarriers:
 
     def to_reorder(self, line: int) -> str:
         """Why the commands that share a line cannot change places."""
-        text, code = self.lines[line], re.sub(r"""(["'])[\w ]*\1""", "", self.code[line])
+        text = self.lines[line]
+        code = re.sub(r"""(["'])[\w ]*\1""", "", self.code[line])
         allowed = re.compile(rf"{_CLUSTER_COMMANDS.pattern}|{EDITS.pattern}")
         is_conditional = bool("&&" in code or _PRECAUTION.search(code) or _STATUS.search(code))
         if self.shell == "powershell":
@@ -419,7 +420,8 @@ class FixBarriers:
 
     def _list_unrecognized(self, passed: Collection[int], moved: Collection[int]) -> list[int]:
         """The passed lines, and those of their routines, that are not known to be harmless to the moved edit."""
-        lines, edit = self.with_routines(passed), self.with_routines(moved)
+        lines = self.with_routines(passed)
+        edit = self.with_routines(moved)
         found: list[int] = []
         if any(_IMPORTS_FILE.search(self.code[at]) for at in edit):  # any other path may lead to the same file
             found += (at for at in lines if WRITES_FILE.search(self.code[at]))

@@ -22,12 +22,14 @@ _DONE = re.compile_nocase(
 
 def retarget_reg(line: str, nodes: Sequence[str]) -> str | None:
     """Rewrite a `reg add` or `reg delete` as one remote command per node; return None if the line has neither."""
-    program, prompt = _REG.search(line), PROMPT.match(line)
+    program = _REG.search(line)
+    prompt = PROMPT.match(line)
     key = None if program is None else _KEY.search(line, program.end())
     if program is None or key is None:
         return None
     start = prompt.end() if prompt is not None else measure_indent(line)
-    before, after = line[: key.start()], line[key.end() :]
+    before = line[: key.start()]
+    after = line[key.end() :]
     lines = [rf"{before}\\{node}\{key[1]}{after}" for node in nodes]
     if program.start() > start and "|" not in line and not _CONDITION.match(line):  # do not repeat the step's prose
         lines[1:] = [" " * program.start() + copy[program.start() :] for copy in lines[1:]]

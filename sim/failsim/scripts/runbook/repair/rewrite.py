@@ -142,7 +142,8 @@ class ProcedureEditor:
         if first is not None:
             insertions.append((first, places[0], False))
 
-        items, gaps = list(enumerate(map(self._lines_of, block))), self._list_gaps(block)
+        items = list(enumerate(map(self._lines_of, block)))
+        gaps = self._list_gaps(block)
         for command, place, below in insertions:
             neighbor = self.lines[block[place].first]
             line = self._format_like(neighbor, command)
@@ -201,8 +202,11 @@ class ProcedureEditor:
         return numbers
 
     # The released names of these methods.
-    instead, before, framed = replace_lines, move_above, insert_around
-    where, within_line = find_passed_node, put_edits_first
+    instead = replace_lines
+    before = move_above
+    framed = insert_around
+    where = find_passed_node
+    within_line = put_edits_first
 
     # --- helpers ---
 
@@ -215,7 +219,8 @@ class ProcedureEditor:
         if not moving:
             return None
         block = enclosing_block(self.root, {*moving, to})
-        destination, parts = _find_place(block, to), sorted({_find_place(block, line) for line in moving})
+        destination = _find_place(block, to)
+        parts = sorted({_find_place(block, line) for line in moving})
         if destination in parts or _NO_PLACE in (destination, *parts):
             return None
         return block, parts, destination
@@ -246,7 +251,8 @@ class ProcedureEditor:
 
     def _find_whole_table(self, block: OutlineBlock, places: Sequence[int]) -> list[int]:
         """The places of the line that introduces a table, and of its last row."""
-        first, last = places[0], places[-1]
+        first = places[0]
+        last = places[-1]
         while first and _is_row(self.lines[block[first - 1].first]):
             first -= 1
         while last + 1 < len(block) and _is_row(self.lines[block[last + 1].first]):
@@ -278,7 +284,8 @@ class ProcedureEditor:
             old_gap_above = [[], *gaps]
             gap_above = [old_gap_above[place] or old_gap_above[_first_of_run(place, parts)] for place in order]
             if to < parts[0]:  # the moved parts join the paragraph of part `to`
-                gap_above[start], gap_above[end] = old_gap_above[to], []
+                gap_above[start] = old_gap_above[to]
+                gap_above[end] = []
                 start += 1
             for place in range(start, end):  # no blank lines separate the moved parts
                 gap_above[place] = []

@@ -89,7 +89,8 @@ def run_on_nodes(
     `keep`: it also runs where it did. `remote`: it runs on another machine already.
     """
     remote = remote or procedure.is_sent(line)
-    text, code = procedure.lines[line], procedure.code[line]
+    text = procedure.lines[line]
+    code = procedure.code[line]
 
     # reg.exe takes the computer as a part of the key.
     if (
@@ -115,7 +116,8 @@ def run_on_nodes(
         return None
 
     # A cmdlet in a ticket reaches to the end of its line, or of the `code span` that it is in.
-    before, rest = text[: cmdlet.start()], text[cmdlet.start() :]
+    before = text[: cmdlet.start()]
+    rest = text[cmdlet.start() :]
     is_in_span = before.count("`") % 2 == 1
     command = rest.partition("`")[0] if is_in_span else rest
     call = _wrap_in_invoke_command(command, 0, nodes, keep=False, script=False)
@@ -202,7 +204,8 @@ def _prepare_for_remoting(text: str, command: ast.Command, line: int) -> tuple[s
 
     A variable gets `$using:`. An expression must still be evaluated locally, so it is first assigned to a new variable.
     """
-    edit, assignments = "", list[str]()
+    edit = ""
+    assignments = list[str]()
     taken = text.lower().count("$argument")  # an earlier fix may have added such variables
     for word in split_words(text, command):
         # "-Value:$port " has the parameter "-Value:", the value "$port", and a space.
@@ -244,7 +247,8 @@ def _guard_in_script(text: str, line: int) -> str | None:
     # The end of the statement, after an optional `| Out-Null` or `> $null`.
     rest = re.compile_nocase(r"(?:\s*\|\s*Out-Null|\s*>\s*\$null)?(?=[ \t]*(?:[\n;}#]|\Z))").match(text, end)
     if statement and rest is not None:
-        start, end = statement.start(1), rest.end()
+        start = statement.start(1)
+        end = rest.end()
         guarded = _write_block(f"if (-not (Test-Path {path}))", text[start:end], text[:start].rpartition("\n")[2])
     else:  # the script uses the key that the command returns
         guarded = f"$(if (Test-Path {path}) {{ Get-Item {path} }} else {{ {text[start:end]} }})"
@@ -282,7 +286,8 @@ def _write_block(opening: str, code: str, head: str, tail: str = "") -> str:
     """A statement with a block, on several lines if it does not fit between the `head` and `tail` of its line."""
     if len(f"{head}{opening} {{ {code} }}{tail}") <= MAX_WIDTH:
         return f"{opening} {{ {code} }}"
-    indent, edit = get_indent(head), code.removesuffix(_PASS_WHAT_IF)
+    indent = get_indent(head)
+    edit = code.removesuffix(_PASS_WHAT_IF)
     preference = "" if edit == code else " $WhatIfPreference = $using:WhatIfPreference"
     if len(indent + edit) > MAX_WIDTH - 4:
         edit = _BREAK.sub(f" `\n{indent}        ", edit)

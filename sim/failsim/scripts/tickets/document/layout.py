@@ -103,7 +103,8 @@ class TicketLayout:
     def _has_sentences(self) -> bool:
         """Whether there is prose around commands, steps or fences. Terminal output does not count."""
         lines = self.lines
-        pasted, has_command = any(map(PROMPT.match, lines)), any(map(starts_with_command, lines))
+        pasted = any(map(PROMPT.match, lines))
+        has_command = any(map(starts_with_command, lines))
         if (pasted and _REGISTRY_PROMPT.search(self.text)) or any(map(RESTARTS.match, lines)):
             return True
         if (not has_command and _describes_edit(lines)) or (pasted and _starts_with_prose(lines)):
@@ -155,7 +156,8 @@ class TicketLayout:
 
     def is_heading(self, at: int) -> bool:
         """Return whether a line starts a section, with or without markup."""
-        line, below = self.at(at), self.at(at + 1)
+        line = self.at(at)
+        below = self.at(at + 1)
         short = line[:1].isupper() and len(line.split()) < 9 and not line.endswith(".")
         return self.is_marked_heading(at) or (short and not self.at(at - 1) and (not below or line.endswith(":")))
 
@@ -164,7 +166,8 @@ class TicketLayout:
 
     def is_title(self, at: int) -> bool:
         """Return whether a line is a marked heading, or the first line with a blank line below it."""
-        line, first = self.at(at), self.is_first(at)
+        line = self.at(at)
+        first = self.is_first(at)
         alone = first and any(map(str.strip, self.lines[at + 1 :])) and not self.at(at + 1) and not self.is_marked(at)
         return self.is_marked_heading(at) or (alone and not line.endswith((".", ",")))
 
@@ -178,7 +181,8 @@ class TicketLayout:
 
     def is_answer(self, at: int) -> bool:
         """Return whether a line is one or two words of output from the command above it."""
-        line, above = self.lines[at], self.lines[at - 1] if at else ""
+        line = self.lines[at]
+        above = self.lines[at - 1] if at else ""
         return (
             PROMPT.match(above) is not None and len(line.split()) <= _MAX_ANSWER_WORDS and not starts_with_command(line)
         )
@@ -205,7 +209,8 @@ class TicketLayout:
 
     def _is_continuation(self, at: int) -> bool:
         """Return whether a line begins in the middle of a sentence."""
-        line, above = self.lines[at], self.lines[at - 1]
+        line = self.lines[at]
+        above = self.lines[at - 1]
         if not line.strip() or self.is_marked(at) or is_shell_line(line):
             return False
         return bool(_UNFINISHED.fullmatch(above) or (_WRAPS.fullmatch(above) and _CONTINUATION.match(line)))

@@ -4,7 +4,9 @@ import re
 
 MAX_LINE_LENGTH = 32_767
 """The longest command line that Windows can start (CreateProcess, `lpCommandLine`)."""
-LONGEST_PARAGRAPH, LONGEST_WORD, LONGEST_GAP = 4_000, 1_000, 100
+LONGEST_PARAGRAPH = 4_000
+LONGEST_WORD = 1_000
+LONGEST_GAP = 100
 
 _NEXT_STEP = "shorten it, or put its command on a separate line"
 LINE_TOO_LONG = f"the line has more than {MAX_LINE_LENGTH:,} characters and is not analyzed; put it in a script file"

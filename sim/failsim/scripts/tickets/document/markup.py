@@ -58,7 +58,8 @@ def strip_markup(text: str) -> list[str]:
 def _blank_comments(lines: list[str]) -> list[str]:
     """Blank out comments, except in code blocks. One that names a node becomes `On NODE:`."""
     has_hash_comments = _has_hash_comments(lines)
-    result, fenced = [], False
+    result = []
+    fenced = False
     for line in lines:
         if fenced:
             result.append(line)

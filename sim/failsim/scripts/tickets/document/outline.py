@@ -50,7 +50,8 @@ _UNDERLINE = re.compile(r"([-=~*])\1{2,}\s*\Z")
 UNDERLINED = {"=": 7, "-": 8, "~": 8, "*": 8}
 """The level of an underlined heading. Numbered levels are 1 to 6, and a lower number ranks higher."""
 
-_CAPITALS_LEVEL, _BOLD_LEVEL = 9, 10
+_CAPITALS_LEVEL = 9
+_BOLD_LEVEL = 10
 
 # `--fix` renumbers steps with the next three patterns. Group 2 is the mark to replace, and group 1 the text before it.
 # A number is `2.1` before a space, or `3`, `b` or `iv` before `.`, `)`, `:`, `|` or ` - `. So `3 nodes` has none.
@@ -76,7 +77,8 @@ _COLUMNS = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*\Z")
 """The dashes that PowerShell prints below column headers."""
 
 # `Run this:` or `**Run this:**`, and a line without final punctuation.
-_ENDS_IN_COLON, _ENDS_IN_WORD = re.compile(r".*:\W*\Z"), re.compile(r".*\w\Z")
+_ENDS_IN_COLON = re.compile(r".*:\W*\Z")
+_ENDS_IN_WORD = re.compile(r".*\w\Z")
 # The start of a statement: `$key = ...`, `Stop-Service x`, `reg add ...`, `if (...`.
 _CODE = re.compile(
     r"\s*(?:\$\w|[A-Z][a-z]+-[A-Z]\w+(?:\s|\Z)|(?:reg|cluster|sc|net)(?:\.exe)?\s|(?:if|foreach|for|try|while)\s*[({])"
@@ -219,7 +221,8 @@ def strip_prompt(line: str) -> str:
 
 def _scan_statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, tuple[OutlineBlock, ...]]:
     """Return the line after a statement, and its nested blocks."""
-    depth, at = 0, first
+    depth = 0
+    at = first
     block_start = None  # the first line inside the outermost open bracket
     blocks: list[OutlineBlock] = []
     while at < limit:
@@ -346,7 +349,8 @@ def _scan_item(lines: Sequence[str], at: int, limit: int) -> OutlineItem:
 
 def _is_wrapped_onto(lines: Sequence[str], at: int) -> bool:
     """Return whether line `at` continues a long line above it that does not end a sentence."""
-    above, line = lines[at - 1], lines[at]
+    above = lines[at - 1]
+    line = lines[at]
     if len(above) <= 60 or _ENDS.search(above) or not line.strip():
         return False
     # A line in capitals or in bold is no heading here: it may be the sentence's last word, such as `NODE1`.
@@ -373,7 +377,8 @@ def _scan_introduced_block(lines: Sequence[str], at: int, limit: int) -> Outline
         return _scan_code_block(lines, at, following, limit)
 
     # An indented block lasts as long as its indentation. Any other must follow directly, and ends at a blank line.
-    indent, end = measure_indent(lines[at]), following
+    indent = measure_indent(lines[at])
+    end = following
     if measure_indent(lines[following]) > indent:
         while end < limit and (not lines[end].strip() or measure_indent(lines[end]) > indent):
             end += 1
@@ -425,7 +430,8 @@ def _row_end(lines: Sequence[str], at: int, limit: int) -> int:
 
 def _step_end(lines: Sequence[str], at: int, limit: int) -> int:
     """Return the line after a step and its body."""
-    indent, fenced = measure_indent(lines[at]), False
+    indent = measure_indent(lines[at])
+    fenced = False
     end = at + 1
     while end < limit:
         line = lines[end]

@@ -77,7 +77,8 @@ class TableHandler(LineHandler):
         previous = self.page.at(at - 1)
         is_caption = not self.page.at(at - 2) and not re.search(r"[|\t]", previous)
         if is_caption or _ABOVE_TABLE.fullmatch(previous):  # a new table, without headers
-            self.heads, self.above = [], {}
+            self.heads = []
+            self.above = {}
 
         if self.context.not_run == "step":  # a plan in the row above ends there
             self.context.not_run = None

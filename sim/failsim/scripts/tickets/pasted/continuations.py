@@ -24,7 +24,8 @@ def has_wrapped_command(lines: Sequence[str]) -> bool:
 
 def join_command(text: str, lines: Sequence[str], at: int) -> tuple[str, int]:
     """Return the prompt and command `text` of line `at` with its continuation lines, and the next line number."""
-    parts, after = [text.rstrip()], at + 1
+    parts = [text.rstrip()]
+    after = at + 1
     for number in range(after, len(lines)):
         line = lines[number].rstrip()
         if not line:  # a mail program may double the line breaks

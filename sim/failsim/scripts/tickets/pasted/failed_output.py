@@ -60,7 +60,9 @@ def find_unrecognized_output(lines: Sequence[str], *, transcript: bool) -> Itera
         is_output = transcript or fenced or below_prompt
 
         if FENCE.match(raw_line):
-            fenced, below_prompt, data_end = not fenced, False, 0
+            fenced = not fenced
+            below_prompt = False
+            data_end = 0
             # A code block that opens after other text is no longer the command's output.
             after_change = after_change and (is_first_line or not fenced)
         elif CONTINUATION_PROMPT.match(line) or (at and lines[at - 1].rstrip().endswith(("^", " `"))):
@@ -68,7 +70,8 @@ def find_unrecognized_output(lines: Sequence[str], *, transcript: bool) -> Itera
         elif _is_command(line):
             after_change = bool(find_changes(line))
             below_prompt = bool(PROMPT.match(line) or _NAMED_PROMPT.match(line))
-            is_first_line, data_end = True, 0
+            is_first_line = True
+            data_end = 0
         elif not line:
             below_prompt = False
         elif marker or (not is_output and heading_level(lines, at)):  # a new step or section
@@ -98,7 +101,8 @@ def _is_error(line: str) -> bool:
 def _end_of_data(lines: Sequence[str], at: int) -> int:
     """Return the line after a table, property list or transcript header that starts at `at`, or else `at`."""
     below = lines[at + 1] if at + 1 < len(lines) else ""
-    this_property, next_property = _PROPERTY.match(lines[at]), _PROPERTY.match(below)
+    this_property = _PROPERTY.match(lines[at])
+    next_property = _PROPERTY.match(below)
     # In a property list, the colons are aligned and the names differ.
     is_list = (
         this_property

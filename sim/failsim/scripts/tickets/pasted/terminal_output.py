@@ -59,7 +59,8 @@ _REFUSED = re.compile_nocase(
 )
 UNKNOWN = re.compile_nocase(r"(?:.* : The term )?'(?P<name>.*)' is not recognized")
 """A "command not found" error, which the operator has already seen."""
-_OWNER_HEADERS, _STATE_HEADERS = make_word_set("ownernode node"), make_word_set("state status")
+_OWNER_HEADERS = make_word_set("ownernode node")
+_STATE_HEADERS = make_word_set("state status")
 _KINDS = {"group": "Group", "resource": "Resource", "node": "Node"}
 _STATE_NAMES = {"up": "Online", "online": "Online", "down": "Offline", "offline": "Offline", "paused": "Paused"}
 

@@ -82,5 +82,6 @@ def _leave_code(steps: Sequence[_Step], place: int, page: TicketLayout) -> int:
         is_next_line = below.line == steps[place - 1].line + 1 and not page.is_marked(below.line - 1)
         if depth <= 0 and not (is_next_line and page.at(below.line - 1) == below.text.strip()):
             break
-        depth, place = depth + count_open_braces(below.text), place + 1
+        depth = depth + count_open_braces(below.text)
+        place = place + 1
     return place

@@ -241,13 +241,17 @@ class TicketRunner:
     def resume(self, answer: Answer | None) -> ShellRequest:
         while True:
             if not self.queue:
-                self.queue, self.answers, answer = self._advance(answer), (), None
+                self.queue = self._advance(answer)
+                self.answers = ()
+                answer = None
             ask = self._dequeue(answer)
             answer = None
             if ask is not None:
                 self.understood = self.understood or self._settles(ask)
                 if self.backout is not None and _is_unresolved(ask):  # the state after this step is not known
-                    self.at, self.inner, self.queue = len(self.parts), None, ()
+                    self.at = len(self.parts)
+                    self.inner = None
+                    self.queue = ()
                 return ask
 
     def _dequeue(self, answer: Answer | None) -> ShellRequest | None:
@@ -320,9 +324,11 @@ class TicketRunner:
                 return (Query(_status_command(Entity("Resource", remaining[0])), instant=True),)
         else:
             asked = ask_backout(Location(backout.line), backout.text)
-            is_needed, self.is_undecided = bool(asked), asked is None
+            is_needed = bool(asked)
+            self.is_undecided = asked is None
 
-        self.at, self.looked = self.at + 1, 0
+        self.at = self.at + 1
+        self.looked = 0
         if is_needed:
             report_handler(IN_BACKOUT)
             self.parts, self.at, self.backout = backout.parts, 0, gate.backout
@@ -354,10 +360,12 @@ class TicketRunner:
                 self.asked = True
                 return (Query(_status_command(hosted)),)
             node = self._resolve_node(part, answer)
-            self.inner, answer = start_segment(part, self._make_environment(node)), None
+            self.inner = start_segment(part, self._make_environment(node))
+            answer = None
             if part.sql is None and (node, part.powershell) in self.ended:
                 self.inner.follow(self.ended[node, part.powershell])
-            self.node, self.last = node, 0
+            self.node = node
+            self.last = 0
             if part.powershell and part.sql is None and (notes := self._check_variables(part.text, node)):
                 return notes
 
@@ -365,7 +373,8 @@ class TicketRunner:
         ask = self.inner.resume(answer)
         self.disks = self.inner.disks
         if isinstance(ask, Execute):
-            last, self.last = self.last, self.inner.reached
+            last = self.last
+            self.last = self.inner.reached
             self.failed = self.failed and is_read_only(ask.command)
             return (*part.due(last, self.last), self._add_node_and_label(ask, part))
         if not isinstance(ask, ScriptEnd):
@@ -380,7 +389,8 @@ class TicketRunner:
         self.inner, self.asked, self.status = None, False, ask.status
         self.accounted, self.failed = self.accounted and ask.accounted, self.failed or ask.failed
         self.at += 1
-        last, self.last = self.last, 0
+        last = self.last
+        self.last = 0
         return (*part.due(last, None), *([Print("", ask.why, "")] if ask.why else []))
 
     def _check_variables(self, text: str, node: str) -> _Queue:
@@ -417,7 +427,8 @@ class TicketRunner:
         if mismatch and self.looked < MAX_POLLS:
             return (Pause(POLL_INTERVAL),)
 
-        self.at, self.looked = self.at + 1, 0
+        self.at = self.at + 1
+        self.looked = 0
         # Only a backout for a failed start describes a run in which a step has not worked.
         if self.backout is None:
             is_unforeseen = has_assumed_failure()
@@ -577,7 +588,8 @@ def _list_steps(
 
 def _prepare_backout(backout: Backout, ticket: TicketLayout, surroundings: ScriptEnvironment) -> BackoutItems:
     """Return the items of a backout. It has none if a step that could prevent a loss is unclear before any command."""
-    reading, body = backout.reading, "\n".join(backout.page.lines)
+    reading = backout.reading
+    body = "\n".join(backout.page.lines)
     steps, ambiguities = _list_steps(reading, backout.page, body, surroundings)
     for doubt in (*ambiguities, *(UnparsedInstruction(*line[:3], remedy=line.remedy) for line in reading.overlooked)):
         steps.insert(next((at for at, step in enumerate(steps) if step.line >= doubt.line), len(steps)), doubt)
@@ -636,7 +648,8 @@ def _assign_session_nodes(steps: Iterable[TicketStep], text: str, names: Cluster
             yield step
         elif session := SESSION.fullmatch(normalize_session(step.text.strip())):
             node = find_name(session["nodes"].partition(".")[0], names.nodes)
-            local, remote = step.nodes, (node or session["nodes"],)
+            local = step.nodes
+            remote = (node or session["nodes"],)
             session_end = next((line for line in exit_lines if line > step.line), text.count("\n") + 2)
             if node is None:
                 why = Reason("failsim cannot determine which node this session connects to", CORRECT_NAME)
@@ -694,7 +707,8 @@ def _split_into_runs(steps: list[ParsedStep], text: str) -> list[tuple[list[int]
     """Return the places of the steps in each run that one shell can execute, and whether that shell is PowerShell."""
     variables = any(isinstance(step, Instruction) and re.search(r"\$\w+\s*=", step.text) for step in steps)
     runs: list[tuple[list[int], bool]] = []
-    above, above_shell = None, False
+    above = None
+    above_shell = False
     run: list[int] = []
 
     for place, step in enumerate(steps):
@@ -707,13 +721,15 @@ def _split_into_runs(steps: list[ParsedStep], text: str) -> list[tuple[list[int]
             run = []
             runs.append((run, powershell))
         run.append(place)
-        above, above_shell = step, powershell
+        above = step
+        above_shell = powershell
     return [(block, powershell) for run, powershell in runs for block in _split_run(run, steps, text, powershell)]
 
 
 def _split_run(run: list[int], steps: list[ParsedStep], text: str, powershell: bool) -> list[list[int]]:
     """Divide a run where an `exit` ends a block."""
-    lines, commands = text.split("\n"), [steps[place] for place in run]
+    lines = text.split("\n")
+    commands = [steps[place] for place in run]
     starts = (
         at
         for at, (above, step) in enumerate(pairwise(commands), 1)

@@ -57,11 +57,13 @@ class SqlStepRunner:
                 self.queue = (protocol.Skipped(self.reached, self.text, why, remedy=why.remedy, code=why.code),)
         if not self.queue:
             return protocol.ScriptEnd(accounted=True)
-        first, self.queue = self.queue[0], self.queue[1:]
+        first = self.queue[0]
+        self.queue = self.queue[1:]
         return first
 
     def _plan_requests(self, view: protocol.ClusterView) -> tuple[ShellRequest, ...]:
-        action, connection = self.step.action, self._connect(view)
+        action = self.step.action
+        connection = self._connect(view)
         if isinstance(action, ServiceControl):
             commands = _control_service(action, connection, view, self.text)
         else:
@@ -74,7 +76,8 @@ class SqlStepRunner:
 
     def _connect(self, view: protocol.ClusterView) -> Connection:
         """Return the connection to the instance that the step changes. Raises ConnectError."""
-        step, instances = self.step, sql_routes.list_instances(view, self.node)
+        step = self.step
+        instances = sql_routes.list_instances(view, self.node)
         through_engine = step.tool is SqlTool.SSMS and not isinstance(step.action, ServiceControl)
         has_replicas = any(instance.availability_group for instance in instances)
 

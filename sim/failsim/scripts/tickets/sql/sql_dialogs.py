@@ -102,7 +102,9 @@ class Reading:
         if Kind.SWITCH in kinds:
             self._edit_parameters(verb, [word.text for word in objects if word.kind is not Kind.PARAMETERS], phrase)
         elif [word.kind for word in objects] == [Kind.OK] and verb in ("", "click"):
-            self.saves, selection.box, selection.buttons = True, "", ("yes",)
+            self.saves = True
+            selection.box = ""
+            selection.buttons = ("yes",)
         elif verb in SERVICE_VERBS and not objects:
             self._control_service(verb)
         elif verb == "close" and not objects:
@@ -131,7 +133,9 @@ class Reading:
         elif word.kind is Kind.SERVER:
             if selection.tool is not SqlTool.SSMS:
                 raise NotUnderstoodError  # it may be the computer to log on to
-            selection.server, selection.instance, selection.service = word.text, "", "engine"
+            selection.server = word.text
+            selection.instance = ""
+            selection.service = "engine"
         elif word.kind is Kind.SERVICE:
             # `SQL Server (CRM)`, `Protocols for CRM`
             explicit = re.search(
@@ -140,7 +144,8 @@ class Reading:
             known = (find_name(part, list_instance_names(self.names)) for part in word.text.split())
             name = (explicit[1] or explicit[2]) if explicit else next(filter(None, known), "")
             if name and not selection.server.lower().endswith(f"\\{name.lower()}"):
-                selection.instance, selection.server = name, ""
+                selection.instance = name
+                selection.server = ""
             selection.unsupported = False
             selection.box = ""
             selection.service = "" if word.meaning == "protocols" else word.meaning
@@ -201,7 +206,8 @@ class Reading:
         values = [word.text for word in objects if word.kind is Kind.VALUE]
         labels = [word for word in objects if word.kind is not Kind.VALUE]
         if [word.kind for word in labels] == [Kind.PARAMETERS] and not values:
-            selection.tool, selection.box = selection.tool or SqlTool.MANAGER, ""
+            selection.tool = selection.tool or SqlTool.MANAGER
+            selection.box = ""
             if verb in _EDITS:
                 self.wanted.append(STARTUP)
             return
@@ -264,7 +270,8 @@ class Reading:
                 selection.address = ""
         if box.tool is not SqlTool.SSMS:
             selection.service = ""
-        selection.switch, selection.buttons = "", ()
+        selection.switch = ""
+        selection.buttons = ()
         return box, setting
 
     def _store(self, setting: Setting, data: SettingData, *, static: bool, deletes: bool) -> None:
@@ -278,7 +285,8 @@ class Reading:
         selection = self.selection
         if selection.unsupported:
             raise NotUnderstoodError
-        selection.box, selection.switch = "", ""
+        selection.box = ""
+        selection.switch = ""
         self.actions.append((Selection(selection.tool, selection.instance, selection.server), action))
 
 

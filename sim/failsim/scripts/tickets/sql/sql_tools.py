@@ -121,9 +121,11 @@ class SqlToolHandler(LineHandler):
         if len(named) == 1 and named[0] is not self.selection.tool:
             self.selection = Selection(named[0], self.selection.instance, self.selection.server)
         if named:
-            self.inside, self.context.editing = True, False
+            self.inside = True
+            self.context.editing = False
         elif _ANOTHER_TOOL.search(text):
-            self.inside, self.selection.service = False, ""
+            self.inside = False
+            self.selection.service = ""
 
     def without_condition(self, text: str) -> str:
         """Turn `If TCP/IP is disabled, enable it` into a plain instruction. Return any other text unchanged."""
@@ -283,10 +285,12 @@ class SqlToolHandler(LineHandler):
 
     def reject(self, at: int, text: str) -> bool:
         """Report a text that is not understood if it may change something in the tools. Return whether it may."""
-        tool, text = self.selection.tool, normalize(text)
+        tool = self.selection.tool
+        text = normalize(text)
         if tool is None or self.context.not_run:
             return False
-        has_gesture, names_setting = _GESTURE.search(text) is not None, _SETTING.search(text) is not None
+        has_gesture = _GESTURE.search(text) is not None
+        names_setting = _SETTING.search(text) is not None
         if not has_gesture and self.inside and _NAVIGATES.match(text) and self.navigate(text):
             return False
 

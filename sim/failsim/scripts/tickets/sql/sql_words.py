@@ -115,10 +115,8 @@ def _vocabulary(names: ClusterNames) -> tuple[tuple[Kind, str, re.Pattern[str]],
     A phrase must come before any shorter word that it starts with: the page `sql server logs` before the service
     `sql server`, the old value in `from 1433 to` before the preposition `from`.
     """
-    node, instance = (
-        rf"(?:node )?(?:{_join_alternatives(names.nodes)})(?![\\-])",
-        _join_alternatives(list_instance_names(names)),
-    )
+    node = rf"(?:node )?(?:{_join_alternatives(names.nodes)})(?![\\-])"
+    instance = _join_alternatives(list_instance_names(names))
     choices = "|".join(words for box in BOXES if box.radio for words, _ in box.choices)
     rows = (
         (Kind.FILLER, "", _FILLER_PHRASES),
@@ -171,7 +169,8 @@ def normalize(text: str) -> str:
 
 def read_words(text: str, names: ClusterNames, *, lenient: bool = False) -> list[Word] | None:
     """Return the words of a normalized text without its fillers; None if one is unknown, unless `lenient`."""
-    words, at = [], 0
+    words = []
+    at = 0
     while at < len(text):
         for kind, meaning, pattern in _vocabulary(names):
             if match := pattern.match(text, at):

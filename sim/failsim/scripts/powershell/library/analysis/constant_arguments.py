@@ -28,7 +28,8 @@ def bind_constants(function: ast.Script, call: ast.Command) -> dict[str, str]:
 
     # Bind the named arguments, and give up at a splat or an undeclared name.
     given: dict[str, Node | None] = {}
-    loose, rest = [], list(call.arguments)
+    loose = []
+    rest = list(call.arguments)
     while rest:
         argument = rest.pop(0)
         if isinstance(argument, ast.ValueArgument):
@@ -78,5 +79,6 @@ def _look_up(node: Node, known: Mapping[str, str]) -> str:
 def _is_false(condition: Node, known: Mapping[str, str]) -> bool:
     if not (isinstance(condition, ast.Binary) and condition.operators == ("eq",)):
         return False
-    value, wanted = _look_up(condition.operands[0], known), ast.constant_name(condition.operands[1])
+    value = _look_up(condition.operands[0], known)
+    wanted = ast.constant_name(condition.operands[1])
     return bool(value and wanted) and value != wanted

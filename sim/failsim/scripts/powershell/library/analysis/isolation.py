@@ -91,7 +91,8 @@ def _describe(trail: Trail, shell: PSState, identity: str, question: Question, k
     fields.append([(at, content if reads_files else content is None) for at, content in shell.disks.files.items()])
 
     # The frames refer to the root scope, so it must lack the unused variables while they are visited.
-    variables, unused = shell.root.variables, _list_unused_variables(shell)
+    variables = shell.root.variables
+    unused = _list_unused_variables(shell)
     shell.root.variables = {name: variables[name] for name in sorted(variables.keys() - unused)}
     try:
         state = state_key(fields, visited, _to_hashable)
@@ -159,7 +160,8 @@ def _find_unused_words(source: Compiler) -> tuple[list[int], list[frozenset[str]
         if has_instance(ast.Script | ast.Trap, statement.walk()):
             used |= own
 
-    everything, unused = frozenset[str]().union(*words), []
+    everything = frozenset[str]().union(*words)
+    unused = []
     for own in reversed(words):
         used |= own
         unused.append(everything - used)

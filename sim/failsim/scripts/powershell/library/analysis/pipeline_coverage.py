@@ -49,7 +49,8 @@ def require_modelled_effect(shell: PSState, stage: PipelineStage) -> None:
 
 def _settle(shell: PSState, stage: PipelineStage) -> None:
     """Record what a command has done with one input object. Without proof or `-WhatIf`, it counts as missed."""
-    evidence, point = shell.get_evidence(stage), stage.call.point
+    evidence = shell.get_evidence(stage)
+    point = stage.call.point
     if stage.is_harmless or (stage.is_proved and not stage.failure_reason):
         evidence.execute(point)
         if stage.is_harmless and stage.command_name not in ("Import-Module", "program"):
@@ -94,7 +95,8 @@ def _follows_state_filter(shell: PSState) -> bool:
 
 def record_command_end(shell: PSState, stage: PipelineStage) -> None:
     """Account for a command that has ended, and for the script blocks that it has not run."""
-    evidence, point = shell.get_evidence(stage), stage.call.point
+    evidence = shell.get_evidence(stage)
+    point = stage.call.point
     is_cmdlet = stage.command_name != "program"
 
     if stage.code is not None:  # a function, script block or script
@@ -124,7 +126,8 @@ def record_command_end(shell: PSState, stage: PipelineStage) -> None:
 
 def _finish_function(shell: PSState, stage: PipelineStage, process: Code | None) -> None:
     """Account for a function call. Without input, its `process` block is missed if it could change something."""
-    evidence, point = shell.get_evidence(stage), stage.call.point
+    evidence = shell.get_evidence(stage)
+    point = stage.call.point
     if stage.has_taken_input or process is None:
         if stage.unrun_code:
             evidence.miss(point, "failsim did not run the function")

@@ -55,7 +55,8 @@ def _list_open_loops(shell: PSState) -> list[Node]:
 
 def is_limited_wait(shell: PSState, changed: frozenset[str]) -> bool:
     """Whether the polling may end by itself. `changed`: the names with a value that earlier snapshots lack."""
-    nodes, traits = _list_open_loops(shell), get_traits(shell)
+    nodes = _list_open_loops(shell)
+    traits = get_traits(shell)
     loops = [node for node in nodes if isinstance(node, ast.While | ast.Do | ast.For)]
     elements = {node.variable.lower() for node in nodes if isinstance(node, ast.ForEach)}
     if not loops or changed & {_PLACE, "_", *elements}:  # a `foreach` or a pipeline ends with its list

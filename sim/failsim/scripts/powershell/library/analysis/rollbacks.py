@@ -23,7 +23,8 @@ from failsim.scripts.questions import ask_query_failure, report_handled
 
 def decide_change(shell: PSState, asked: Execute) -> None:
     """Send a request to the simulator, unless its command fails in this case. Raises Unwind."""
-    command, stage = asked.command, shell.acting()
+    command = asked.command
+    stage = shell.acting()
     # A cmdlet may send several changes for one input object. It fails before the first, or not at all.
     is_first_change = may_fail(command) and (stage is None or not stage.has_begun_change)
     if is_first_change and stage is not None:

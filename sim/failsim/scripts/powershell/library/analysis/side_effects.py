@@ -161,7 +161,8 @@ def _may_be_key(shell: PSState, path: PSValue) -> bool:
 def _may_be_clustered(shell: PSState, name: PSValue) -> bool:
     if type(name) is Unknown or any(mark in to_ps_string(name) for mark in "*?[ "):
         return True
-    names, text = shell.names, to_ps_string(name)
+    names = shell.names
+    text = to_ps_string(name)
     matches_name = text.lower().__eq__
     return bool(
         text.lower() in services.CLUSTER_SERVICE
@@ -211,7 +212,8 @@ def _pair_arguments(given: Sequence[ast.Argument], lookup: Lookup) -> Arguments:
                 name, _ = pairs.pop()
             value = evaluate_statically(argument.value, lookup)
         else:
-            name, value = "", ANYTHING
+            name = ""
+            value = ANYTHING
         pairs.append((name, value))
     return pairs
 
@@ -241,7 +243,8 @@ def can_ast_change_state(shell: PSState, node: ast.Command, lookup: Lookup, *, p
 
 
 def method_may_change(node: ast.MethodCall, receiver: PSValue = None) -> bool:
-    target, called = node.receiver, get_constant_name(node)
+    target = node.receiver
+    called = get_constant_name(node)
     if called == "foreach":  # its argument may be the name of a method
         return not node.arguments or not isinstance(node.arguments[0], ast.ScriptBlock)
     kind = to_ps_string(TypeLiteral(target.name)) if node.static and isinstance(target, ast.TypeName) else ""

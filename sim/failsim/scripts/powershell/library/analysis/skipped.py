@@ -232,7 +232,8 @@ class EffectAnalysis:
                 self._record_target(element)
 
     def _may_set_query(self, node: ast.Member) -> bool:
-        name, receiver = get_constant_name(node), self._get_receiver(node)
+        name = get_constant_name(node)
+        receiver = self._get_receiver(node)
         return name == QUERY.lower() or (not name and has_member(receiver, QUERY))
 
     def _get_receiver(self, node: ast.Member | ast.MethodCall) -> PSValue:
@@ -241,7 +242,8 @@ class EffectAnalysis:
         return opaque_types.resolve_element(value, "tostring")
 
     def _walk_method_call(self, node: ast.MethodCall) -> None:
-        name, receiver = get_constant_name(node), self._get_receiver(node)
+        name = get_constant_name(node)
+        receiver = self._get_receiver(node)
         if name in builtin_methods.MUTATING:
             self._record_target(node.receiver)
         elif name == "throwterminatingerror":
@@ -251,7 +253,8 @@ class EffectAnalysis:
         self._walk_all((node.receiver, *node.arguments), is_output=False)
 
     def _walk_command(self, node: ast.Command, *, is_output: bool, piped: bool) -> None:
-        name, parts = node.name, node.values
+        name = node.name
+        parts = node.values
         called = side_effects.evaluate_statically(name, self._get_variable)
         function = None if type(called) is Unknown else self.scope.function(to_lower_string(called))
         if function is not None and self._depth > _MAX_DEPTH:  # not analyzed, so it may change anything
@@ -448,7 +451,8 @@ def find_next_change(shell: PSState, line: int) -> tuple[int, str] | None:
 
 
 def _find_later_changes(shell: PSState, frame: CallFrame) -> dict[tuple[int, str], Location]:
-    source, offset = frame.source, frame.offset
+    source = frame.source
+    offset = frame.offset
     later = [node for node in frame.code.whole.nodes if node.at > offset]
     return EffectAnalysis(shell, frame.scope).of(SkippedBranch(source, later)).changes
 

@@ -61,9 +61,11 @@ class Summary(NamedTuple):
 
 
 def _merge(summaries: Iterable[Summary]) -> Summary:
-    traits, assigns = Trait.NONE, frozenset[str]()
+    traits = Trait.NONE
+    assigns = frozenset[str]()
     for summary in summaries:
-        traits, assigns = traits | summary.traits, assigns | summary.assigns
+        traits = traits | summary.traits
+        assigns = assigns | summary.assigns
     return Summary(traits, assigns)
 
 
@@ -183,7 +185,8 @@ class ScriptTraits:
                 name = _assigned_name(node.target)
                 own = Summary(assigns=frozenset([name])) if name else Summary(Trait.OTHER)
             case ast.ForEach():
-                inner, own = inner.without(LOOP_JUMPS), Summary(assigns=frozenset([node.variable.lower()]))
+                inner = inner.without(LOOP_JUMPS)
+                own = Summary(assigns=frozenset([node.variable.lower()]))
             case ast.While() | ast.For() | ast.Do() | ast.Switch():
                 inner = inner.without(LOOP_JUMPS)
             case ast.ScriptBlock():

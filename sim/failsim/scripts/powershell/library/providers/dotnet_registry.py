@@ -106,7 +106,8 @@ def _write_value(
 
 
 def _value_of_then(shell: PSState, frame: CallFrame, key: KeyPath, name: str, default: PSValue) -> None:
-    things, environment = shell.reply.things, get_node_environment(shell)
+    things = shell.reply.things
+    environment = get_node_environment(shell)
     may_be_unlisted = environment.has_more(key, name=name) if things else unlisted_key_exists(shell, key)
     if may_be_unlisted:
         default = paths.make_unknown_key_content(shell, key, name if default is None else "")
@@ -147,7 +148,8 @@ def call_key_method(
     shell: PSState, frame: CallFrame, of: PSObject, method: str, given: list[PSValue], text: str
 ) -> None:
     """Call a method of an open key, such as `$key.SetValue(NAME, DATA, KIND)`. Raises ScriptError."""
-    key, node = normalize_key(to_ps_string(of).partition("\\")[2]), _get_node(of)
+    key = normalize_key(to_ps_string(of).partition("\\")[2])
+    node = _get_node(of)
     to_text = _to_path if "subkey" in method else to_placeholder
     name = to_text(given[0]) if given else ""
     if method != "setvalue" and len(given) > 1 and type(given[1]) is Unknown:
@@ -190,7 +192,8 @@ def call_key_method(
 
 def _delete_if_there_then(shell: PSState, text: str, request: DeleteValue | DeleteKey) -> None:
     """Delete with `throwOnMissing` false. A missing name is no error."""
-    answer, target = shell.reply, request.target
+    answer = shell.reply
+    target = request.target
     exists = answer.error != NOT_FOUND_ERROR
     if answer.things and isinstance(request, DeleteValue):
         exists = request.name.lower() in map(str.lower, answer.things[0].values)

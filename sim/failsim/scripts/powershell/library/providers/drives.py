@@ -92,7 +92,8 @@ def _not_simulated(path: str) -> Unknown:
 
 def test_path(shell: PSState, path: PSValue, kind: str) -> bool | Unknown:
     """Run `Test-Path`. `kind` is `any`, `container` or `leaf`."""
-    is_present, text = exists(shell, path), _full_path(shell, path)
+    is_present = exists(shell, path)
+    text = _full_path(shell, path)
     if is_present is not True or kind == "any":
         return is_present
     if _is_file(shell, text):
@@ -115,7 +116,8 @@ def _get_variable_name(script_item: re.Match[str]) -> str:
 
 def read_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
     """Run `Get-Item`, `Get-ChildItem`, `Get-ItemProperty` or `Get-ItemPropertyValue`."""
-    text, is_present = _full_path(shell, path), exists(shell, path)
+    text = _full_path(shell, path)
+    is_present = exists(shell, path)
     if read_path(shell, stage, text):
         return
     script_item = _SCRIPT_ITEM.match(text)
@@ -145,7 +147,8 @@ def read_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
 
 def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
     """Run a cmdlet that changes an item or property. Raises ScriptError if an HKLM key was probably intended."""
-    text, given = _full_path(shell, path), stage.arguments
+    text = _full_path(shell, path)
+    given = stage.arguments
     on_file = not OTHER_PROVIDER.match(text) and not paths.is_other_root(text)
     is_property = on_file and stage.command_name.endswith("-ItemProperty")
     # Files have only a few properties that can be set, so any other name was meant for a registry value.
@@ -154,7 +157,8 @@ def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
         why = with_arguments(problem, missing_target=to_ps_string(path).lstrip("./\\"))
         raise ScriptError("NoKeysPath", paths.path_not_found_error(text).text, paths.NOT_FOUND, why)
 
-    destination, script_item = given.get("Destination"), _SCRIPT_ITEM.match(text)
+    destination = given.get("Destination")
+    script_item = _SCRIPT_ITEM.match(text)
     if destination is not None and paths.resolve_key(shell, destination) is not None:
         _report_unresolved(shell, stage, _not_simulated(text))
     elif (

@@ -161,7 +161,8 @@ def _varies(shell: PSState, items: list[PSValue]) -> bool:
 
 
 def _write(shell: PSState, path: str, written: WrittenFile, *, appends: bool) -> None:
-    disks, node = shell.disks, shell.here
+    disks = shell.disks
+    node = shell.here
     shell.disks = shell.located.extend(path, disks, node, written) if appends else disks.having(path, node, written)
 
 

@@ -146,7 +146,8 @@ def was_found_missing(shell: PSState, key: KeyPath) -> bool:
 
 def is_placeholder_key(shell: PSState, found: protocol.CmdletObject, node: str | None = None) -> bool:
     """Return whether the real node may lack a key that the simulated one has."""
-    key, stored = found.key, found.values.values()
+    key = found.key
+    stored = found.values.values()
     is_empty = all(value.plain() == NOT_COLLECTED for value in stored)
     return is_empty and get_node_environment(shell, node).described().may_lack(key)
 
@@ -230,7 +231,8 @@ def is_in_registry(shell: PSState) -> bool:
 
 def forget_location(shell: PSState, why: str) -> None:
     """Mark the location as unknown after a skipped change of location, until the script uses a full path."""
-    process, unknown = shell.process, Assumed(SCRIPT_FOLDER, why)
+    process = shell.process
+    unknown = Assumed(SCRIPT_FOLDER, why)
     process.location = [unknown] * len(process.location)
     process.named_stacks = {name: (unknown,) * len(stack) for name, stack in process.named_stacks.items()}
 
@@ -261,9 +263,11 @@ def path_not_found_error(path: KeyPath | str) -> ScriptError:
 
 def _update_location(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Apply a location cmdlet. The default stack has no name, and is stored in `process.location`."""
-    paths, process = get_cmdlet_paths(stage, item), shell.process
+    paths = get_cmdlet_paths(stage, item)
+    process = shell.process
     stack_name = stage.get_text("StackName", process.stack_name).lower()
-    here, saved = process.location[-1], process.named_stacks.get(stack_name, ())
+    here = process.location[-1]
+    saved = process.named_stacks.get(stack_name, ())
 
     match stage.command_name:
         case "Pop-Location" | "Set-Location" if stack_name and not saved and "StackName" in stage.arguments:
@@ -288,7 +292,8 @@ def _update_location(shell: PSState, stage: PipelineStage, item: PSValue) -> Non
 
 
 def _make_full_path(shell: PSState, path: PSValue) -> str:
-    key, here = resolve_key(shell, path), shell.current_path
+    key = resolve_key(shell, path)
+    here = shell.current_path
     if type(here) is Assumed and not ABSOLUTE.match(to_ps_string(path)):  # the location stays unknown
         return here
     if key is not None:
@@ -309,7 +314,8 @@ def make_path_info(path: str) -> PSObject:
 def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
     for given_name in unroll(stage.get("Name", nothing_to_null(item))):
-        name, root = to_ps_string(given_name), stage.get_text("Root")
+        name = to_ps_string(given_name)
+        root = stage.get_text("Root")
         is_bare_key = ":" not in root and stage.get_text("PSProvider").lower().endswith("registry")
         path = f"Registry::{root}" if is_bare_key else root
         key = None if stage.command_name == "Remove-PSDrive" else resolve_key(shell, path)

@@ -125,7 +125,8 @@ def _query_keys(then: AtKey, shell: PSState, stage: PipelineStage, item: PSValue
         elif wildcards.is_pattern(stage, path, key):
             send_query(shell, wildcards.query(key), _wildcard_then, stage, key, then)
         else:
-            changed, selected = _changed_value(stage), _selected_value(shell, stage)
+            changed = _changed_value(stage)
+            selected = _selected_value(shell, stage)
             send_query(shell, query_values(key), then, stage, key, None, only_value=changed, selected=selected)
 
 
@@ -166,7 +167,8 @@ _NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container", "DeleteKey")
 
 def _resolve_modelled_key(shell: PSState, stage: PipelineStage, path: PSValue) -> KeyPath | None:
     """Return the key that a path names. Raises UnknownValueError for arguments that are not modelled for keys."""
-    key, given = resolve_key(shell, path), stage.arguments
+    key = resolve_key(shell, path)
+    given = stage.arguments
     for name, value in given.items():
         is_needed = name in _MUST_BE_KNOWN or (key is None and name in ("Name", "Value", "ItemType"))
         if is_needed and (unknown := first_unknown(unroll(value))):
@@ -372,11 +374,13 @@ def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
     if stage.what_if:
         return
 
-    is_new, force = stage.command_name == "New-ItemProperty", stage.is_set("Force")
+    is_new = stage.command_name == "New-ItemProperty"
+    force = stage.is_set("Force")
     has_output = (is_new or stage.get("PassThru")) and stage.out is not None
     for name, value in reversed(changes):
         request = SetValue(paths.target(key), name, value, creates_key=False, may_exist=not is_new or force)
-        shown, data = name or "(default)", to_ps_data(value)
+        shown = name or "(default)"
+        data = to_ps_data(value)
         arguments = ("Path", f"HKLM:\\{key}"), ("Name", shown), ("Value", data)
         options = ("PropertyType" if is_new else "Type", NAMES.get(value.type)), ("Force", force or None)
         text = format_command(stage.command_name, *arguments, *options)
@@ -451,7 +455,8 @@ def _get_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
     queried = _require_key(shell, key, thing, stage)
     if queried is None:
         return
-    names, environment = _get_value_names(stage), get_node_environment(shell)
+    names = _get_value_names(stage)
+    environment = get_node_environment(shell)
     if any(map(UNKNOWN_TEXT.search, names)):
         shell.emit(stage, make_unknown_key_content(shell, key))
         return
@@ -555,7 +560,8 @@ def _write_subkeys(
             listed.append("\\".join(names[depth:]) if stage.get("Name") else make_key_object(thing, environment))
 
     if incomplete is not None and (others := unknown_registry.list_unlisted_subkeys(shell, incomplete)) is not None:
-        keys, incomplete = [make_key_object(subkey, environment) for subkey in others], None
+        keys = [make_key_object(subkey, environment) for subkey in others]
+        incomplete = None
         listed += [subkey.get("PSChildName") for subkey in keys] if stage.get("Name") else keys
     shell.write(listed if incomplete is None else [*listed, make_unknown_key_content(shell, incomplete)], stage.out)
 
@@ -661,7 +667,8 @@ def _edit_key_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: Cm
     if not key.names and stage.command_name in ("Rename-Item", "Copy-Item", "Move-Item"):
         raise not_modelled_error("renaming, copying or moving HKLM:\\ itself")
 
-    given, target = stage.arguments, paths.target(key)
+    given = stage.arguments
+    target = paths.target(key)
     request: Request
     match stage.command_name:
         case "Remove-Item":

@@ -204,7 +204,8 @@ def infer_value(value: PSValue) -> Value:
 
 def value_from_args(stage: PipelineStage, before: Value | None) -> Value:
     """Convert `-Value` and `-Type` to registry data. `before` is the existing value, if any. Raises ScriptError."""
-    value, written = stage.get("Value"), stage.value_text
+    value = stage.get("Value")
+    written = stage.value_text
     type_name = stage.get_first("Type", "PropertyType")
     if type(type_name) is Unknown:
         identity = repr([to_placeholder(argument) for argument in (type_name, *unroll(value))])

@@ -47,7 +47,8 @@ def to_unknown_data(value: PSValue, kind: int) -> Value | None:
 
 def get_entry_identity(shell: PSState, key: KeyPath, name: str | None = None, node: str | None = None) -> str:
     """Return the identity of an unlisted key or value. The nodes share those in the keys of the cluster file."""
-    key, node = physical(key), node or shell.here
+    key = physical(key)
+    node = node or shell.here
     identity = entry_identity(key, name)
     return identity if shell.surroundings.described(node).is_open(key) else f"{node}:{identity}"
 
@@ -92,6 +93,7 @@ def make_unlisted_subkey(parent: KeyPath, number: int = 0) -> KeyPath:
 
 def list_unlisted_subkeys(shell: PSState, parent: KeyPath) -> list[protocol.CmdletObject] | None:
     """Return the unlisted subkeys that a key has in this case; None if that stays unknown."""
-    text, identity = f"other subkeys of {_shorten(parent)}", f"subkeys/{get_entry_identity(shell, parent)}"
+    text = f"other subkeys of {_shorten(parent)}"
+    identity = f"subkeys/{get_entry_identity(shell, parent)}"
     count = questions.ask_length(shell.location(), text, identity=identity)
     return None if count is None else [make_empty_key(make_unlisted_subkey(parent, number)) for number in range(count)]

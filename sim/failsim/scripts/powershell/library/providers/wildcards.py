@@ -38,12 +38,15 @@ def query(pattern: KeyPath, *, recurse: bool = False) -> QueryKey:
 
 def find_matching_keys(shell: PSState, pattern: KeyPath) -> tuple[list[protocol.CmdletObject], KeyPath | None]:
     """Return the matching keys in the query's answer, and a key that may contain more matches (or None)."""
-    answer, environment, root = shell.reply, shell.surroundings, get_wildcard_root(pattern)
+    answer = shell.reply
+    environment = shell.surroundings
+    root = get_wildcard_root(pattern)
     if answer.error:
         return [], None if environment.has_key(root, shell.here) is False else root
 
     wanted = [operators.wildcard(name) for name in pattern.names[len(root) :]]
-    matching, searched = [], [root]
+    matching = []
+    searched = [root]
     for listed_key in answer.things:
         key = listed_key.key
         names = key.names[len(root) :]

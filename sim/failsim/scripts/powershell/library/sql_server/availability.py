@@ -28,7 +28,9 @@ from failsim.scripts.sql_routes import ConnectError, Connection, connect_engine
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.enumerations import SMO
 
-_GROUPS, _REPLICAS, _SWITCH = "Get-DbaAvailabilityGroup", "Get-DbaAgReplica", "Switch-SqlAvailabilityGroup"
+_GROUPS = "Get-DbaAvailabilityGroup"
+_REPLICAS = "Get-DbaAgReplica"
+_SWITCH = "Switch-SqlAvailabilityGroup"
 _GROUP = f"{SMO}.AvailabilityGroup"
 
 # Example: SQLSERVER:\SQL\NODE1\DEFAULT\AvailabilityGroups\AG1\AvailabilityReplicas
@@ -44,8 +46,10 @@ def make_groups(view: ClusterView, connection: Connection) -> Array:
 
 def _make_group(view: ClusterView, connection: Connection) -> PSObject:
     """`SqlInstance` is always the server that was asked."""
-    instance, roles = connection.instance, list_roles(view, connection)
-    group, server = instance.availability_group, name_replica(view, connection, connection.node)
+    instance = connection.instance
+    roles = list_roles(view, connection)
+    group = instance.availability_group
+    server = name_replica(view, connection, connection.node)
     asked = {"ComputerName": connection.node, "InstanceName": instance.name, "SqlInstance": server}
 
     def make(kind: str, name: str, **properties: PSValue) -> PSObject:
@@ -158,7 +162,8 @@ def _change_members(shell: PSState, stage: PipelineStage, item: PSValue) -> None
 
 
 def _build_command(stage: PipelineStage, view: ClusterView, connection: Connection, name: str, member: str) -> Command:
-    verb, text = stage.command_name.partition("-")[0], stage.text
+    verb = stage.command_name.partition("-")[0]
+    text = stage.text
     if verb == "Set":
         return set_modes(view, connection, name, text, replica=member, modes=_list_modes(stage))
     if verb in ("Suspend", "Resume"):

@@ -66,8 +66,11 @@ def _filestream(list_edits: edits.ListEdits, parameters: str) -> _Change:
     return _Change(list_edits, parameters, "Force", connect_engine, restart="Force", every_node=True, piped=False)
 
 
-_NETWORK, _STARTUP, _ALIAS = "Set-DbaNetworkConfiguration", "Set-DbaStartupParameter", "New-DbaClientAlias"
-_CERTIFICATE, _ERROR_LOG = "Set-DbaNetworkCertificate", "Set-SqlErrorLog"
+_NETWORK = "Set-DbaNetworkConfiguration"
+_STARTUP = "Set-DbaStartupParameter"
+_ALIAS = "New-DbaClientAlias"
+_CERTIFICATE = "Set-DbaNetworkCertificate"
+_ERROR_LOG = "Set-SqlErrorLog"
 _LOGIN = "Credential ConnectionTimeout Encrypt HostNameInCertificate"
 
 _CHANGES = {
@@ -126,7 +129,8 @@ def _declare(name: str, change: _Change) -> Cmdlet:
 def _change(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Change each instance in turn, looking at the cluster again before each."""
     if stage.command_name == _CERTIFICATE and type(item) is Unknown and "SqlInstance" in stage.arguments:
-        stage.arguments["Certificate"], item = item, NOTHING
+        stage.arguments["Certificate"] = item
+        item = NOTHING
     require_known_options(stage, _CHANGES[stage.command_name].switches)
 
     targets: Sequence[tuple[str, PSObject | None]]
@@ -157,7 +161,8 @@ def _list_instances(shell: PSState, stage: PipelineStage, item: PSValue) -> list
 
 
 def _change_then(shell: PSState, stage: PipelineStage, server: str, configuration: PSObject | None) -> None:
-    change, view = _CHANGES[stage.command_name], current_view(shell)
+    change = _CHANGES[stage.command_name]
+    view = current_view(shell)
     if stage.command_name == _STARTUP and not _can_connect(view, server, shell.here):
         stage.arguments["Offline"] = True  # also for the instances that follow
     shell.emit_later(stage, unknown_output(stage.command_name))

@@ -32,7 +32,8 @@ _VERBS = {
 }
 _KIND = "dbatools.DbaSqlService"
 
-_MODELLED, _PER_NODE = ("Engine", "Agent"), ("Browser", "FullText", "Launchpad")
+_MODELLED = ("Engine", "Agent")
+_PER_NODE = ("Browser", "FullText", "Launchpad")
 _TYPES = (*_MODELLED, *_PER_NODE, "SSAS", "SSIS", "SSRS", "PolyBase", "PowerBI")
 
 
@@ -74,7 +75,8 @@ def _list_instance_names(stage: PipelineStage) -> list[str]:
 
 def _select(shell: PSState, stage: PipelineStage, item: PSValue) -> list[PSObject]:
     """Return the clustered services that the arguments select. Raises ConnectError and ScriptError."""
-    view, names = current_view(shell), shell.names
+    view = current_view(shell)
+    names = shell.names
     types = set(_list_types(stage))
     has_others = not all(names.running.values()) or any(OTHER_PRODUCTS.match(name.lower()) for name in names.services)
     if has_others and not types.issubset(_MODELLED + _PER_NODE):

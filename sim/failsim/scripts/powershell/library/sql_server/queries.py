@@ -98,7 +98,8 @@ def start_replica_query(shell: PSState, stage: PipelineStage) -> bool:
 
 
 def write_replicas(shell: PSState, stage: PipelineStage, server: str, query: str) -> None:
-    view, rows = current_view(shell), None
+    view = current_view(shell)
+    rows = None
     with suppress(ConnectError):
         rows = list_rows(view, connect_engine(view, server, shell.here), query)
     shell.write([unknown_output(to_ps_string(stage.call.name))] if rows is None else [*rows], stage.out)

@@ -192,7 +192,8 @@ def assign_property(shell: PSState, of: PSObject, name: str, value: PSValue, tex
     if kind_of(of) == "ServerConnection" and name.lower() in (*smo_server.CONNECTION_OPTIONS, "serverinstance"):
         of.put(name, to_ps_string(value) if name.lower() == "serverinstance" else value)
         return
-    field, owner = objects.find_field(of, name), owner_of(of)
+    field = objects.find_field(of, name)
+    owner = owner_of(of)
     if field is None or owner is None:
         raise not_modelled_error(f"the {name} property of [{kind_of(of)}]")
     _check_session(shell, of)
@@ -295,7 +296,8 @@ def _call_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, urn:
 
 def _alter(shell: PSState, view: ClusterView, of: PSObject, text: str) -> None:
     """Write the assigned properties. Raises ConnectError and ScriptError."""
-    owners, pending = (of, of.get("Settings") or of), objects.assignments(shell)
+    owners = (of, of.get("Settings") or of)
+    pending = objects.assignments(shell)
     changes = []
     for assignment in pending:
         if assignment.owner in owners:

@@ -136,7 +136,8 @@ def _make_service(computer: PSObject, connection: Connection, service: Service) 
 
 def _list_spellings(computer: PSObject) -> tuple[str, ...]:
     """Return the names that a URN may use. `$env:COMPUTERNAME` has the cluster file's spelling of a node."""
-    name, here = computer.get_text("Name"), computer.get_text(HOME)
+    name = computer.get_text("Name")
+    here = computer.get_text(HOME)
     return (name, here) if name == here.upper() else (name,)
 
 

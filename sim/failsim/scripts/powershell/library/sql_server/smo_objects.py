@@ -122,7 +122,8 @@ def unsaved_entries(shell: PSState) -> Iterator[Entry]:
         if assignment.is_saved:
             continue
         if assignment.owner is None:
-            why, remedy = "Refresh() discards this assignment before it is saved", "call Alter() before Refresh()"
+            why = "Refresh() discards this assignment before it is saved"
+            remedy = "call Alter() before Refresh()"
         else:
             why = "SMO saves this assignment only when Alter() is called, and no such call ran"
             remedy = f"make sure that the script then calls Alter() on the {kind_of(assignment.owner)} object"

@@ -87,7 +87,9 @@ class _Condition:
             return result
 
         # A comparison, such as `PropertyName = 'TcpPort'`.
-        name, test, wanted = self._next(), self._next(), self._literal(self._next())
+        name = self._next()
+        test = self._next()
+        wanted = self._literal(self._next())
         value = members.get(self.item, name)
         if isinstance(value, Unknown):
             return value
