@@ -99,6 +99,16 @@ def test_a_warning_does_not_replace_the_reason():
     assert list_panels(run, 6)[2].caption.endswith("so the cluster did not save the change.")
 
 
+def test_a_rejected_edit_is_not_told_as_done():
+    edit = do(r"reg add \\B\HKLM\SOFTWARE\Shop /v Port /t REG_DWORD /d 81 /f")
+    captions = " ".join(
+        panel.caption
+        for panel in list_panels(SHOP.steps(fault("crash", node="B"), edit).expect(changes="survive").run(), 6)
+    )
+    assert "failed with" in captions
+    assert "was set to" not in captions
+
+
 def test_a_lost_key_is_struck_out():
     run = SHOP.steps(
         "Stop-ClusterResource Till", do(r"New-Item HKLM:\SOFTWARE\Shop\Sub"), "Start-ClusterResource Till"

@@ -30,8 +30,7 @@ from failsim.scripts.runbook.result import to_checked_timings
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
 from failsim.syntax.yaml_writer import write
 
-ValuePlace = tuple
-StartingValues = dict
+ValuePlace, StartingValues = tuple, dict
 
 
 class OwnerResults(NamedTuple):

@@ -28,7 +28,7 @@ _MARK_COLORS = {"edit": "#8A5A00", "save": "#00694C", "restore": BLUE, "revert":
 MAX_CARRIED = 7
 """In place of a longer value, the wire names its direction."""
 
-SHORT_VALUE = 12
+SHORT_VALUE = 9
 """Of longer values that begin alike, the picture shows the part from just before their first difference."""
 
 
@@ -85,16 +85,17 @@ class _Drawing:
     def __init__(self, sketch: Sketch, picture: Picture) -> None:
         self.sketch = sketch
         self.picture = picture
-        copies = [picture.store and picture.store.copy, *(node.registry for node in picture.nodes)]
-        values = {value for copy in copies if copy for value in (copy.value, copy.lost) if value}
-        shared = commonprefix(sorted(values))  # noqa: RUF071 - they are no paths
+        copies = [node.registry for node in picture.nodes if node.registry]
+        replaced = {value for copy in copies if copy.lost for value in (copy.value, copy.lost)}
+        values = sorted(filter(None, replaced or {copy.value for copy in copies}))
+        shared = commonprefix(values)  # noqa: RUF071 - they are no paths
         is_hard_to_compare = len(values) > 1 and max(map(len, values)) > SHORT_VALUE and len(shared) > 4
-        self.skipped = len(shared) - 3 if is_hard_to_compare else 0
+        self.skipped = shared[:-3] if is_hard_to_compare else ""
 
     def format_value(self, value: str | None) -> str:
         if value is None:
             return "none"
-        return f"…{value[self.skipped :]}" if self.skipped else value
+        return value.replace(self.skipped, "…", 1) if self.skipped and value.startswith(self.skipped) else value
 
     def draw_node(self, box: Box, node: Node) -> None:
         is_off = node.state == "off"
@@ -116,16 +117,14 @@ class _Drawing:
             self._draw_roles(roles.rows(1, 1, 1), node)
 
     def _draw_roles(self, bays: Sequence[Box], node: Node) -> None:
-        """Give each role a bay, the affected ones first. The last bay also counts the rest."""
+        """Give each role a bay, the affected ones first. The last bay counts the rest, unless the story needs it."""
         roles = sorted((role for role in self.picture.roles if role.node == node.name), key=_rank)
         groups = [[role] for role in roles[: len(bays) - 1]] + [roles[len(bays) - 1 :]]
         for bay, group in zip(bays, filter(None, groups), strict=False):
             first, *others = group
             text = f"{first.name}: {first.label}"
-            if others and not first.is_subject:
+            if others and not (first.is_subject and len(bays) == 1):
                 text = _count_labels([role.label for role in group], "role")
-            elif affected := [role.label for role in others if role.state != "online"]:
-                text += f"; {_count_labels(affected, 'more role')}"
             self.sketch.frame(bay.inset(0, 0.5), **_ROLE_LOOKS[first.state])
             self.sketch.write(bay.inset(0.7), text, 3.7, weight="bold")
 

@@ -148,7 +148,8 @@ class _Narrator:
         values = self.follower.values
         node = str(event.node)
         lost = values.list_lost(event)
-        if not (lost or values.transfer or event is values.watched):
+        is_edited = isinstance(event, events.Write) and event is values.watched and not event.rejected
+        if not (lost or values.transfer or is_edited):
             return []
 
         store = values.draw_store() if isinstance(event, events.Saved) else None

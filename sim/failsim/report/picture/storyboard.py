@@ -75,7 +75,7 @@ def _find_scene(scenes: list[Scene], position: int) -> int:
 def _explain_edit(verdict: Verdict, scene: Scene, write: int) -> Scene:
     """Add why the edit is at risk, if it does not survive."""
     judged = verdict.judged(write)
-    if judged.survives:
+    if judged.survives or scene.kind != "edit":
         return scene
     _change, *reasons = explain_write(verdict.reading, write, judged)
     return replace(scene, sentence=convert_long_times(" ".join([scene.sentence, *reasons[:1]])))
