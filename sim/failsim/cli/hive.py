@@ -145,5 +145,6 @@ def _bytes(name: str) -> bytes:
         return path.read_bytes()
     except OSError as error:
         if is_missing(error):
-            fail(f"{name}: file not found{'; no file matches the pattern' * is_pattern(name)}")
+            hint = "; no file matches the pattern" if is_pattern(name) else ""
+            fail(f"{name}: file not found{hint}")
         fail(f"{name}: cannot read the file: {error.strerror}")

@@ -34,6 +34,7 @@ from failsim.syntax.quoting import quote_path
 from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, ScenarioError, to_yaml_node
 
 if TYPE_CHECKING:
+    from failsim.gate.suite_lock import Drift
     from failsim.gate.suite_update import SuiteUpdate
 
 Answer = TypeVar("Answer")
@@ -228,7 +229,6 @@ def _create_suite(
     """Write or update the suite and pytest's configuration. `text`: the cluster file, if it is not written yet."""
     from failsim.api import load_designs  # noqa: PLC0415 - the simulator is slow to import
     from failsim.gate import starter_suite, suite_update, suite_weaknesses  # noqa: PLC0415
-    from failsim.gate.known_failures import format_accept_command  # noqa: PLC0415
     from failsim.gate.suite_lock import Drift  # noqa: PLC0415
     from failsim.scenario.loading.sharing import sharing, without_text  # noqa: PLC0415
     from failsim.scenario.suite.subjects import read_certain_plan  # noqa: PLC0415
@@ -277,18 +277,7 @@ def _create_suite(
         why = drift.problem or f"{drift.file} is not written, because the cluster differs from {_TABLE}"
         click.echo(f"{why}." if drift.is_newer else f"{why}; --accept writes it.")
     if earlier_rows:
-        most = None if verbose else _MAX_DIFFERENCES
-        texts = drift.describe()
-        pending = [text for change, text in texts.items() if change not in drift.taken]
-        _print_list(f"Recorded in {_TABLE}:", applied)
-        _print_list("Accepted:", (text for text in texts.values() if accept and text not in pending), most)
-        _print_list(f"The cluster differs from {_TABLE}:", remaining, most)
-        _print_list("Changed since the suite was accepted:", pending, most)
-        if remaining or pending:
-            click.echo("If this is intended, run this command, with --role NAME for only one role:")
-            click.echo(f"  {format_accept_command(file, check=bool(budget), budget=budget)}")
-        elif not (applied or texts):
-            click.echo(f"{_TABLE} matches the cluster{'' if drift.problem else '; there is nothing to accept'}.")
+        _print_differences(file, drift, applied, remaining, accept=accept, budget=budget, verbose=verbose)
     else:
         click.echo(f"{_TABLE} accepts the cluster as it is, and limits each outage to its simulated time plus 25%.")
         click.echo(f"To run the {count:,} tests, and prove or sample each one, as in CI:")
@@ -297,6 +286,33 @@ def _create_suite(
         with sharing(), without_text():
             failing = dict.fromkeys(update.list_failing(_SUITE_FOLDER))
         _print_list("The suite still fails (--accept never excuses an objective, a warning or your own test):", failing)
+
+
+def _print_differences(
+    file: str,
+    drift: "Drift",
+    applied: list[str],
+    remaining: list[str],
+    *,
+    accept: bool,
+    budget: int | None,
+    verbose: bool,
+) -> None:
+    """Compare the cluster with an existing suite. `applied` and `remaining`: the results of `SuiteUpdate.apply`."""
+    from failsim.gate.known_failures import format_accept_command  # noqa: PLC0415
+
+    most = None if verbose else _MAX_DIFFERENCES
+    texts = drift.describe()
+    pending = [text for change, text in texts.items() if change not in drift.taken]
+    _print_list(f"Recorded in {_TABLE}:", applied)
+    _print_list("Accepted:", (text for text in texts.values() if accept and text not in pending), most)
+    _print_list(f"The cluster differs from {_TABLE}:", remaining, most)
+    _print_list("Changed since the suite was accepted:", pending, most)
+    if remaining or pending:
+        click.echo("If this is intended, run this command, with --role NAME for only one role:")
+        click.echo(f"  {format_accept_command(file, check=bool(budget), budget=budget)}")
+    elif not (applied or texts):
+        click.echo(f"{_TABLE} matches the cluster{'' if drift.problem else '; there is nothing to accept'}.")
 
 
 def _measure_tests(update: "SuiteUpdate", file: str, created: list[str]) -> tuple[dict[Path, bytes], int]:

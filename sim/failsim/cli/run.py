@@ -112,13 +112,7 @@ def run(
     reported: list[Run] = []
     hints: set[str] = set()
 
-    def describe_interruption() -> str:
-        if not several:
-            return f"{loaded[0].file}: interrupted: {INCOMPLETE_RUN}"
-        next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
-        return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios finished; continue with {next_one}"
-
-    with exit_on_interrupt(describe_interruption):
+    with exit_on_interrupt(partial(_describe_interruption, loaded, verdicts, several=several)):
         for scenario in loaded:
             with batch.continuing(scenario.file), exit_on_run_error(scenario):
                 result = api.run(scenario, naive=naive, **settings)
@@ -140,12 +134,7 @@ def run(
     if folder is not None and batch.error_code != INTERNAL_ERROR:  # the other files alone could look like a pass
         output.write_reports(folder, render_reports(reported, output.choose_formats((), len(reported))))
         output.report_written(folder)
-    if history is not None:
-        output.write_history(history, verdicts[0])
-    if page is not None:
-        output.write(page, render_page(reported[0]).encode("ascii"))
-    if figure is not None:
-        output.write_story(figure, verdicts[0])
+    _write_files(verdicts, reported, history, page, figure)
 
     if as_json:
         documents = [_to_json(verdict) for verdict in verdicts]
@@ -162,6 +151,13 @@ def run(
     else:
         _show_run(scenarios[0], loaded[0], verdicts[0], verbose=verbose, naive=naive, strict=strict, **settings)
     return batch.error_code if batch.invalid else exit_code_for_runs(verdicts)
+
+
+def _describe_interruption(loaded: Sequence[Scenario], verdicts: list[Run], *, several: bool) -> str:
+    if not several:
+        return f"{loaded[0].file}: interrupted: {INCOMPLETE_RUN}"
+    next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
+    return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios finished; continue with {next_one}"
 
 
 def _are_only_clusters(loaded: Sequence[Scenario], *, several: bool) -> bool:
@@ -185,6 +181,18 @@ def _check_outputs(paths: dict[str, str | None], stream: str | None, *, several:
 def _require_empty_folder(path: str | None) -> None:
     if path is not None and any(Path(path).glob("*")):
         fail(f"{path}: the folder is not empty; choose an empty or new folder")
+
+
+def _write_files(
+    verdicts: list[Run], reported: list[Run], history: str | None, page: str | None, figure: str | None
+) -> None:
+    """Write the requested files that describe a single scenario."""
+    if history is not None:
+        output.write_history(history, verdicts[0])
+    if page is not None:
+        output.write(page, render_page(reported[0]).encode("ascii"))
+    if figure is not None:
+        output.write_story(figure, verdicts[0])
 
 
 def _is_uneventful(run: Run) -> bool:

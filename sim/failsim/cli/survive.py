@@ -249,7 +249,9 @@ def _show_ending(results: Sequence[Survival], conclusion: _Verdict | None, *, sk
     out = console()
     (first, *others) = results
     untried = [format_count(len(first.untried), "pair")] if first.untried else []
-    if untried := untried + ["some improvements"] * skips_changes:
+    if skips_changes:
+        untried.append("some improvements")
+    if untried:
         print_paragraph(out, f"Not tried, to save time: {join_with_and(untried)}; --all tries them.", hang=2)
     if conclusion:
         show_last_line(out, conclusion[0], convert_long_times(conclusion[1]))

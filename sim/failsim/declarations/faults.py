@@ -71,7 +71,12 @@ WITNESS_FAULTS = {
     "witness-offline": (FaultKind.QUORUM_OFFLINE, FaultKind.SHARE_OFFLINE),
     "witness-online": (FaultKind.QUORUM_ONLINE, FaultKind.SHARE_ONLINE),
 }
-"""The names that fit any witness, and the kind that each means, indexed by whether the witness is a share."""
+"""The names that fit any witness, and the kinds that each means for a disk and for a share."""
+
+
+def choose_witness_fault(alias: str, *, is_share: bool) -> FaultKind:
+    of_disk, of_share = WITNESS_FAULTS[alias]
+    return of_share if is_share else of_disk
 
 
 class Component(Frozen):

@@ -87,7 +87,11 @@ class Failure(Frozen):
 
     @property
     def target(self) -> str:
-        place = f"on {self.node}" if self.node else f"in {self.site}" if self.site else ""
+        place = ""
+        if self.node:
+            place = f"on {self.node}"
+        elif self.site:
+            place = f"in {self.site}"
         return f"{'-'.join(self.names)} {place}".strip()
 
     @property

@@ -183,7 +183,9 @@ def _list_rows(results: Sequence[Survival], *, full: bool) -> list[tuple[str, li
 
     named = [(_name_singles(group, tried), group) for group in singles.values()]
     if full:
-        named += ((f"{group[0]}{', or an equivalent pair' * bool(group[1:])}", group) for group in pairs.values())
+        for group in pairs.values():
+            others_note = ", or an equivalent pair" if group[1:] else ""
+            named.append((f"{group[0]}{others_note}", group))
     else:
         notable = [group for group in pairs.values() if any(starmap(_is_notable, product(results, group)))]
         named += ((_name_pairs(group), group) for group in notable[:MAX_PAIRS])

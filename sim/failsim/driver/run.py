@@ -451,8 +451,10 @@ def _is_background(step: Step) -> bool:
 def _describe_step(step: Step, index: int, script: RunningScript | None) -> str:
     """Describe a step for a failure message, including the line that its script has reached."""
     match step.act:
-        case Do(commands=commands) | App(commands=commands):
-            what = commands[0].text if commands else "expect" if step.expect else "wait"
+        case Do(commands=commands) | App(commands=commands) if commands:
+            what = commands[0].text
+        case Do() | App():
+            what = "expect" if step.expect else "wait"
         case Script(name=name):
             what = name if script is None else f"{name}, line {script.machine.reached}"
         case Fault(kind=kind):

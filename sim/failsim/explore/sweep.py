@@ -487,7 +487,8 @@ def _summarize_stored(
     else:
         repeated = "All runs" if sample >= seeds else f"The first {sample:,} runs"
         note += f" {repeated} were repeated with the same result."
-        note += f" To {remedy}." * (sample < seeds)
+        if sample < seeds:
+            note += f" To {remedy}."
         # The other release may have stored no warnings.
         figures = list(filter(None, run_batch(work, 0, min(sample, seeds)).figures))
         result = _without_tolerated(_summarize(work, seeds, batches))

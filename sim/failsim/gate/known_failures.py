@@ -49,7 +49,9 @@ def _follows_from(known: Collection[str], scenario: Scenario, line: str) -> bool
 
 def format_accept_command(cluster: str = "", *, check: bool, budget: int | None) -> str:
     """Return the command that updates a suite. With the same budget, it tries the same timings as the user's own."""
-    options = " --check" * check + f" --budget {budget}" * bool(check and budget)
+    options = " --check" if check else ""
+    if check and budget:
+        options += f" --budget {budget}"
     return f"failsim init {quote_path(cluster or 'CLUSTER_FILE')} --suite --accept{options}"
 
 

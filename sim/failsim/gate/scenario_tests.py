@@ -186,7 +186,11 @@ class ReportedRun(Run):
 
     def doubt_excuse(self) -> str:
         """Return why its expected failure does not count as a pass; empty if it does, or if it has none."""
-        unfinished = [self._unchecked] if self._unchecked else () if self.check is None else self.check.unfinished
+        unfinished: tuple[str, ...] = ()
+        if self._unchecked:
+            unfinished = (self._unchecked,)
+        elif self.check is not None:
+            unfinished = self.check.unfinished
         return doubt_excuse(self._scenario, unfinished) if self.expected_failure else ""
 
     def suggest_accepting(self) -> str:
@@ -293,19 +297,19 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         has_untried_timings=result.has_untried_timings,
     )
     if marked.is_expected_failure:
-        return replace(outcome, warnings=(marked.note,) * settings.is_alone)
+        return replace(outcome, warnings=(marked.note,) if settings.is_alone else ())
 
     summary = summarize_run(result)
     is_idle = result.passed and not result.begin.expect.stated
     remark = "The scenario has no expectations; add 'expect:'." if is_idle else marked.note
     if result.passed and summary.has_unexpected_loss:
         remark = f"{summary.reason} {summary.next_step}".rstrip()
+    warnings = [line for line, note in summary.select_notes().items() if note.is_warning]
+    if remark:
+        warnings.append(f"{scenario.file}: {remark}")
     outcome = replace(
         outcome,
-        warnings=(
-            *(line for line, note in summary.select_notes().items() if note.is_warning),
-            *[f"{scenario.file}: {remark}"] * bool(remark),
-        ),
+        warnings=tuple(warnings),
         assumed=tuple(note.key for note in result.deciding if note.code != UPGRADE),
     )
     if is_improved or can_accept(scenario, result.failure_lines):

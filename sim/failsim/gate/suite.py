@@ -91,7 +91,9 @@ def run_suite(
     for number, (scenario, name) in enumerate(zip(scenarios, names, strict=True)):
         part = shared.get(scenario.file)
         example = name_of[examples.get(scenario.file, scenario.file)]
-        test = _Test(number, scenario, part, name, example * (example != name), is_large, len(scenarios) > 1)
+        if example == name:
+            example = ""
+        test = _Test(number, scenario, part, name, example, is_large, len(scenarios) > 1)
         groups.setdefault(part.alike if isinstance(part, SharedPart) else part or number, []).append(test)
     started = time.time() - (time.monotonic() - limits.since)  # a worker may be on another computer
 

@@ -63,7 +63,8 @@ def _explain(drift: Drift, failed: Sequence[Outcome], settings: RunSettings | No
         return Changes(note=f"{note}; --accept writes {LOCK_FILE}.") if can_accept else Changes()
     texts = drift.describe()
     if not (texts and failed and settings):
-        return Changes([*texts.values()], note="The cluster is as the suite accepted it." * bool(failed and not texts))
+        note = "The cluster is as the suite accepted it." if failed and not texts else ""
+        return Changes([*texts.values()], note=note)
 
     def passes(test: Outcome, changes: Iterable[Change]) -> bool | None:
         return None if is_out_of_time() else _passes(test, drift, list(changes), settings)
@@ -86,7 +87,7 @@ def _explain(drift: Drift, failed: Sequence[Outcome], settings: RunSettings | No
         ]
     count = list(results.values()).count(False)
     note = f"{format_count(count, 'test')} {inflect(count, 'fails', 'fail')} with the accepted cluster too."
-    return Changes([*texts.values()], [texts[each] for each in deciding], len(explained), count, note * bool(count))
+    return Changes([*texts.values()], [texts[each] for each in deciding], len(explained), count, note if count else "")
 
 
 def _passes(test: Outcome, drift: Drift, changes: list[Change], settings: RunSettings) -> bool | None:

@@ -152,9 +152,8 @@ class SuiteUpdate:
         with_totals = [path for path in replaced if b"<outage-limit>" not in tests[path]]  # as 0.8.0 wrote them
         if replaced and self._accept and not self._role:  # all roles share the files
             self.notes.append(f"Replaced {format_count(len(replaced), 'unedited test file')} of an earlier release.")
-            self.notes += ["To keep a limit that changes below, add a row such as: ROLE,objective,crash,2min"][
-                : len(with_totals)
-            ]
+            if with_totals:
+                self.notes.append("To keep a limit that changes below, add a row such as: ROLE,objective,crash,2min")
             self._convert({path.stem for path in with_totals if b"<outage-limit>" in replaced[path]})
             if kept := [path.name for path, data in (tests | replaced).items() if b"<limit>" in data]:
                 self.notes.append(f"These keep their totals, because of an edit or an objective: {', '.join(kept)}")

@@ -379,7 +379,9 @@ class Applications:
         """End an instance whose code has returned or called `sys.exit`."""
         name = instance.resource
         status = instance.status
-        detail = "" if status in CLEAN_EXITS else f": exit code {status}" if isinstance(status, int) else f": {status}"
+        detail = ""
+        if status not in CLEAN_EXITS:
+            detail = f": exit code {status}" if isinstance(status, int) else f": {status}"
         is_stopping = instance.stop or instance.exit
         if is_stopping and detail:
             self._session.findings.exits[name, f"the application exited with an error during a stop{detail}"] += 1

@@ -90,8 +90,13 @@ class _Point(NamedTuple):
     @property
     def name(self) -> str:
         """Users store this. A new kind of change needs a new verb, and a new crash state needs a new ending."""
-        loss = f":unsynced-{self.alone or 'all'}" if self.loses_unsynced else ""
-        state = ":torn" if self.tears else ":uptimes" if self.reverses_uptimes else loss
+        state = ""
+        if self.tears:
+            state = ":torn"
+        elif self.reverses_uptimes:
+            state = ":uptimes"
+        elif self.loses_unsynced:
+            state = f":unsynced-{self.alone or 'all'}"
         return f"{self.change}:{FAULT_NAMES[self.fault]}{state}"
 
     def describe(self) -> str:

@@ -113,8 +113,10 @@ class ServiceState:
                 self.auxiliary -= {name}
                 return self._assign(name, self.role_of[name])
             case events.GroupOwner(group=role):
-                is_failover = role in self.failovers and not any(cause in commands for cause in event.because)
-                self.failovers[role] = self.failovers.get(role, 0) + is_failover
+                if role not in self.failovers:
+                    self.failovers[role] = 0
+                elif not any(cause in commands for cause in event.because):
+                    self.failovers[role] += 1
                 # After a split brain, a resource can still run on the old owner, in a cluster that is not simulated.
                 for name in self.counting.setdefault(role, frozenset()):
                     if event.live and name in self.online:

@@ -120,9 +120,9 @@ class LossPicture(Frozen):
             "State on the owner", tuple(tuple(sorted(each - {PASSIVE, DOWN} or each)) for each in active)
         )
         tables = [(each, each.format_table(width)) for each in (self, replace(self, rows=(owner, *fates)))]
-        fitting = [
-            (each, len(lines)) for each, lines in tables[: 1 + (len(states) > 1)] if max(map(len, lines)) <= width
-        ]
+        if len(states) <= 1:
+            tables.pop()
+        fitting = [(each, len(lines)) for each, lines in tables if max(map(len, lines)) <= width]
         shortest, length = min(fitting, key=lambda each: each[1], default=(self, MAX_LINES + 1))
         if length + len(wrap(self.note, width)) <= MAX_LINES:
             return shortest

@@ -58,8 +58,14 @@ def list_frames(
         for role in bar.roles
     }
     down = [role for role, found in outages.items() if found[-1].end is None]
+    if down:
+        ending = "down"
+    elif failures:
+        ending = "refused"
+    else:
+        ending = "result"
     yield still | {
-        "event": "down" if down else "refused" if failures else "result",
+        "event": ending,
         "sentence": " ".join((action, *_describe_downtimes(outages, down))) if start >= 0 else "Choose an action.",
         "output": "\n".join(_list_output(verdict, start, writes)),
         "result": {

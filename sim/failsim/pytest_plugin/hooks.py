@@ -129,9 +129,11 @@ def _show_suite(terminal: pytest.TerminalReporter, config: pytest.Config, report
     block = build_block(outcomes, changes)
     if not block.passed or any(each.lines for each in changes):
         terminal.section("failsim")
+        lines = block.format(get_terminal_size().columns)
         # The block knows only the generated tests, and not their golden verdicts.
-        has_verdict = not (block.passed and any(report.failed for report in reports))
-        for line in (*block.format(get_terminal_size().columns), *[block.last_line] * has_verdict):
+        if not (block.passed and any(report.failed for report in reports)):
+            lines.append(block.last_line)
+        for line in lines:
             terminal.line(make_log_safe(line))
 
 

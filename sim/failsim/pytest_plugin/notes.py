@@ -32,7 +32,9 @@ def list_properties(verdict: Verdict, *, verbose: bool = False) -> Iterator[tupl
         yield from ((RELEVANT, f"{file}: {line}") for line in summary.estimates)
     for note in (*summary.shown, *summary.warnings):
         if note.code not in (TIMINGS, DEFAULT_RELEASE) and (verbose or note.code != ACCEPTED_WARNING):
-            kind = NOTED if not note.is_assumption else DECIDING if note.key in deciding else RELEVANT
+            kind = NOTED
+            if note.is_assumption:
+                kind = DECIDING if note.key in deciding else RELEVANT
             yield kind, f"{file}: {note.text if verbose else note.short_text}"
 
 

@@ -135,7 +135,12 @@ class Selection:
         if named or any(TEST_KEYS.intersection(read_keys(file)) for file in found):
             return [*named, *found, *self._find_overlooked(pattern)]
 
-        missing = "scenario with steps or expectations" if listed else "YAML file" if matches else "file"
+        if listed:
+            missing = "scenario with steps or expectations"
+        elif matches:
+            missing = "YAML file"
+        else:
+            missing = "file"
         raise pytest.UsageError(
             f"failsim_scenarios: no {missing} in {self._root} matches '{entry}'; "
             "use a folder, a pattern such as 'scenarios/*.yaml' (with forward slashes), "

@@ -85,8 +85,12 @@ def count_marks(results: Collection[MarkedResult]) -> list[str]:
 
 def count_proofs(timings: Sequence[str]) -> list[str]:
     """Return the clause that counts the proved and the sampled tests; none without a budget."""
-    return [f"{timings.count(PROVED):,} proved for every timing, and {timings.count(SAMPLED):,} sampled"] * any(timings)
+    if not any(timings):
+        return []
+    return [f"{timings.count(PROVED):,} proved for every timing, and {timings.count(SAMPLED):,} sampled"]
 
 
 def name_timings(*, is_complete: bool, is_sampled: bool) -> str:
-    return SAMPLED if is_sampled else PROVED if is_complete else ""
+    if is_sampled:
+        return SAMPLED
+    return PROVED if is_complete else ""

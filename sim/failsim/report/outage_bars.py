@@ -97,9 +97,9 @@ def _build_bar(
     length = format_duration(longest.length, exact=is_exact)
     text = f"down for {length}"
     if longest.end is None:
-        text = (
-            f"{len(outages):,} outages, " * (len(outages) > 1) + f"down from {format_elapsed(longest.start)} to the end"
-        )
+        text = f"down from {format_elapsed(longest.start)} to the end"
+        if len(outages) > 1:
+            text = f"{len(outages):,} outages, {text}"
     elif len(outages) > 1:
         text = describe_total(outages)
         if as_limited and expected.max_outage is not None and expected.max_downtime is None:

@@ -108,7 +108,9 @@ class Links:
         self._networks = begin.networks or {"": "mixed"}
         remote = context.setup.networks_without_witness if context else ()
         self._storage_networks = context.setup.witness_storage_networks if context else ()
-        members = tuple((name, begin.nodes_on(name) + (WITNESS,) * (name not in remote)) for name in self._networks)
+        members = tuple(
+            (name, begin.nodes_on(name) + (() if name in remote else (WITNESS,))) for name in self._networks
+        )
         self._topology = Topology(tuple(self._networks.items()), members)
         self.faults: list[events.Fault] = []
         self.reached = dict.fromkeys(begin.nodes, self._ends)
@@ -213,8 +215,10 @@ def count_votes(history: Sequence[events.AnyEvent], initial: InitialVotes | None
 
         members = (state.members - state.frozen).intersection(view)
         present = {node for node in begin.nodes if node in (members or waiting)}
-        voters = (*(node for node in begin.nodes if node in nodes), *[WITNESS] * has_witness)
-        answering = present.union([WITNESS] * (witness != OFFLINE)).intersection(voters)
+        voters = tuple(node for node in begin.nodes if node in nodes)
+        if has_witness:
+            voters += (WITNESS,)
+        answering = present.union([] if witness == OFFLINE else [WITNESS]).intersection(voters)
         owner_first = sorted(present, key=lambda node: (witness != f"owned by {node}", node))
         side = max((answering & links.reached[node] for node in owner_first), key=len, default=answering)
         yield VoteCount(voters, tuple(voter for voter in voters if voter in side), bool(members))

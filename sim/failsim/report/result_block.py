@@ -30,7 +30,9 @@ class Section(NamedTuple):
             if self.rows
             else [escape_markdown(self.heading)]
         )
-        return "\n".join([*head, *[""] * bool(self.lines), *(f"- {escape_markdown(line)}" for line in self.lines)])
+        if self.lines:
+            head.append("")
+        return "\n".join([*head, *(f"- {escape_markdown(line)}" for line in self.lines)])
 
 
 class ResultBlock(NamedTuple):
@@ -61,11 +63,15 @@ class ResultBlock(NamedTuple):
         advice: list[str] = []
         for text, command in self.advice:  # a command is never wrapped, so that it can be copied
             line = f"{text} {command}".rstrip()
-            advice += (
-                [line] if len(line) <= width else [*wrap_details([text], width), *[f"  {command}"] * bool(command)]
-            )
+            if len(line) <= width:
+                advice.append(line)
+            else:
+                advice += wrap_details([text], width)
+                if command:
+                    advice.append(f"  {command}")
         parts = [*(list(section.format(width)) for section in self.sections), advice]
-        return [line for part in parts if part for line in part + [""] * (self.passed is False)]
+        gap = [""] if self.passed is False else []
+        return [line for part in parts if part for line in part + gap]
 
     def to_markdown(self) -> str:
         """For a pull request or a CI job's summary. The first line lets a later run replace the file or comment."""

@@ -73,7 +73,9 @@ class Cost(Frozen):
         return inf if self.length is None else self.length - (self.limit or 0)
 
     def describe(self) -> str:
-        return "stays down" if self.length is None else format_duration(self.length) + " in all" * self.is_total
+        if self.length is None:
+            return "stays down"
+        return format_duration(self.length) + (" in all" if self.is_total else "")
 
 
 class Outcome(Frozen):
@@ -101,7 +103,7 @@ class Outcome(Frozen):
 
     @property
     def severity(self) -> float:
-        return max((cost.severity for cost in self.costs), default=-self.is_record)
+        return max((cost.severity for cost in self.costs), default=-1 if self.is_record else 0)
 
     @property
     def event(self) -> str:
@@ -149,20 +151,7 @@ def build_block(
         _list("Warnings:", (line for each in outcomes for line in each.warnings)),
     )
 
-    clauses = count_results(results, "test" if changes else "scenario")
-    if is_explained and (count := sum(len(each.deciding) for each in changes)):
-        clauses[0] += f" because of {format_count(count, 'change')}"
-    verdict = join_clauses(*clauses)
-    if costly := [each for each in failed if each.costs]:
-        test = min(costly, key=lambda each: _LIKELIEST.get(each.event, inf))
-        cost = max(test.costs, key=lambda each: each.severity)
-        condition = "If" if test.event or not cost.trigger else "After"
-        effect = f"is down for {cost.describe()}" if cost.length else cost.describe()
-        verdict = f"{condition} {test.describe_event(cost)}, {cost.role} {effect}. {verdict}"
-    elif failed:
-        test_name = f" ({PureWindowsPath(failed[0].file).name})" if changes else ""
-        verdict += f" First failure: {convert_long_times(failed[0].problem)}{test_name}."
-
+    verdict = _state_verdict(results, failed, changes, is_explained=is_explained)
     if invalid:
         verdict += f" Not run because of errors: {summarize_names(list(invalid))}."
         results.append(MarkedResult(None))
@@ -181,6 +170,26 @@ def build_block(
         failed[0].file if failed else "",
         any(each.has_unexpected_loss for each in results),
     )
+
+
+def _state_verdict(
+    results: list[MarkedResult], failed: list[Outcome], changes: Sequence[Changes], *, is_explained: bool
+) -> str:
+    """Count the results, and name the effect of the likeliest failure, or else the first failure."""
+    clauses = count_results(results, "test" if changes else "scenario")
+    if is_explained and (count := sum(len(each.deciding) for each in changes)):
+        clauses[0] += f" because of {format_count(count, 'change')}"
+    verdict = join_clauses(*clauses)
+    if costly := [each for each in failed if each.costs]:
+        test = min(costly, key=lambda each: _LIKELIEST.get(each.event, inf))
+        cost = max(test.costs, key=lambda each: each.severity)
+        condition = "If" if test.event or not cost.trigger else "After"
+        effect = f"is down for {cost.describe()}" if cost.length else cost.describe()
+        verdict = f"{condition} {test.describe_event(cost)}, {cost.role} {effect}. {verdict}"
+    elif failed:
+        test_name = f" ({PureWindowsPath(failed[0].file).name})" if changes else ""
+        verdict += f" First failure: {convert_long_times(failed[0].problem)}{test_name}."
+    return verdict
 
 
 def _list(heading: str, lines: Iterable[str], most: int = _MAX_LINES) -> Section:
@@ -220,7 +229,9 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
         )
         for cost, test in shown
     ]
-    more = [f"{format_count(rest, 'more role')} {inflect(rest, 'misses its', 'miss their')} limits."] * (rest > 0)
+    more = []
+    if rest > 0:
+        more.append(f"{format_count(rest, 'more role')} {inflect(rest, 'misses its', 'miss their')} limits.")
     yield Section("Failing role", more, ("If", "Limit", "Longest outage"), cells)
 
     # The verdict has the first failure, and a record repeats the change that is already listed.
@@ -229,7 +240,7 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
     causes = Counter(test.cause.removeprefix("Cause: ") for test in failed if test.cause)
     if is_explained:
         where = f"if {failed[0].event}" if failed[0].event else f"in {failed[0].file}"
-        yield _list(f"Why, {where}:", list(causes)[: bool(failed[0].cause)])
+        yield _list(f"Why, {where}:", list(causes)[:1] if failed[0].cause else ())
     else:
         yield _list("Causes:", (f"In {format_count(count, 'test')}: {cause}" for cause, count in causes.most_common()))
 

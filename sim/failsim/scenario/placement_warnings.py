@@ -41,7 +41,9 @@ def _list_replica_warnings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     for role in plan.clustered_replicas:
         sharing: dict[tuple[str, ...], list[str]] = {}
         for node in plan.nodes:
-            names = (*plan.list_instances_for(node, role), *["a standalone instance"] * plan.is_standalone(node, role))
+            names = tuple(plan.list_instances_for(node, role))
+            if plan.is_standalone(node, role):
+                names += ("a standalone instance",)
             sharing.setdefault(names, []).append(node)
         for names, nodes in sharing.items():
             if names[1:]:

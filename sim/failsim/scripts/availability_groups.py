@@ -73,10 +73,11 @@ def list_roles(view: ClusterView, connection: Connection) -> dict[str, str]:
     """Map each replica's server name to its role, as the connected replica sees it. A secondary knows only its own."""
     nodes = view.owners[connection.instance.group], connection.node
     primary, own = (name_replica(view, connection, node) for node in nodes)
-    return {
-        server: "Unknown" if own not in (primary, server) else "Primary" if server == primary else "Secondary"
-        for server in _list_replicas(view, connection)
-    }
+    roles = dict.fromkeys(_list_replicas(view, connection), "Unknown")
+    for server in roles:
+        if own in (primary, server):
+            roles[server] = "Primary" if server == primary else "Secondary"
+    return roles
 
 
 def fail_over(view: ClusterView, connection: Connection, name: str, text: str, *, is_forced: bool = False) -> Command:

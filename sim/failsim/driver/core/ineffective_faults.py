@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 from msgspec.structs import replace
 
-from failsim.declarations.faults import WITNESS_FAULTS
+from failsim.declarations.faults import WITNESS_FAULTS, choose_witness_fault
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.history.notes import (
@@ -30,8 +30,9 @@ def warn_if_unchanged(world: World, fault: Fault, index: int) -> Iterator[None]:
 
     quorum = world.plan.quorum
     is_absent = any(
-        fault.kind in kinds and not (quorum.has_witness and fault.kind is kinds[quorum.model.is_share])
-        for kinds in WITNESS_FAULTS.values()
+        not (quorum.has_witness and fault.kind is choose_witness_fault(alias, is_share=quorum.model.is_share))
+        for alias, kinds in WITNESS_FAULTS.items()
+        if fault.kind in kinds
     )
     is_quiet = all(isinstance(event, events.Fault) for event in world.recorder.after(last))
     if is_absent or (is_quiet and before == _snapshot(world) and not _is_for_other_subnet(world, fault)):

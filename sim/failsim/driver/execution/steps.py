@@ -28,7 +28,7 @@ from failsim.commands.requests import (
     SetParameters,
     Shell,
 )
-from failsim.declarations.faults import WITNESS_FAULTS, FaultKind, Impact, kinds_with
+from failsim.declarations.faults import FaultKind, Impact, choose_witness_fault, kinds_with
 from failsim.driver.core.component_state import update_components
 from failsim.driver.core.ineffective_faults import warn_if_unchanged, warn_of_no_effect
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, StepStart
@@ -233,7 +233,7 @@ def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Ste
         node = next(iter(world.cluster.active()), world.plan.nodes[0])
         step = replace(step, act=replace(step.act, node=node))
     if isinstance(step.act, Fault) and step.act.alias:
-        kind = WITNESS_FAULTS[step.act.alias][world.plan.quorum.model.is_share]
+        kind = choose_witness_fault(step.act.alias, is_share=world.plan.quorum.model.is_share)
         step = replace(step, act=replace(step.act, kind=kind))
     if step is not world.steps[index]:
         world.steps = (*world.steps[:index], step, *world.steps[index + 1 :])

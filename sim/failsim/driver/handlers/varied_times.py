@@ -262,7 +262,8 @@ def track_polling(world: World, script: RunningScript, asked: ShellRequest) -> N
     changes something, or reads the clock, which could end the loop.
     """
     is_slow = any(_is_slow(world, pending) for pending in world.clock.flights.under_any(_TIMERS))
-    script.requests_while_slow += is_slow
+    if is_slow:
+        script.requests_while_slow += 1
 
     # A string is a `Pause.endless_at`: the interpreter has found that this loop only logs the time.
     is_known_endless = isinstance(script.state_at_last_pause, str)

@@ -114,7 +114,7 @@ class AvailabilityFingerprints(Fingerprints):
         monitor = get_monitor(world)
         # A count of failovers is read only to compare it with a limit.
         limited = [role for role, expected in monitor.begin.expect.roles.items() if expected.max_failovers is not None]
-        failovers = {role: count * (role in limited) for role, count in monitor.service.failovers.items()}
+        failovers = {role: count if role in limited else 0 for role, count in monitor.service.failovers.items()}
         state = [
             frozenset(value.items()) if isinstance(value, dict) else self._walk(value)
             for value in (vars(monitor.service) | {"failovers": failovers}).values()

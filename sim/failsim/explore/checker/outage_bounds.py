@@ -32,7 +32,7 @@ class BoundedRole(RoleAvailability):
 
     @property
     def outage_count(self) -> int:
-        return self.ended + (not self.serves_clients)
+        return self.ended if self.serves_clients else self.ended + 1
 
 
 def list_figures(expect: Expect, availability: Availability) -> Figures:

@@ -275,7 +275,9 @@ class SymbolicClock:
         rows = self.path.region.zone.rows
         constraints = []
         for number, (j, other_offset) in enumerate(others):
-            most = other_offset - offset - (number < strict)  # times are integers, so < is <= with one less
+            most = other_offset - offset
+            if number < strict:
+                most -= 1  # times are integers, so < is <= with one less
             if rows[j][i] + most < 0:  # even the smallest difference is too large
                 return None
             if most < rows[i][j]:  # otherwise the zone already implies it

@@ -52,7 +52,12 @@ class Probe(Frozen):
         for name, period in self.faults.items():
             _, entry, _, count = name.split("/")
             step = min(period.index + 1, len(scenario.steps))
-            when = "during" if period.is_running else "before" if step > period.index else "after"
+            if period.is_running:
+                when = "during"
+            elif step > period.index:
+                when = "before"
+            else:
+                when = "after"
             fault = describe_optional_fault(scenario, taken, int(entry), count)
             action = _describe_step(scenario.steps[step - 1]) if step else ""
             moments.append(Moment(fault, taken.get(name, 0), when, step, action, self.lines.get(name)))

@@ -109,9 +109,10 @@ class Drawing(Struct):
         cut = []
         for index, (name, (low, high)) in enumerate(zip(self.names, self.bounds, strict=False)):
             occurring = (piece for ending, piece in self._list_mapped() if name not in ending.missed)
-            times = [
-                piece.second if index else negate(piece.first) if self.summed else piece.first for piece in occurring
-            ]
+            if index:
+                times = [piece.second for piece in occurring]
+            else:
+                times = [negate(piece.first) if self.summed else piece.first for piece in occurring]
             is_cut = times and name.startswith("may/")
             cut.append((low, max(latest for _, latest in times) if is_cut else high))
         return cut

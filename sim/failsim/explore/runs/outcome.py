@@ -211,7 +211,9 @@ def _count_lost_changes(verdict: Verdict) -> dict[str, int]:
     counts: dict[str, int] = {}
     for write in verdict.monitor.courses:
         label = verdict.name_source(write)
-        counts[label] = counts.get(label, 0) + (verdict.judged(write).fate is Fate.LOST)
+        counts.setdefault(label, 0)
+        if verdict.judged(write).fate is Fate.LOST:
+            counts[label] += 1
     return counts
 
 

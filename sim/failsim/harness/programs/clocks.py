@@ -53,7 +53,8 @@ def _count_ticks(process: ProgramProcess) -> int:
     The tick is a power of two, which keeps the measured length of a sleep exact.
     """
     counter = process.local(_Counter)
-    counter.ticks += counter.last == process.now
+    if counter.last == process.now:
+        counter.ticks += 1
     counter.last = process.now
     return counter.ticks
 

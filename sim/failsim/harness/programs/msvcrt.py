@@ -25,7 +25,10 @@ def locking(fd: int, mode: int, nbytes: int, /) -> None:
     if mode == LK_UNLCK and region in file.locks:
         file.locks.remove(region)
         return
-    for attempt in range(0 if mode == LK_UNLCK else ATTEMPTS if waits else 1):
+    attempts = ATTEMPTS if waits else 1
+    if mode == LK_UNLCK:  # the region is not locked, which is an error
+        attempts = 0
+    for attempt in range(attempts):
         if attempt:
             time.sleep(1)
         if not is_locked(file, region, by_itself=True):

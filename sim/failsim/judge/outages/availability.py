@@ -67,7 +67,8 @@ class RoleAvailability(Frozen):
     @property
     def outage_count(self) -> int:
         """To be down at the end counts as one, however soon the run ends."""
-        return sum(outage.end is not None for outage in self.outages) + (not self.serves_clients)
+        ended = sum(outage.end is not None for outage in self.outages)
+        return ended if self.serves_clients else ended + 1
 
     def to_json(self) -> JsonObject:
         totals = {"downtime": self.downtime / 1_000_000, "failovers": self.failovers, "online": self.online}

@@ -120,14 +120,14 @@ class ClusterOverview:
             "witness in site": "".join(
                 site for site, members in written.get("sites", {}).items() if find_name("witness", members)
             ),
-            "WitnessDynamicWeight": "0 (derived)" * (quorum.has_witness and not votes.witness),
-            "DynamicQuorum": f"{quorum.dynamic:d}{_mark(stated.dynamic is not None)}" * plan.knows("dynamic"),
+            "WitnessDynamicWeight": "0 (derived)" if quorum.has_witness and not votes.witness else "",
+            "DynamicQuorum": f"{quorum.dynamic:d}{_mark(stated.dynamic is not None)}" if plan.knows("dynamic") else "",
         }
         yield "Quorum", join_facts(facts | {format_count(votes.total, "vote"): "in total"})
 
         networks = (
             f"{name} {each.get('subnet', '')}".strip()
-            + f": {each['role']}{' and redundant' * (name in plan.redundant_networks)}"
+            + f": {each['role']}{' and redundant' if name in plan.redundant_networks else ''}"
             + self._describe_nodes_on(name)
             for name, each in written.get("networks", {}).items()
         )
@@ -171,14 +171,14 @@ class ClusterOverview:
         )
         if node in self.plan.quorum.without_vote:
             vote = "no vote (NodeWeight 0)"
-        facts = {"site": self.plan.sites.get(node, ""), "": vote * bool(self.state.view.votes.nodes)}
+        facts = {"site": self.plan.sites.get(node, ""), "": vote if self.state.view.votes.nodes else ""}
         return f";{BREAK}{join_facts(facts)}".rstrip(f";{BREAK}")
 
     def _describe_nodes_on(self, name: str) -> str:
         subnet = self.plan.subnets.get(name)
         if subnet and subnet.nodes:
-            return f",{BREAK}on {join_names(subnet.nodes)}{' (inferred)' * subnet.is_inferred}"
-        return f", on all nodes{ASSUMED}" * (len(self.plan.client_networks) > 1)
+            return f",{BREAK}on {join_names(subnet.nodes)}{' (inferred)' if subnet.is_inferred else ''}"
+        return f", on all nodes{ASSUMED}" if len(self.plan.client_networks) > 1 else ""
 
     def _describe_storage(self, name: str) -> str:
         storage = self.plan.storage[name]
@@ -216,7 +216,8 @@ class ClusterOverview:
         pairs.pop(properties.SAME_SUBNET, None)
         for names, (one, other) in pairs.items():
             stated = {
-                name: f"{effective_value(plan, name)}{'*' * (name not in plan.properties)}" for name in reversed(names)
+                name: f"{effective_value(plan, name)}{'' if name in plan.properties else '*'}"
+                for name in reversed(names)
             }
             label = "Between subnets" if plan.sites.get(one) == plan.sites.get(other) else "Between sites"
             yield label, describe(stated, properties.heartbeat_threshold(plan, one, other))
@@ -284,13 +285,14 @@ class ClusterOverview:
         subnet = plan.subnet_of(name)
         is_assumed = resource.off_subnet and not resource.possible_owners and (subnet.is_inferred or not subnet.nodes)
         owners = (node for node in plan.nodes if limits.admits(node, plan.first_owner(resource.group)))
+        address = "".join(names_in(resource.properties, "Address"))
         facts = {
-            "": self.types[name] + GENERATED * (name in generated),
+            "": self.types[name] + (GENERATED if name in generated else ""),
             "simulated as": resource.stated_type and resource.type,
             "State": "" if resource.online else self.state.state_of(name),
-            "Address": "".join(names_in(resource.properties, "Address")) + GENERATED * (f"{name}/Address" in generated),
+            "Address": address + (GENERATED if f"{name}/Address" in generated else ""),
             "depends on": f"{BREAK}AND ".join(needs),
-            "possible owners": self._list_if_limited(owners) + ASSUMED * bool(is_assumed),
+            "possible owners": self._list_if_limited(owners) + (ASSUMED if is_assumed else ""),
             "checkpoints": join_names(self._list_checkpoints(resource)),
         } | self._read_restart_rules(resource)
 
@@ -300,7 +302,8 @@ class ClusterOverview:
             for setting in health.SETTINGS:
                 mark = _mark(setting in stated, is_assumed=setting == health.HEALTH_CHECK and not is_group)
                 if is_group or setting != health.LEASE:
-                    facts[setting] = f"{effective_value(plan, setting, name)}{' ms' * ('Timeout' in setting)}{mark}"
+                    unit = " ms" if "Timeout" in setting else ""
+                    facts[setting] = f"{effective_value(plan, setting, name)}{unit}{mark}"
         if name in plan.availability_groups:
             for node, instance in plan.list_first_replicas(resource.group).items():
                 mode = plan.replica_modes[resource.group][node]
@@ -316,8 +319,9 @@ class ClusterOverview:
         yield from ("unknown" for each in self.scenario.unknown_checkpoints if each.resource == resource.name)
         assumed = [each.key for each in self.scenario.assumed_checkpoints]
         parent = None
+        usual_mark = "" if resource.lists_checkpoints else GENERATED
         for key in resource.checkpoints:
-            mark = ASSUMED if key in assumed else GENERATED * (not resource.lists_checkpoints)
+            mark = ASSUMED if key in assumed else usual_mark
             yield f"...\\{key.name}{mark}" if key.parent == parent and not self.verbose else f"{key}{mark}"
             parent = key.parent
 
@@ -354,8 +358,10 @@ class ClusterOverview:
                 seen[kind := self.types[resource.name]] += 1
                 # Similar roles have the same types and dependencies.
                 own = {"name": resource.name} | self._describe_resource(resource) | {"": "", "depends on": ""}
-                own["Address"] *= not resource.name.endswith(f" {own['Address']}")  # the name already has it
-                facts |= {f"{kind}{f' {seen[kind]}' * (seen[kind] > 1)} {name}": text for name, text in own.items()}
+                if resource.name.endswith(f" {own['Address']}"):  # the name already has it
+                    own["Address"] = ""
+                label = f"{kind} {seen[kind]}" if seen[kind] > 1 else kind
+                facts |= {f"{label} {name}": text for name, text in own.items()}
             for title, text in facts.items():
                 pattern = re.sub(rf"(?<!\w){re.escape(role)}(?!\w)", "<role>", text)
                 columns.setdefault(title, dict.fromkeys(roles, ""))[role] = pattern
@@ -386,7 +392,9 @@ class ClusterOverview:
 
 
 def _mark(is_set: object, *, is_assumed: bool = False) -> str:
-    return "" if is_set else ASSUMED if is_assumed else DEFAULT
+    if is_set:
+        return ""
+    return ASSUMED if is_assumed else DEFAULT
 
 
 def _format_span(span: Span) -> str:

@@ -123,7 +123,8 @@ def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
 
 def show_outages(verdict: Verdict, out: Console, indent: int = 0) -> None:
     for line in describe_availability(verdict.availability):
-        print_paragraph(out, convert_long_times(line.lstrip()), indent=indent + 2 * line.startswith(" "), hang=2)
+        margin = indent + 2 if line.startswith(" ") else indent
+        print_paragraph(out, convert_long_times(line.lstrip()), indent=margin, hang=2)
 
 
 def describe_end_state(verdict: Verdict) -> Iterator[str]:

@@ -99,7 +99,9 @@ def thumbnail(data: Timeline, mark: str) -> bytes:
 def timeline_size(data: Timeline) -> tuple[float, float]:
     """Return the figure size in inches: two columns of a paper wide, and high enough for all rows."""
     data, omitted = abridge(data)
-    lines = min(len(_list_numbered_marks(data)), LONGEST + 1) + bool(omitted)
+    lines = min(len(_list_numbered_marks(data)), LONGEST + 1)
+    if omitted:
+        lines += 1
     return 7.2, 1.15 + 0.22 * _Layout(data).height + 0.13 * lines
 
 

@@ -58,7 +58,8 @@ def _count_details(summary: Summary) -> str:
         "assumption": sum(note.is_assumption for note in (*summary.shown, *summary.counted)),
     }
     topics = [format_count(count, noun) for noun, count in counts.items() if count]
-    topics[1:1] = ["causes"] * bool(summary.causes)
+    if summary.causes:
+        topics.insert(1, "causes")
     return f"Details: {', '.join(topics)}"
 
 

@@ -103,7 +103,8 @@ def page(
         before = before + _render_aside(assumed)
     elif heading == TITLE:  # any other headline states the result itself
         before += _render_result(verdict)
-        heading += '<a class="back" href="./index.html">All tests</a>' * has_index
+        if has_index:
+            heading += '<a class="back" href="./index.html">All tests</a>'
     return _document(title, content, before, heading, is_linked=is_linked)
 
 

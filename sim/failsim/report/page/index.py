@@ -121,14 +121,16 @@ def _render_row(row: IndexRow, *, in_full: bool = True) -> str:
         details += f'<p class="files">{_isolate(row.file)} {" ".join(others)}</p>'
 
     outages = "".join(
-        f"<p{' class=over' * bool(each.excess)}>{_isolate(each.text)} <i>{each.limit}</i></p>"
+        f"<p{' class=over' if each.excess else ''}>{_isolate(each.text)} <i>{each.limit}</i></p>"
         f"<small>{each.total}</small>"
         for each in row.outages
     )
+    if row.page and not outages:
+        outages = "no outage"
     outcome = escape_html(f"{row.word}: {row.caveat}" if row.caveat else row.word)
     return (
         f'<td class="outcome {_choose_style(row)}">{outcome}</td><th scope="row">{_render_title(row)}{details}</th>'
-        f"<td>{outages or 'no outage' * bool(row.page)}</td>"
+        f"<td>{outages}</td>"
     )
 
 

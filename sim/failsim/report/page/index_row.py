@@ -74,7 +74,9 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
     why = "".join(summary.causes[:1])
     if opening.is_failure:
         more = len(summary.failures) - 1
-        what = opening.what + f" The run has {format_count(more, 'more failure')}." * (more > 0)
+        what = opening.what
+        if more > 0:
+            what += f" The run has {format_count(more, 'more failure')}."
         why = f"{opening.why} {why}"
     elif not what and verdict.writes:
         what = summarize_writes(verdict)
@@ -120,7 +122,9 @@ def _list_outages(verdict: Verdict, roles: dict[str, RoleAvailability]) -> list[
     found.sort(key=lambda each: -each.excess)
     if len(found) > MAX_ROLES:
         found[MAX_ROLES:] = [RoleOutage(f"and {format_count(len(found) - MAX_ROLES, 'more role')}")]
-    return found or [RoleOutage(f"none for {summarize_names(list(expected))}")] * bool(roles)
+    if roles and not found:
+        return [RoleOutage(f"none for {summarize_names(list(expected))}")]
+    return found
 
 
 def _describe_outages(name: str, role: RoleAvailability, expected: ExpectedRole) -> RoleOutage:

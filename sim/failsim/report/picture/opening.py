@@ -192,7 +192,12 @@ def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
     event = verdict.monitor.records[write.id].event
     reverts = [each.id for each in verdict.history if write.id in getattr(each, "undone", ())]
     # A change that no event reverts is lost with the checkpoint, which the end shows, or never reaches it.
-    shown = reverts[-1] if reverts else len(verdict.history) if write.fate is Fate.LOST else event.id
+    if reverts:
+        shown = reverts[-1]
+    elif write.fate is Fate.LOST:
+        shown = len(verdict.history)
+    else:
+        shown = event.id
     roles = (span.resource for span in verdict.reading.spans if span.physical.covers(event.key))
     groups = (verdict.begin.resources[name].group for name in roles if name in verdict.begin.resources)
 

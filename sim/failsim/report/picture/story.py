@@ -154,10 +154,15 @@ class _Narrator:
 
         store = values.draw_store() if isinstance(event, events.Saved) else None
         value = store.copy.value if store and store.copy else values.read_node(node)
-        is_short = value is not None and value != EXISTS and len(value) <= MAX_QUOTED
-        now = (
-            f"{values.name} = {value}" if is_short else values.name if value else f"the settings without {values.name}"
-        )
+        if value is not None and value != EXISTS and len(value) <= MAX_QUOTED:
+            now = f"{values.name} = {value}"
+            change = f"was set to {value}"
+        elif value:
+            now = values.name
+            change = "was created" if value == EXISTS else "was changed"
+        else:
+            now = f"the settings without {values.name}"
+            change = "was deleted"
         if lost:
             cause = "The cluster restored" if isinstance(event, events.Restored) else "The registry went back to"
             subject = f"This edit and {len(lost) - 1:,} more are" if len(lost) > 1 else "The edit is"
@@ -168,8 +173,7 @@ class _Narrator:
             return [_Line("save", f"The cluster saved {now} from {node} to the checkpoint.")]
         if isinstance(event, events.Restored):
             return [_Line("restore", f"The cluster restored {now} from the checkpoint to {node}.")]
-        change = f"was set to {value}" if is_short else "was changed" if value else "was deleted"
-        return [_Line("edit", f"{values.name} {'was created' if value == EXISTS else change} on {node}.")]
+        return [_Line("edit", f"{values.name} {change} on {node}.")]
 
     def _narrate_cluster(self, event: AnyEvent) -> Iterator[_Line]:
         node = str(event.node)

@@ -424,7 +424,11 @@ def _load_clocks(source: Source, item: YamlNode, nodes: NodeNames) -> dict[str, 
         if ahead and behind:
             raise source.fail(behind, "a clock cannot be both 'ahead' and 'behind'; remove one of them")
 
-        shift = source.time(ahead) if ahead else -source.time(behind) if behind else 0
+        shift = 0
+        if ahead:
+            shift = source.time(ahead)
+        elif behind:
+            shift = -source.time(behind)
         clocks[node] = NodeClock(shift, get_value(clock, "drift", 0))
     return clocks
 

@@ -11,7 +11,7 @@ from failsim.cluster.components.volumes import find_named_volumes
 from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.commands.arguments import find_name
-from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
+from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS, choose_witness_fault
 from failsim.history.names import ResourceNames
 from failsim.scenario.fault_hints import CANNOT_START, NETWORK_CABLE, SHARED_DISK
 from failsim.scenario.loading.sites import Sites, load_sides
@@ -94,7 +94,9 @@ def load_kind(source: Source, plan: ClusterPlan, item: YamlNode) -> FaultKind:
     name = item.value["fault"].value
     if name == "reboot":
         raise source.fail(item, "fault 'reboot' is only for 'steps'; for an unplanned restart, use 'crash'")
-    return WITNESS_FAULTS[name][plan.quorum.model.is_share] if name in WITNESS_FAULTS else FaultKind(name)
+    if name in WITNESS_FAULTS:
+        return choose_witness_fault(name, is_share=plan.quorum.model.is_share)
+    return FaultKind(name)
 
 
 def copy_for_each(item: YamlNode, key: str, names: Iterable[str]) -> Iterator[YamlNode]:

@@ -148,7 +148,9 @@ class _Recovery:
 
 def _list_children(item: YamlNode, path: str) -> list[tuple[str, str, YamlNode]]:
     """Return the key or index, the path and the value of each entry."""
-    entries = enumerate(item.value) if item.is_list else item.items() if item.keys else ()
+    if not (item.is_list or item.keys):
+        return []
+    entries = enumerate(item.value) if item.is_list else item.items()
     return [(str(key), f"{path}/{str(key).replace('/', '|')}", child) for key, child in entries]
 
 

@@ -174,7 +174,8 @@ class RoleBuilder:
         )
         local: dict[str, str] = {}  # by type, because an IPv4 and an IPv6 address are online together
         for each, address in addresses.items():
-            kind = get_value(self._get_listed(each), "type", CLIENT_ADDRESSES[":" in address])
+            usual_type = ResourceType.IPV6_ADDRESS if ":" in address else ResourceType.IP_ADDRESS
+            kind = get_value(self._get_listed(each), "type", usual_type)
             entry = self.add(each, kind, Address=address)
             if local.setdefault(kind, subnets[each]) != subnets[each] and is_or and not is_arranged:
                 entry |= {"state": "Offline", UNPLACED: True}

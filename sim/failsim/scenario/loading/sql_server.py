@@ -273,9 +273,11 @@ def _add_replicas(role: RoleBuilder, declared: list[Declared], nodes: NodeNames)
     primary = places[source.known(owner, tuple(places), kind)] if owner else next(iter(replicas), "")
     engines = sorted((place for place in replicas if place not in nodes), key=lambda each: each != primary)
     default = "automatic" if get_value(item, "automatic_failover") else "manual"
-    modes: JsonObject = (
-        {CLUSTERED_REPLICAS: engines} if engines else {FAILOVER_MODE: "Automatic"} if default == "automatic" else {}
-    )
+    modes: JsonObject = {}
+    if engines:
+        modes[CLUSTERED_REPLICAS] = engines
+    elif default == "automatic":
+        modes[FAILOVER_MODE] = "Automatic"
 
     for place, replica in replicas.items():
         stated = replica.data()

@@ -128,7 +128,8 @@ def _list_servers(plan: ClusterPlan, role: str) -> Iterable[tuple[str, str]]:
     """Yield the reference to each node that starts with a clustered replica of the role, and that server's name."""
     hosts = plan.list_first_replicas(role)
     others = list_other_owners(plan, role)
-    references = ("<first-owner>", *["<other-node>"][: len(others)], *_list_other_nodes(plan, role))
+    references = ["<first-owner>", "<other-node>"] if others else ["<first-owner>"]
+    references += _list_other_nodes(plan, role)
     for reference, node in zip(references, (plan.first_owner(role), *others[:1], *others), strict=True):
         if engine := plan.resources.get(hosts.get(node, "")):
             server = f"{engine.read_property('VirtualServerName')}\\{engine.read_property('InstanceName')}"

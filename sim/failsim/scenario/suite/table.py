@@ -216,7 +216,7 @@ def read_table(path: Path, cluster: str = "CLUSTER_FILE") -> Table:
         reader = csv.reader(lines[start:], delimiter=delimiter)
         header = next(reader)
         before = start + reader.line_num  # a cell can span several lines
-        table = Table(file, header, delimiter, "\ufeff" * decoded.marked + "".join(lines[:before]))
+        table = Table(file, header, delimiter, ("\ufeff" if decoded.marked else "") + "".join(lines[:before]))
         if decoded.marked or decoded.encoding != "utf-8" or not decoded.text.isascii():
             table.encoding = decoded.encoding
         for cells in reader:

@@ -21,7 +21,8 @@ def make_case_progress() -> Callable[[int, int], None]:
 
     def log(done: int, left: int) -> None:
         nonlocal last, total
-        total += bool(done)
+        if done:
+            total += 1
         if time.monotonic() - last >= interval:
             last = time.monotonic()
             rest = f", at least {left:,} to go" if left else ""

@@ -243,7 +243,8 @@ class CheckedCase:
         for event in self.run.history:
             if starts > -start.occurrence and isinstance(event, Write):  # see `Question` for the sign
                 return True
-            starts += isinstance(event, ResourceState) and (event.resource, event.state) == (resource, STARTING)
+            if isinstance(event, ResourceState) and (event.resource, event.state) == (resource, STARTING):
+                starts += 1
         return False
 
     def runs(self, action: Action) -> bool:

@@ -231,7 +231,8 @@ class _Reader:
         line = self.page.lines[at]
         if self.pasted.shown and (after := self.pasted.output(at)) > at:
             # `apart` counts from 1. It leaves out a short answer, because that of `whoami` may name the node.
-            self.context.apart.update(range(at + 1 + self.page.is_answer(at), after + 1))
+            first = at + 2 if self.page.is_answer(at) else at + 1
+            self.context.apart.update(range(first, after + 1))
             return after
 
         # A condition ends with the block that it introduces, or at the next step.

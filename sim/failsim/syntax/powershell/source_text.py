@@ -23,7 +23,10 @@ def cut_expression(text: str, start: int = 0, last: int = 0) -> str:
     for token in _TOKEN.finditer(text, start):
         # Outside brackets, a separator or the `{` of a body ends it. So does a bracket that it has not opened.
         ends = depth == 0 and token.start() > last and (token[0].strip(" ") in _ENDS or token[0] == "{")
-        depth += (token[0] in "([{") - (token[0] in ")]}")
+        if token[0] in "([{":
+            depth += 1
+        if token[0] in ")]}":
+            depth -= 1
         if ends or depth < 0:
             return text[start : token.start()].strip()
     return text[start:].strip()

@@ -170,7 +170,7 @@ def read_state(shell: PSState, job: PSObject) -> None:
         _decide_state(shell, job, f"wait for {to_ps_string(job)}")
     elif not job.get("*ended"):
         _end_unlimited_wait(shell, job, polls)
-    job.put("*polls", polls + (job.get("State") == "Running"))
+    job.put("*polls", polls + 1 if job.get("State") == "Running" else polls)
     job.put("*overdue", polls >= _MAX_POLLS and not job.get("*ended"))
 
 

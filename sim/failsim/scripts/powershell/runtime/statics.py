@@ -84,7 +84,8 @@ def get_static_property(of: TypeLiteral, name: str) -> PSValue:
     full = to_lower_string(of)
     low = name.lower()
     if (kind := INTEGER_TYPES.get(full)) and low in ("maxvalue", "minvalue"):
-        return kind(INTEGER_RANGES[kind][low == "maxvalue"])
+        least, most = INTEGER_RANGES[kind]
+        return kind(most if low == "maxvalue" else least)
 
     constants: dict[tuple[str, str], PSValue] = {
         ("string", "empty"): "",

@@ -204,7 +204,9 @@ def _list_passed_tests(evidence: SourceCoverage, number: int, stop: Statement) -
     earlier = inventory.owned[inventory.points[number].owner or 0] & (1 << number) - 1  # in the same body
     passed: list[ast.Node] = []
     for _, node, *_ in inventory.points[:number]:
-        clauses = node.branches if isinstance(node, ast.If) else node.clauses if isinstance(node, ast.Switch) else ()
+        clauses = node.clauses if isinstance(node, ast.Switch) else ()
+        if isinstance(node, ast.If):
+            clauses = node.branches
         started = [block for block in list_statements(node) if inventory.within(block) & evidence.executed]
         for block in filter(None, list_statements(node)):
             sites = inventory.within(block)

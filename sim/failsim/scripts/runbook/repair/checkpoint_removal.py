@@ -200,7 +200,8 @@ def _list_calls(removal: Removal, switch: str, source: str, paths: list[str]) ->
         yield "Invoke-WithOwnerCopy", dry_run + copy
         copy = []
     if removal.features:
-        yield FUNCTION_NAME, dry_run + ["-StopFailed"] * ("pause" in removal.features) + copy
+        stop = ["-StopFailed"] if "pause" in removal.features else []
+        yield FUNCTION_NAME, dry_run + stop + copy
 
 
 def _may_exit_with_success(tree: ScriptTree, statements: Sequence[ast.Node]) -> bool:
@@ -339,7 +340,7 @@ def _find_source(barriers: FixBarriers, sites: Sequence[ast.Node]) -> str | None
     parameter, _, computer = source.partition(" ")
     if not re.fullmatch(r"(?i)(?:-(?:comp\w*|cn|session) (?:[$\w.:'\"-]|, |\[\d\])+)?", source):
         return None
-    return computer + ".ComputerName" * (parameter.lower() == "-session")
+    return f"{computer}.ComputerName" if parameter.lower() == "-session" else computer
 
 
 def _wrap_range(text: str, start: int, end: int, calls: Sequence[tuple[str, list[str]]]) -> str:
@@ -349,7 +350,9 @@ def _wrap_range(text: str, start: int, end: int, calls: Sequence[tuple[str, list
     """
     head = text[:start].rpartition("\n")[2]
     tail = text[end:].partition("\n")[0]
-    indent = get_indent(head) + "    " * ("{" in head)
+    indent = get_indent(head)
+    if "{" in head:
+        indent += "    "
     if tail.strip(" \t;")[:1] in ("", "#"):
         end = end + len(tail)
         tail = ""
@@ -433,13 +436,15 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
     # A jump among the edits would leave the checkpoint removed.
     if is_escaping or copies is None or not barriers.runs_through(edits):
         return None
-    if barriers.has_skipped_move(range(start, end - bool(rest))):
+    if barriers.has_skipped_move(range(start, end - 1 if rest else end)):
         return None
 
     indent = get_indent(lines[start])
     arguments = f'"{removal.resource}" "{removal.name}"'
     below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
-    above = f"{indent}call :checkpoint remove {arguments}" + " wait" * ("wait" in removal.features)
+    above = f"{indent}call :checkpoint remove {arguments}"
+    if "wait" in removal.features:
+        above += " wait"
     text = "\n".join((*lines[:start], above, *edits, *below, *lines[end:]))
     header = re.match(r"(?i)(?:(?:@?rem\b.*|::.*|@echo\s+off\s*)\n)*", text)
     features = removal.features - {"owner"}
@@ -494,7 +499,7 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
         remote = _repeat_reg(barriers, line)
         copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
     is_local = not any(_has_remote_key(barriers, line) or _REMOTE_ADD.search(barriers.lines[line]) for line in group)
-    others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' * is_local
+    others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' if is_local else ""
     is_guarded = is_local and removal.resource and "owner" in removal.features
     nodes = "%CHECKPOINT_NODES%" if is_guarded else " ".join(barriers.nodes)
     opening = f"if not errorlevel 1 for %%Z in ({nodes}) do {others}("

@@ -552,8 +552,10 @@ class FixCandidates:
                     continue
                 copy = ", copy the edit in case the role has moved," if has_copy else ""
                 summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
-                summary += "; a failed resource is stopped meanwhile" * ("pause" in removal.features)
-                summary += "; first wait until the role is not pending" * ("wait" in removal.features)
+                if "pause" in removal.features:
+                    summary += "; a failed resource is stopped meanwhile"
+                if "wait" in removal.features:
+                    summary += "; first wait until the role is not pending"
                 yield FixCandidate(text, summary, lines, barrier=barrier, is_untested=untested)
 
     def _follows_lost_edit(self, group: Sequence[int]) -> bool:

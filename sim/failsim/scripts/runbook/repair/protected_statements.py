@@ -470,7 +470,7 @@ class FixBarriers:
                 below = range(line, len(self.lines))
                 end = next((at for at in below if SESSION_END.fullmatch(self.lines[at].strip())), len(self.lines))
                 has_command = end in below and ";" in self.code[end]  # `Set-ItemProperty ...; exit`
-                statement = range(line, end + has_command)
+                statement = range(line, end + 1 if has_command else end)
             for at in sorted({line, *statement} - dependent):
                 dependent.add(at)
                 names = self._list_assigned(at, (ast.Node,))

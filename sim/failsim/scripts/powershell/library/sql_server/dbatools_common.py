@@ -61,7 +61,7 @@ def list_servers(stage: PipelineStage, item: PSValue, parameter: str = "SqlInsta
 def list_module_servers(shell: PSState, stage: PipelineStage, item: PSValue) -> list[str]:
     """Return the instances of a cmdlet of the SqlServer module: by name, object, path or the current location."""
     named = [parameter for parameter in ("ServerInstance", "InputObject", "Path") if parameter in stage.arguments]
-    if len(named) + (item is not NOTHING) > 1:
+    if len(named) > 1 or (named and item is not NOTHING):
         raise invalid_argument(
             f"{stage.command_name} takes only one of -ServerInstance, -InputObject, -Path and piped input"
         )

@@ -129,7 +129,7 @@ def _prepare(
     around = replace(shell.located, node=shell.here)
     sources = read_sources(_require_texts(given.get("InputFile", given.get("File"))), around, shell.disks)
     queries = _require_texts(_fill_literals(given.get("Query")))
-    if len(queries) + bool(sources) != 1 or (is_sqlcmd and stage.arguments["Reads"]):
+    if len(queries) != (0 if sources else 1) or (is_sqlcmd and stage.arguments["Reads"]):
         raise NotAnalyzedError("the command is supported with either one query or input files, and no piped query")
 
     variables = None
