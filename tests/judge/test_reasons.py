@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.judge.failures.expectations import Failure, Subject
 from failsim.judge.failures.uncertainty import get_failure_subject
-from failsim.judge.outages import Obstacle, ObstacleKind, reasons
+from failsim.judge.outages import Obstacle, ObstacleKind, reasons, timeline
 from failsim.judge.outages.obstacles import explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.outages.stops import Stops
@@ -160,7 +160,7 @@ def test_booting_a_node_ends_only_its_own_crash():
 
 
 def test_a_snapshot_exists_for_every_event_in_any_order(monkeypatch):
-    monkeypatch.setattr(reasons, "MIN_STRIDE", 1)
+    monkeypatch.setattr(timeline, "MIN_STRIDE", 1)
     history = list(run(crash(10, "A")).history)
     explainer = reasons.OutageExplainer(Stops(history), {})
     for event in (*history, *reversed(history)):

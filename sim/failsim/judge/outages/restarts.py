@@ -1,0 +1,333 @@
+"""Explains how the resources of a role failed, and why the restart policy did not bring the role back.
+
+The *decisive failure* is the one that kept the role down (see `_find_decisive_failure`). A resource is *stuck* if it
+stays Failed for longer than a restart takes. An *obstacle* is a reason why a surviving node cannot take the role.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterator, Sequence
+from itertools import takewhile
+from operator import attrgetter
+
+from failsim.declarations.defaults import NEVER
+from failsim.declarations.resource_types import ResourceType
+from failsim.declarations.settings import effective_value
+from failsim.history.events import (
+    AnyEvent,
+    Command,
+    EventLog,
+    Fault,
+    GroupOwner,
+    NodeState,
+    ProcessEnded,
+    ProcessStarted,
+    ResourceState,
+    Restored,
+    TimeoutExpired,
+    View,
+)
+from failsim.judge.outages import Obstacle, ObstacleKind, OutageCause
+from failsim.judge.outages.beginning import explain_blockers
+from failsim.judge.outages.obstacles import explain_obstacles
+from failsim.judge.outages.parts import Part, Phrase, split_faults
+from failsim.judge.outages.timeline import Finding, OutageContext, Timeline
+from failsim.judge.wording import describe_bad_value
+from failsim.syntax.sequences import select_instances
+
+FAILOVER_LIMIT = 1254
+RESTART_TIME = 10_000_000
+"""A resource that stays Failed for this many microseconds beyond its RestartDelay is not being restarted."""
+
+NO_RESTART = 0
+RESTART_OR_FAIL_OVER = 2
+"""Values of a resource's RestartAction. The value 1 allows a restart, but no failover."""
+
+_ENDS = (Phrase.FAILED, Phrase.PROCESS_ENDED)
+_FAILURES = (Phrase.BAD_VALUE, Phrase.FAILED_PENDING, Phrase.NOT_RESTARTED, Phrase.NOT_RESTARTED_AGAIN)
+
+
+def add_resource_failures(context: OutageContext, findings: list[Finding]) -> None:
+    """Add how the role's resources failed, without repeating what `findings` already say."""
+    findings += ((None, part) for part in _explain_detection(context, findings[0][1]))
+    named = {fault for _, part in findings for fault in split_faults(part)}
+    findings += (finding for finding in explain_blockers(context.during) if named.isdisjoint(split_faults(finding[1])))
+    failures = list(_explain_failures(context))
+    if failures and _repeats(failures[0], findings[-1]):
+        findings.pop()
+    findings += (*failures, *_explain_reverted_repair(context.during))
+    if failures:
+        findings += ((None, part) for part in _explain_idle_failover(context))
+
+
+def _explain_detection(context: OutageContext, start: Part) -> Iterator[Part]:
+    """The setting of SQL Server that decided whether and when the cluster noticed the failure."""
+    if start.kind in (Phrase.HUNG, Phrase.PROCESS_STOPPED, *_ENDS):
+        _, _, kind = context.before.resources[start.resource]
+        level = effective_value(context.before, "FailureConditionLevel", start.resource)
+        failed = (
+            event.resource for event in select_instances(ResourceState, context.during) if event.state == "Failed"
+        )
+        is_ignored = level < (2 if start.kind is Phrase.HUNG else 1)
+        if is_ignored and kind == ResourceType.SQL_SERVER and start.resource not in failed:
+            yield Part(Phrase.NOT_NOTICED, number=level)
+    for event in select_instances(TimeoutExpired, context.during):
+        phrase = Phrase.LEASE_EXPIRED if event.setting == "LeaseTimeout" else Phrase.HEALTH_CHECK_EXPIRED
+        yield Part(phrase, resource=event.resource, at=event.at, number=event.value)
+
+
+def _repeats(later: Finding, earlier: Finding) -> bool:
+    """Whether a part makes an earlier one redundant, as "X failed 3 times" does "X failed at 20 s"."""
+    _, new = later
+    _, old = earlier
+    return old.kind in _ENDS and new.kind in _FAILURES and new.resource == old.resource
+
+
+def _explain_failures(context: OutageContext) -> Iterator[Finding]:
+    """Why the resource with the decisive failure was not simply restarted."""
+    timeline = context.timeline
+    misfits = [
+        (ended.resource, ended.misfit) for ended in select_instances(ProcessEnded, context.during) if ended.misfit
+    ]
+    if misfits:
+        name, misfit = misfits[-1]
+        yield OutageCause.RESOURCE_FAILED, Part(Phrase.BAD_VALUE, resource=name, text=describe_bad_value(misfit))
+
+    # After that failure, the resource either stayed Failed for too long (stuck), went Offline because of
+    # the failure so that its role could move, or was restarted.
+    states = select_instances(ResourceState, context.during)
+    failed = _find_decisive_failure(context)
+    if not failed:
+        return
+    if context.last is None:
+        failed = _skip_unfinished_retry(timeline, failed, states)
+    following = _find_next_state(failed, states)
+    is_stuck = _is_stuck(timeline, failed, states)
+    is_moved = following is not None and following.state == "Offline" and timeline.results_from(following, failed)
+
+    if _is_stopped_instance(timeline, failed):
+        if obstacles := find_failure_obstacles(context):
+            is_limit = any(obstacle.kind is ObstacleKind.FAILOVER_LIMIT for obstacle in obstacles)
+            cause = OutageCause.RESTART_LIMIT if is_limit else OutageCause.RESOURCE_FAILED
+            yield cause, explain_obstacles(obstacles)
+    elif is_stuck and _may_restart(timeline, failed):  # a command to take it offline, or a pause, prevents the restart
+        why = (Part(Phrase.OWNER_PAUSED),) if _is_paused_after(context, failed) else ()
+        yield OutageCause.RESOURCE_FAILED, Part(Phrase.STAYED_FAILED, resource=failed.resource, details=why)
+    elif is_stuck or is_moved:
+        is_stuck = is_stuck and not _has_awaited_failover(context, failed)
+        yield from _explain_slow_start(context, failed)
+        yield OutageCause.RESTART_LIMIT, _explain_limit(context, failed, is_stuck=is_stuck)
+    elif not misfits and any(change.state.endswith("Pending") and change.id < failed.id for change in states):
+        yield from _explain_later_failure(failed, context.during)
+
+
+def _find_decisive_failure(context: OutageContext) -> ResourceState | None:
+    """The last failure, apart from those that a restart repaired while another resource stayed Failed."""
+    failures = []
+    states = {}
+    for change in select_instances(ResourceState, context.during):
+        states[change.resource] = change.state
+        if change.state == "Failed":
+            failures.append(change)
+        elif change.state == "Online" and "Failed" in states.values():
+            failures = [failed for failed in failures if failed.resource != change.resource]
+    return failures[-1] if failures else None
+
+
+def _find_next_state(after: ResourceState, states: Sequence[ResourceState]) -> ResourceState | None:
+    later = range(bisect_right(states, after.id, key=attrgetter("id")), len(states))
+    return next((states[index] for index in later if states[index].resource == after.resource), None)
+
+
+def _is_stuck(timeline: Timeline, failed: ResourceState, states: Sequence[ResourceState]) -> bool:
+    """Whether the resource stayed Failed for longer than a restart takes."""
+    until = _find_next_state(failed, states) or timeline.history[-1]
+    earlier = bisect_left(states, until.id, key=attrgetter("id"))
+    latest = states[earlier - 1] if earlier else failed
+    waited = 0 if latest.state == "OfflinePending" else until.at - latest.at  # dependents stop before a restart
+    if waited <= RESTART_TIME:  # a snapshot is slow, and a run can have thousands of restarts
+        return False
+    return waited > RESTART_TIME + effective_value(timeline.snapshot(failed), "RestartDelay", failed.resource) * 1000
+
+
+def _skip_unfinished_retry(timeline: Timeline, failed: ResourceState, states: Sequence[ResourceState]) -> ResourceState:
+    """If the run ends while a stuck resource is retried, return the failure that left it stuck."""
+    for change in reversed(states):
+        if change.resource != failed.resource:
+            continue
+        if change.state not in ("Failed", "OnlinePending"):
+            break
+        if change.state == "Failed" and _is_stuck(timeline, change, states):
+            return change
+    return failed
+
+
+def _may_restart(timeline: Timeline, failed: ResourceState) -> bool:
+    """Whether the resource's restart policy and its node allow a restart after this failure."""
+    if _is_stopped_instance(timeline, failed):
+        return False
+    snapshot = timeline.snapshot(failed)
+    name = failed.resource
+    if snapshot.is_paused(failed.node) or effective_value(snapshot, "RestartAction", name) == NO_RESTART:
+        return False
+    return _has_restarts_left(timeline, failed)
+
+
+def _has_restarts_left(timeline: Timeline, failed: ResourceState) -> bool:
+    snapshot = timeline.snapshot(failed)
+    name = failed.resource
+    return len(snapshot.recent_failures[name, failed.node]) <= effective_value(snapshot, "RestartThreshold", name)
+
+
+def _is_stopped_instance(timeline: Timeline, failed: ResourceState) -> bool:
+    """Whether an availability group failed because a command stopped SQL Server, which rules out a restart."""
+    return timeline.is_availability_group(failed.resource) and any(
+        isinstance(event, ProcessEnded) and (event.resource, event.reason) == (failed.resource, "stopped")
+        for event in takewhile(lambda event: event.at == failed.at, timeline.back_from(failed))
+    )
+
+
+def _is_paused_after(context: OutageContext, failed: ResourceState) -> bool:
+    later = (event for event in select_instances(NodeState, context.during) if event.id > failed.id)
+    return any(event.state == "Paused" and event.node == failed.node for event in later)
+
+
+def _explain_limit(context: OutageContext, failed: ResourceState, *, is_stuck: bool) -> Part:
+    """Why a failed resource was not restarted, and if it `is_stuck`, why its role did not fail over either."""
+    name = failed.resource
+    snapshot = context.timeline.snapshot(failed)
+    action = effective_value(snapshot, "RestartAction", name)
+
+    limits = {}  # the settings that were exceeded
+    if action == NO_RESTART:
+        rules = [Phrase.NO_RESTART]
+    else:
+        is_paused_later = _may_restart(context.timeline, failed) and _is_paused_after(context, failed)
+        rules = [Phrase.OWNER_PAUSED] if snapshot.is_paused(failed.node) or is_paused_later else []
+        if not rules or not _has_restarts_left(context.timeline, failed):
+            rules.append(Phrase.RESTART_LIMIT)
+            limits["RestartThreshold"] = effective_value(snapshot, "RestartThreshold", name)
+
+    obstacles: list[Obstacle] = []
+    if action not in (NO_RESTART, RESTART_OR_FAIL_OVER):
+        rules.append(Phrase.NO_FAILOVER)
+    elif action == RESTART_OR_FAIL_OVER and is_stuck:
+        if _has_failover_limit(context.role, context.during):
+            rules.append(Phrase.FAILOVER_LIMIT)
+            limits["FailoverThreshold"] = effective_value(snapshot, "FailoverThreshold", context.role)
+        elif not (obstacles := find_failure_obstacles(context)):
+            rules.append(Phrase.NO_OTHER_OWNER)
+
+    settings = tuple(Part(Phrase.SETTING, text=setting, number=value) for setting, value in limits.items())
+    details = [*map(Part, rules[:-1]), Part(rules[-1], details=settings)]
+    if obstacles:
+        details.append(explain_obstacles(obstacles))
+    retry = effective_value(snapshot, "RetryPeriodOnFailure", name)
+    if is_stuck and action != NO_RESTART and retry != NEVER:
+        details.append(Part(Phrase.RETRY, number=retry * 1000))
+
+    # The count includes earlier outages.
+    kind = Phrase.NOT_RESTARTED_AGAIN if name in context.before.failures else Phrase.NOT_RESTARTED
+    return Part(kind, resource=name, number=snapshot.failures[name], details=tuple(details))
+
+
+def find_failure_obstacles(context: OutageContext) -> list[Obstacle]:
+    """Why the role did not fail over after the decisive failure; empty if it did, or if a restart was allowed."""
+    failed = _find_decisive_failure(context)
+    if not failed:
+        return []
+    following = [event for event in context.during if event.id > failed.id]
+    has_failed_over = not all(map(context.timeline.is_requested, select_instances(GroupOwner, following)))
+    if has_failed_over or _may_restart(context.timeline, failed):
+        return []
+
+    snapshot = context.timeline.snapshot(failed)
+    obstacles: list[Obstacle] = []
+    for node in snapshot.list_survivors(failed.node):
+        of_node = list(snapshot.find_obstacles(context.role, node))
+        if _has_failover_limit(context.role, following):
+            of_node.append(Obstacle(node, ObstacleKind.FAILOVER_LIMIT))
+        if effective_value(snapshot, "RestartAction", failed.resource) != RESTART_OR_FAIL_OVER:
+            of_node.append(Obstacle(node, ObstacleKind.RESTART_ACTION, resource=failed.resource))
+        if not of_node and snapshot.states[node] == "Up":
+            return []
+        obstacles += of_node
+    return obstacles
+
+
+def _has_awaited_failover(context: OutageContext, failed: ResourceState) -> bool:
+    """Whether the role failed over late, to a node that was a member and could have taken it all along."""
+    snapshot = context.timeline.snapshot(failed)
+    later = [event for event in context.during if event.id > failed.id]
+    move = next(iter(select_instances(GroupOwner, later)), None)
+    may_fail_over = effective_value(snapshot, "RestartAction", failed.resource) == RESTART_OR_FAIL_OVER
+    if not (move and may_fail_over) or context.timeline.is_requested(move) or _has_failover_limit(context.role, later):
+        return False
+    has_stayed = all(move.owner in view.members for view in select_instances(View, later))
+    return (
+        has_stayed
+        and snapshot.states[move.owner] == "Up"
+        and not any(snapshot.find_obstacles(context.role, move.owner))
+    )
+
+
+def _has_failover_limit(role: str, during: Sequence[AnyEvent]) -> bool:
+    """Whether the role exceeded its FailoverThreshold. Only the text of event 1254 names the role.
+
+    That text is written by `failsim.cluster.resource.threshold_exceeded_text`, and must keep the quotes.
+    """
+    return any(
+        entry.event_id == FAILOVER_LIMIT and f"'{role}'" in entry.text for entry in select_instances(EventLog, during)
+    )
+
+
+def _explain_later_failure(failed: ResourceState, during: Sequence[AnyEvent]) -> Iterator[Finding]:
+    """A failure after some resource of the role has begun to start or stop, unless it began the outage."""
+    name = failed.resource
+    before = [
+        each.state for each in select_instances(ResourceState, during) if each.resource == name and each.id < failed.id
+    ]
+    if before and before[-1].endswith("Pending"):
+        yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED_PENDING, resource=name)
+    elif before or getattr(during[0], "resource", None) != name:
+        yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED, resource=name, at=failed.at)
+
+
+def _explain_slow_start(context: OutageContext, failed: ResourceState) -> Iterator[Finding]:
+    """The timeout, if the resource failed while its process was still starting."""
+    for event in reversed(context.during):
+        if event.id >= failed.id or getattr(event, "resource", None) != failed.resource:
+            continue
+        if isinstance(event, ProcessStarted):
+            kind = Phrase.START_HUNG if _is_hung(context.timeline, failed) else Phrase.START_TIMED_OUT
+            yield None, Part(kind, resource=failed.resource, number=failed.at - event.at)
+        is_ended = isinstance(event, ProcessEnded) and (event.reason != "terminated" or event.at < failed.at)
+        if is_ended or isinstance(event, ProcessStarted | ResourceState | TimeoutExpired | Fault | Command):
+            return
+
+
+def _is_hung(timeline: Timeline, failed: ResourceState) -> bool:
+    """Whether a hang of the resource on that node had begun, and had not ended, when it failed."""
+    for fault in select_instances(Fault, timeline.back_from(failed)):
+        is_there = fault.node in (None, failed.node) and fault.parameters.get("resource") == failed.resource
+        if fault.fault == "hang" and is_there:
+            return "ended" not in fault.parameters
+    return False
+
+
+def _explain_reverted_repair(during: Sequence[AnyEvent]) -> Iterator[Finding]:
+    """The last start that failed on a bad value after the checkpoint had reverted a change, if it was not the first."""
+    crashes = [ended for ended in select_instances(ProcessEnded, during) if ended.misfit]
+    for restore in reversed(select_instances(Restored, during)):
+        own = [crash for crash in crashes if crash.resource == restore.resource]
+        if restore.undone and own and own[0].id < restore.id < own[-1].id:
+            yield None, Part(Phrase.REVERTED, at=restore.at)
+            return
+
+
+def _explain_idle_failover(context: OutageContext) -> Iterator[Part]:
+    """The setting that kept the role offline, if the last thing that happened to it is a failover."""
+    changes = [event for event in context.during if isinstance(event, GroupOwner | ResourceState)]
+    if changes and isinstance(moved := changes[-1], GroupOwner) and not context.timeline.is_requested(moved):
+        held_back = context.timeline.snapshot(moved).find_held_back(context.role)
+        if held_back:
+            yield Part(Phrase.MOVED_IDLE, (moved.owner,), details=(held_back,))
