@@ -1,5 +1,8 @@
 """The causes of a failed expectation about a role, a resource, a node or quorum, and the fixes that were tested.
 
+A *problem* is one unmet expectation, and a *cause* is one sentence about it (see `problem.py`). `candidates.py` and
+`phases.py` propose the causes. This module tests them with *reruns*: the same timing, with some `Change`s.
+
 Invariant: a cause is shown only if the failure is gone in a rerun without the steps, or with the repair, that it names.
            If the failure remains, its other cause is shown too. Only a fix claims that a change is safe.
 Method:    the steps that the failure does not need are removed first, and the causes are read from that shorter run.
@@ -138,19 +141,8 @@ class _Reruns:
         return next(filter(problem.is_repeated_by, problems), None)
 
     def _confirm_reasons(self, cause: Cause, problem: Problem) -> Cause:
-        """Keep the claims and suspects whose change helps, and leaves no other role down."""
-        run = problem.run
-
-        def helps(claim: Claim, *, is_suspect: bool = False) -> bool:
-            other = self.rerun(claim.changes)
-            if other is None or _list_down(other) - _list_down(run):
-                return False
-            if cause.is_about_quorum and not is_suspect:
-                return len(other.availability.quorum_losses) < len(run.availability.quorum_losses)
-            if cause.length and not is_suspect:
-                before, after = (sum(each.length for each in one.outages.get(problem.role, ())) for one in (run, other))
-                return before - after >= cause.length * MIN_SAVED
-            return _count_failures(other) < _count_failures(run)
+        """Return the cause with the reasons that pass their test (see `Cause`)."""
+        removes_failure = partial(self._removes_failure, problem.run)
 
         # A default is blamed only if no setting that somebody chose explains the failure.
         chosen = (
@@ -158,17 +150,39 @@ class _Reruns:
         )
         counts = (each for each in cause.suspects if each.value == each.default and each.name in _COUNTS)
         defaults = (Claim([each], (each.change_to(each.value + 1),)) for each in counts)
-        decides = partial(helps, is_suspect=True)
-        deciding = list(filter(decides, chosen)) or list(filter(decides, defaults))
-        held = list(filter(helps, cause.claims))
+        suspects = list(filter(removes_failure, chosen)) or list(filter(removes_failure, defaults))
+        claims = [claim for claim in cause.claims if self._confirms(cause, problem, claim)]
 
-        first, last = ([reason for claim in claims for reason in claim.reasons] for claims in (deciding, held))
-        left = (self.rerun(claim.changes) for claim in held if cause.is_about_quorum and not decides(claim))
+        first = [reason for claim in suspects for reason in claim.reasons]
+        last = [reason for claim in claims for reason in claim.reasons]
+        left = (self.rerun(claim.changes) for claim in claims if cause.is_about_quorum and not removes_failure(claim))
         if any(each is not None and not each.availability.quorum_losses for each in left):
             last.append("but the failure remains if quorum is kept")
         # A run with fewer steps can have other votes.
         fallback = [each for each in cause.fallback if cause.length or each in list(walk_parts(problem.quorum_loss))]
-        return cause._replace(reasons=[*first, *cause.reasons, *(last or fallback)], claims=deciding + held)
+        return cause._replace(reasons=[*first, *cause.reasons, *(last or fallback)], claims=suspects + claims)
+
+    def _removes_failure(self, run: Verdict, claim: Claim) -> bool:
+        other = self._try_claim(run, claim)
+        return other is not None and _count_failures(other) < _count_failures(run)
+
+    def _confirms(self, cause: Cause, problem: Problem, claim: Claim) -> bool:
+        """Whether the claim's changes undo the cause's fact: a loss of quorum, a phase, or else a failure."""
+        run = problem.run
+        other = self._try_claim(run, claim)
+        if other is None:
+            return False
+        if cause.is_about_quorum:
+            return len(other.availability.quorum_losses) < len(run.availability.quorum_losses)
+        if cause.length:
+            before, after = (sum(each.length for each in one.outages.get(problem.role, ())) for one in (run, other))
+            return before - after >= cause.length * MIN_SAVED
+        return self._removes_failure(run, claim)
+
+    def _try_claim(self, run: Verdict, claim: Claim) -> Verdict | None:
+        """Return the rerun with the claim's changes, or None if there is none, or if it leaves another role down."""
+        other = self.rerun(claim.changes)
+        return None if other is None or _list_down(other) - _list_down(run) else other
 
 
 def diagnose(job: Job, timings: Sequence[ChoiceSource], run: Verdict) -> Diagnosis:

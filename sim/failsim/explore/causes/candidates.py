@@ -28,24 +28,30 @@ _HELD_BACK = (Phrase.NO_OWNER, Phrase.NEVER_STARTED, Phrase.NO_AUTO_START, Phras
 
 
 def list_candidates(problem: Problem) -> Iterator[Cause]:
-    """The reason why a role stays down comes before the reason why it stopped."""
+    """Yield the causes in the order in which they are shown, beginning with the commands that stopped the role."""
     if problem.is_left_offline or (problem.is_late and len(problem.outages) > 1):
         stops = distinct(part for part in problem.parts if part.kind is Phrase.TAKEN_OFFLINE)
         yield from (Cause(f"{problem.role} was {part}") for part in stops)
+
+    # A loss of quorum explains all the rest. So does such a command, unless the expectation is about one resource.
     if problem.quorum_loss:
         yield _explain_votes(problem, *problem.quorum_loss)
-    if problem.quorum_loss or (problem.is_left_offline and not problem.resource):
-        return
+    elif problem.resource or not problem.is_left_offline:
+        yield from _explain_with_quorum(problem)
 
+
+def _explain_with_quorum(problem: Problem) -> Iterator[Cause]:
+    """The reason why a role stays down comes before the reason why it stopped."""
     held_back = [part for part in walk_parts(problem.parts) if part.kind in _HELD_BACK][-1:]
-    if reasons := explain_obstacles(problem.obstacles).details or held_back:
+    obstacles = explain_obstacles(problem.obstacles).details or held_back
+    if problem.is_late and not obstacles:
+        return  # the role was only slow, which `phases.explain_downtime` explains
+
+    if obstacles:
         repair = (Change("obstacles", holders=(problem.role,)),) if problem.obstacles else ()
-        yield Cause(f"{problem.role} cannot fail over as expected", reasons, repair=repair)
-    elif problem.is_late:
-        return
+        yield Cause(f"{problem.role} cannot fail over as expected", obstacles, repair=repair)
     elif problem.members and problem.is_about_placement:
         yield from _explain_owner(problem)
-
     if problem.resource:
         yield from _explain_state(problem)
     yield from _explain_failure(problem)
@@ -71,11 +77,7 @@ def _explain_failure(problem: Problem) -> Iterator[Cause]:
         if isinstance(event, ProcessEnded) and event.blocker and event.blocker.kind == "network"
     }
     fact = f"{problem.role} stayed down after {fact}" if problem.outages else fact
-    yield Cause(
-        fact,
-        [addresses[name] for name in failed if name in addresses],
-        problem.select(names, failed),
-    )
+    yield Cause(fact, [addresses[name] for name in failed if name in addresses], suspects=problem.select(names, failed))
 
 
 def _explain_membership(problem: Problem) -> Iterator[Cause]:
@@ -88,9 +90,11 @@ def _explain_membership(problem: Problem) -> Iterator[Cause]:
         fact = f"a node missed too many heartbeats after {explain_faults(cuts).describe(with_times=False)}"
         is_only = any("network" in each.parameters for each in cuts)
         networks = [f"heartbeats use only {summarize_names(problem.plan.internal_networks)}"] if is_only else []
-        yield Cause(fact, networks, select_heartbeats(problem, problem.past))
+        yield Cause(fact, networks, suspects=select_heartbeats(problem, problem.past))
     for each in problem.run.availability.quarantines[:1]:
-        yield Cause(f"{each.node} was quarantined", (), problem.select(("QuarantineThreshold", "QuarantineDuration")))
+        yield Cause(
+            f"{each.node} was quarantined", suspects=problem.select(("QuarantineThreshold", "QuarantineDuration"))
+        )
 
 
 def _explain_owner(problem: Problem) -> Iterator[Cause]:
@@ -115,8 +119,9 @@ def _explain_owner(problem: Problem) -> Iterator[Cause]:
         how = {None: "started on", Phrase.FAILED_BACK: "failed back to"}.get(move, "moved to")
         first = next((node for node in role.preferred_owners if node in (owner, *wanted)), None)
         order = [f"its preferred owners are {', '.join(role.preferred_owners)}"] if first == owner else []
-        order += [] if first else [f"its preferred owners do not include {node}" for node in wanted[:1]]
-        cause = Cause(f"{problem.role} {how} {owner} and stayed there", order, problem.select(_FAILBACK))
+        if wanted and not first:
+            order.append(f"its preferred owners do not include {wanted[0]}")
+        cause = Cause(f"{problem.role} {how} {owner} and stayed there", order, suspects=problem.select(_FAILBACK))
         # A stated owner or anti-affinity outranks the list. A rerun would not test a list that a step sets.
         is_stated = role.preferred_owners == problem.plan.groups[problem.role].preferred_owners
         if order and is_stated and move is not Phrase.FAILED_BACK:
@@ -170,4 +175,4 @@ def _explain_votes(problem: Problem, *loss: Part) -> Cause:
     *faults, lost = loss
     fact = " after ".join(("quorum was lost", *(each.describe(with_times=False) for each in faults)))
     suspects = problem.select(("WitnessRestartInterval",))
-    return Cause(fact, (), suspects, claims, is_about_quorum=True, fallback=lost.details)
+    return Cause(fact, suspects=suspects, claims=claims, is_about_quorum=True, fallback=lost.details)

@@ -225,4 +225,5 @@ def _list_actions(problem: Problem, events: Iterable[AnyEvent], pending: str) ->
                 waiting.discard(name)
                 following = [each for each in needs if name in needs[each]] if is_start else needs[name]
                 for each in filter(waiting.__contains__, following):
-                    since[each], awaited[each] = event.at, (*action.awaited, action)
+                    since[each] = event.at
+                    awaited[each] = (*action.awaited, action)

@@ -39,21 +39,21 @@ class Claim(NamedTuple):
 
 
 class Cause(NamedTuple):
-    """A fact with its reasons. `suspects`: settings that are reasons only if another value removes a failure.
+    """One sentence: a fact, and the reasons for it.
 
-    `length`: the downtime that it explains. `fallback`: the reasons if no claim holds. `form`: joins the fact and them.
-    `repair`: the changes that undo the fact.
+    Reasons have four sources, which differ in the test that they must pass. `_Reruns._confirm_reasons` runs the tests.
+    In its result, `reasons` has all that are shown: the suspects, the untested reasons, and the claims or the fallback.
     """
 
     fact: str
-    reasons: Sequence[Setting | Part | str] = ()
-    suspects: Sequence[Setting] = ()
-    claims: Sequence[Claim] = ()
-    length: int = 0
-    is_about_quorum: bool = False
-    fallback: Sequence[Part | str] = ()
-    form: str = "{}: {}"
-    repair: tuple[Change, ...] = ()
+    reasons: Sequence[Setting | Part | str] = ()  # read from the run, and shown without a test
+    suspects: Sequence[Setting] = ()  # each is shown if another value of it removes a failure
+    claims: Sequence[Claim] = ()  # each is shown if its changes keep quorum, save the `length`, or remove a failure
+    length: int = 0  # the downtime that the fact explains, if it is a phase of an outage
+    is_about_quorum: bool = False  # the fact is a loss of quorum
+    fallback: Sequence[Part | str] = ()  # shown if no claim is
+    form: str = "{}: {}"  # joins the fact and the reasons
+    repair: tuple[Change, ...] = ()  # the changes that undo the fact
 
     def describe(self) -> str:
         return self.form.format(self.fact, "; ".join(map(str, self.reasons))) if self.reasons else self.fact
@@ -89,7 +89,9 @@ class Problem:
         self.key = step, unmet.subject, unmet.name, unmet.kind, unmet.expected
         self.owner = unmet.found if unmet.finding is Found.OWNER else ""
         self.resource = plan.resources.get(unmet.name) if unmet.subject == Subject.RESOURCES else None
-        self.role = self.resource.group if self.resource else unmet.name if unmet.subject == Subject.ROLES else ""
+        self.role = unmet.name if unmet.subject == Subject.ROLES else ""
+        if self.resource:
+            self.role = self.resource.group
         self.members = plan.groups[self.role].resources if self.role in plan.groups else ()
         self.is_about_placement = unmet.finding is Found.OWNER or unmet.kind is Wanted.FAILOVERS
 
