@@ -3,6 +3,13 @@
 A subnet has the nodes that its network lists, or else those that `subnet_evidence` infers. A contradiction is an error
 if they are listed. If they are inferred, it only refutes the inference. A collected cluster describes what is there,
 so a contradiction about one of its addresses is a warning, which a review reports as a risk.
+
+Terms:
+- A *declared* network is one under `networks:`. An address outside all of them gets a subnet named after its range.
+- A subnet is *known* if its nodes are listed or inferred.
+- An address's `off_subnet` is the nodes on which it cannot come online. That can be all nodes.
+- An address is *unplaced* if failsim generates its state, because the file does not say whether it is online.
+- A *split* assigns nodes to each address of one OR dependency (see `subnet_evidence`).
 """
 
 from collections.abc import Collection, Iterator
@@ -61,24 +68,29 @@ def with_subnets(source: Source, cluster: YamlNode, plan: ClusterPlan) -> Cluste
 
     placed = _place(plan, splits, unplaced)
     warnings = []
-    for name, problem, fix in _list_contradictions(placed) if placed.network_nodes else ():
-        if not (name and plan.collected):
-            raise source.fail(items.get(name) or cluster.keys["networks"], f"{problem}; {fix}")
-        warnings.append(_describe_contradiction(placed, placed.resources[name], problem))
+    if placed.network_nodes:
+        for name, problem, fix in _list_contradictions(placed):
+            if not (name and plan.collected):
+                raise source.fail(items.get(name) or cluster.keys["networks"], f"{problem}; {fix}")
+            warnings.append(_describe_contradiction(placed, placed.resources[name], problem))
     for address in (placed.resources[name] for name in plan.address_networks if plan.declared_networks):
         is_used = address.online or address.name in plan.alternatives
         if is_used and _read_range(address)[0] != _EXAMPLE_RANGE and is_in_no_subnet(placed, address):
             problem = f"{address.read_property('Address')} is in no network's subnet"
             warnings.append(_describe_contradiction(placed, address, problem))
+
     if not is_stated and (found := infer_nodes(plan, splits)):
         subnets = {name: Subnet(plan.subnets[name].prefix, nodes, is_inferred=True) for name, nodes in found.items()}
         inferred = _place(replace(plan, subnets=plan.subnets | subnets), splits, unplaced)
-        placed = placed if any(_list_contradictions(inferred)) else inferred
+        if not any(_list_contradictions(inferred)):
+            placed = inferred
 
-    warnings += () if is_stretched(placed) else list_doubts(placed, splits)
+    if not is_stretched(placed):
+        warnings += list_doubts(placed, splits)
     plan = replace(placed, subnet_warnings=distinct(warnings))
     if any(subnet.nodes for subnet in plan.subnets.values()):
-        return _stop_stranded(plan)
+        return _fail_roles_without_address(plan)
+    # No subnet is known, so the simulation does without them.
     addresses = {name: replace(plan.resources[name], subnet="") for name in plan.address_networks}
     return replace(plan, subnets={}, resources=plan.resources | addresses)
 
@@ -97,12 +109,16 @@ def _assign_subnets(plan: ClusterPlan, subnets: dict[str, Subnet]) -> ClusterPla
     A network without a range gets that of an address on it, preferably an online one, unless another network has it.
     """
     resources = dict(plan.resources)
-    listed = [name for name in plan.client_networks if subnets.get(name, Subnet()).nodes]
-    only = "".join(listed) if len(plan.client_networks) == 1 else ""
+    # If the only client network lists its nodes, it has every address.
+    only = ""
+    if len(plan.client_networks) == 1:
+        (network,) = plan.client_networks
+        if subnets.get(network, Subnet()).nodes:
+            only = network
     addresses = (resources[name] for name in plan.address_networks)
     for resource in sorted(addresses, key=lambda each: ("SubnetMask" not in each.properties, not each.online)):
         address = resource.read_property("Address")
-        (prefix, is_stated) = _read_range(resource)
+        prefix, is_stated = _read_range(resource)
         subnet = find_by_network(subnets, resource) or find_by_address(subnets, address) or only or prefix
         is_new = is_stated and all(each.prefix != prefix for each in subnets.values())
         if subnet and (subnet not in subnets or (is_new and not subnets[subnet].prefix)):
@@ -126,7 +142,7 @@ def _read_range(resource: ResourcePlan) -> tuple[str, bool]:
 
 
 def _place(plan: ClusterPlan, splits: list[Split], unplaced: Collection[str]) -> ClusterPlan:
-    """Limit each address to the nodes of its subnet. If they are unknown, its own split applies."""
+    """Decide on which nodes each address can come online, from the best evidence that there is."""
     known = {name: subnet.nodes for name, subnet in plan.subnets.items() if subnet.nodes}
     split_of = {name: split for split in splits for name in split.nodes}
     resources = dict(plan.resources)
@@ -134,23 +150,35 @@ def _place(plan: ClusterPlan, splits: list[Split], unplaced: Collection[str]) ->
     for name in plan.address_networks:
         address = resources[name]
         split = split_of.get(name)
-        if known.get(address.subnet, plan.nodes) != plan.nodes and not address.online and _is_invalid(plan, address):
-            resources[name] = replace(address, subnet="", off_subnet=plan.nodes)  # its Network has another range
-        elif address.subnet in known:
-            resources[name] = in_subnet(plan, address, address.subnet)
-        elif known and not (address.online or name in unplaced) and _is_stray(plan, address):
-            resources[name] = replace(address, off_subnet=plan.nodes)  # a real cluster can keep one of a former subnet
+        if address.subnet in known:
+            resources[name] = _place_in_known_subnet(plan, address)
+        elif known and not (address.online or name in unplaced) and _has_no_network(plan, address):
+            # A real cluster can keep an offline address of a former subnet. No node can host it.
+            resources[name] = replace(address, off_subnet=plan.nodes)
         elif split and address.possible_owners is None and not address.failed:
+            # The subnet's nodes are unknown, but the address's OR dependency suggests them.
             valid = split.nodes[name]
             resources[name] = replace(address, off_subnet=tuple(node for node in plan.nodes if node not in valid))
             if not split.is_clear:
                 guesses.append(_describe_guess(plan, address, valid, split.nodes))
         elif has_several_ranges(plan) and not (split or is_stretched(plan)):
+            # Nothing limits the address, although the cluster seems to have several subnets.
             guesses.append(_describe_guess(plan, address, address.possible_owners or plan.nodes, [name]))
 
     _start_local_addresses(plan, resources, unplaced)
     partial = {name: nodes for name, nodes in known.items() if name in plan.declared_networks and nodes != plan.nodes}
     return replace(plan, resources=resources, network_nodes=partial, unsimulated=tuple(guesses))
+
+
+def _place_in_known_subnet(plan: ClusterPlan, address: ResourcePlan) -> ResourcePlan:
+    """Limit an address to the nodes of its subnet. No node can host an offline one that is outside its range."""
+    if (
+        plan.subnets[address.subnet].nodes != plan.nodes
+        and not address.online
+        and _is_outside_own_network(plan, address)
+    ):
+        return replace(address, subnet="", off_subnet=plan.nodes)
+    return in_subnet(plan, address, address.subnet)
 
 
 def _describe_guess(plan: ClusterPlan, address: ResourcePlan, valid: NodeNames, scope: Collection[str]) -> Unsimulated:
@@ -172,11 +200,12 @@ def _start_local_addresses(plan: ClusterPlan, resources: dict[str, ResourcePlan]
                     resources[each.name] = replace(each, online=dependent.online and is_local and not each.failed)
 
 
-def _is_stray(plan: ClusterPlan, address: ResourcePlan) -> bool:
+def _has_no_network(plan: ClusterPlan, address: ResourcePlan) -> bool:
+    """Whether an address names no declared network, and is in the range of none."""
     return address.subnet not in (*plan.declared_networks, _EXAMPLE_RANGE) and is_in_no_subnet(plan, address)
 
 
-def _is_invalid(plan: ClusterPlan, address: ResourcePlan) -> bool:
+def _is_outside_own_network(plan: ClusterPlan, address: ResourcePlan) -> bool:
     """Whether an address is known to be outside the range of its network."""
     text = address.read_property("Address")
     if text == _UNSET:
@@ -189,15 +218,15 @@ def _find_other_network(plan: ClusterPlan, address: ResourcePlan) -> str:
     """Return another declared network whose range has the address. A typed file may have overlapping ranges."""
     subnets = {name: each for name, each in plan.subnets.items() if not (plan.collected and name == address.subnet)}
     name = find_by_address(subnets, address.read_property("Address"))
-    return (
-        name if name in plan.declared_networks and name != address.subnet and not matches_any_network(address) else ""
-    )
+    if name in plan.declared_networks and name != address.subnet and not matches_any_network(address):
+        return name
+    return ""
 
 
 def _describe_contradiction(plan: ClusterPlan, address: ResourcePlan, problem: str) -> tuple[str, ...]:
     """Return the warning for an address: the problem, the fix and the role."""
-    is_invalid = address.off_subnet == plan.nodes
-    effect = "cannot come online on any node, because" if is_invalid else "is assumed to work on its network, although"
+    is_nowhere = address.off_subnet == plan.nodes
+    effect = "cannot come online on any node, because" if is_nowhere else "is assumed to work on its network, although"
     fix = "Check the Address, SubnetMask and Network of each IP address with Get-ClusterParameter."
     return f"{address.name} {effect} {problem}.", fix, address.group
 
@@ -216,7 +245,9 @@ def _list_contradictions(plan: ClusterPlan) -> Iterator[tuple[str, str, str]]:
         if other := _find_other_network(plan, address):
             problem = f"{text} is in the subnet of {quoted(other)} ({plan.subnets[other].prefix})"
             yield name, problem, "correct its Address or its Network"
-        elif (_is_stray(plan, address) and not is_nowhere) or (plan.collected and is_nowhere and not address.subnet):
+        elif (_has_no_network(plan, address) and not is_nowhere) or (
+            plan.collected and is_nowhere and not address.subnet
+        ):
             yield name, f"{text} is in no network's subnet", "correct the address, or add its network to 'networks'"
         elif plan.collected and (expected := plan.subnet_of(name).prefix):
             prefix, is_stated = _read_range(address)
@@ -232,7 +263,7 @@ def _list_contradictions(plan: ClusterPlan) -> Iterator[tuple[str, str, str]]:
             yield name, f"{problem} ({address.subnet})", fix
 
 
-def _stop_stranded(plan: ClusterPlan) -> ClusterPlan:
+def _fail_roles_without_address(plan: ClusterPlan) -> ClusterPlan:
     """Return the plan in which a role that no node has the addresses for, as with an AND dependency, starts failed."""
     resources = dict(plan.resources)
     for name, resource in plan.resources.items():
