@@ -2,7 +2,7 @@
 
 A *copy* is a replica of an availability group, a site's copy of replicated storage, or a member of a storage pool. Its
 *source* is a node that writes to it. It is *silent* while it receives nothing, and *behind* once the source has
-committed a write without it.
+committed a write without it. Otherwise, it is *current*. A *wait* is the timeout of one source for one silent copy.
 
 Without `replica_synchronization`, a copy catches up at once. That is only a default, so relying on it is a warning.
 
@@ -69,7 +69,7 @@ def track_copies(world: World) -> None:
     for copy in list_copies(world.plan):
         resynchronize = Resynchronize(None, copy)
         if not copy.is_behind(world.cluster) and resynchronize not in world.operations:
-            _watch(world, copy)
+            _track_current_copy(world, copy)
         if not copy.is_behind(world.cluster):
             continue
         if copy.can_catch_up(world.cluster):
@@ -79,8 +79,8 @@ def track_copies(world: World) -> None:
     _warn_of_needed_storage(world)
 
 
-def _watch(world: World, copy: Copy) -> None:
-    """Mark a current copy as behind if a source commits without it."""
+def _track_current_copy(world: World, copy: Copy) -> None:
+    """Mark a current copy as behind if a source commits without it. Otherwise, update the waits for it."""
     cluster = world.cluster
     waits = _list_waits(world, copy)
     # For speed: without a fault of a path, one member stands for all.
@@ -91,16 +91,27 @@ def _watch(world: World, copy: Copy) -> None:
     hosts = copy.list_hosts(world.plan)
     expired = _find_expired(world, waits)
     silent = [source for source in copy.list_sources(cluster) if not copy.receives_from(cluster, source)]
-    has_left = bool(hosts) and set(hosts).isdisjoint(cluster.view.members)
-    committing = [source for source in (*expired, *(silent if has_left else ())) if may_commit_alone(cluster, source)]
+
+    # Rule 1: a source gives up on the copy when its timeout expires, or when the copy's nodes have left the cluster.
+    given_up = list(expired)
+    if hosts and set(hosts).isdisjoint(cluster.view.members):
+        given_up += silent
+
+    # Rule 2: such a source commits only once it is sure of quorum. The copy is then behind, unless the source needs it.
+    committing = [source for source in given_up if may_commit_alone(cluster, source)]
+    # Rule 3: a source that could commit when its timeout expired, and has lost power since, counts as having done so.
     has_crashed = any(could_commit and not world.has_power(source) for source, could_commit in expired.items())
     if has_crashed or any(can_do_without(cluster, source, copy) for source in committing):
         mark(world, copy, is_synchronized=False)
         return
 
+    # Rule 4: an expired wait stays until the copy receives again and its source is sure of quorum.
     waiting = [each for each in cluster.members() if each in expired and (each in silent or each not in committing)]
-    if not hosts or any(map(cluster.is_active, hosts)):  # for nodes that are down, the heartbeats are the timeout
+    # Rule 5: a source waits for a silent copy, unless the copy's nodes are down. Then the heartbeats are the timeout.
+    if not hosts or any(map(cluster.is_active, hosts)):
         waiting += silent
+
+    # Exactly these sources wait from now on. A wait that has already begun continues.
     needed = [AwaitCopy(None, copy, source) for source in waiting]
     _stop(world, *(wait for wait in waits if wait not in needed))
     for wait in needed:
