@@ -1,7 +1,12 @@
-"""Finds the risks of a cluster, for `survive` and `audit`."""
+"""Finds the risks of a cluster, for `survive` and `audit`.
+
+A *review* (`Survival`) is the table of what each failure does to each role of a design. A *risk*, or finding, comes
+from that table (`failures.py`), or from the configuration alone (`FINDERS`). A *remedy* is a change to the design that
+removes a risk in another review (`remedies.py`).
+"""
 
 from collections.abc import Callable, Collection, Iterable
-from functools import cache, partial
+from functools import cached_property
 
 from msgspec.structs import replace
 
@@ -15,7 +20,8 @@ from failsim.design.risks.current import find_current_risks, find_risky_settings
 from failsim.design.risks.dependencies import find_dependency_risks
 from failsim.design.risks.failures import QUORUM, list_failure_risks
 from failsim.design.risks.margins import find_margins
-from failsim.design.risks.remedies import ListRisks, identify, with_remedies
+from failsim.design.risks.remedies import identify, with_remedies
+from failsim.design.risks.sharing import call_once
 from failsim.design.risks.standby import find_blocked_services, find_start_risks
 from failsim.design.search import review
 from failsim.driver.core.budget import Budget
@@ -46,19 +52,32 @@ def with_risks(
     design = survival.design
     risks = list(list_failure_risks(survival))
     if not (only_failures or survival.is_interrupted):
-        kept = vars(design)  # all reviews of a design share the runs
-        if "risks" not in kept:
-            kept["edits"] = tuple(simulate_edits(design))
-            kept["risks"] = _list_other_risks(design)
-        survival = replace(survival, edits=kept["edits"])
-        risks += kept["risks"]
-        if suggests and kept.get("remedied", [None])[0] != risks:
-            fatal = (name for name, (_, cell) in survival.by_name.items() if cell.is_fatal)
-            kept["remedied"] = risks, list(with_remedies(design, risks, _prepare_reviews(survival), fatal))
-        risks = kept["remedied"][1] if suggests else risks
+        shared = call_once(_SharedResults, design)
+        survival = replace(survival, edits=shared.edits)
+        risks += shared.other_risks
+        if suggests:
+            risks = shared.add_remedies(survival, risks)
     rules = {*accepted, *(rule for rule, _ in design.scenario.origin.accepted)}
     risks = accept_risks(rank_risks(risks), rules, design.excluded_roles)
     return replace(survival, risks=tuple(_merge_into_witness(risks, design.plan.nodes)))
+
+
+class _SharedResults:
+    """What all reviews of one design have in common."""
+
+    def __init__(self, design: Design) -> None:
+        self.edits = tuple(simulate_edits(design))
+        self.other_risks = _list_other_risks(design)
+        self._last_risks: list[Risk] = []
+        self._remedied = self._last_risks  # the same, with their remedies
+
+    def add_remedies(self, survival: Survival, risks: list[Risk]) -> list[Risk]:
+        """Return the risks with their remedies. They are tested again only if the risks differ from the last ones."""
+        if risks != self._last_risks:
+            fatal = (name for name, (_, cell) in survival.by_name.items() if cell.is_fatal)
+            self._remedied = list(with_remedies(survival.design, risks, _RemedyTest(survival).list_risks, fatal))
+            self._last_risks = risks
+        return self._remedied
 
 
 def _list_other_risks(design: Design) -> list[Risk]:
@@ -68,39 +87,44 @@ def _list_other_risks(design: Design) -> list[Risk]:
     return [risk for risk in risks if not risk.roles or set(risk.roles).difference(design.excluded_roles)]
 
 
-def _prepare_reviews(survival: Survival) -> ListRisks:
-    """Return the test of a changed design. It must also spare the roles that the review leaves out."""
-    design = survival.design
-    review_like = partial(_review_singles, survival, Budget(REMEDIES_BUDGET))
-    review_others = cache(partial(review_like, design, design.excluded_roles))
+class _RemedyTest:
+    """Reviews changed designs within one budget, and compares them with the `original` review."""
 
-    def list_risks(before: Survival, changed: Design) -> list[Risk] | None:
+    def __init__(self, original: Survival) -> None:
+        self.original = original
+        self.budget = Budget(REMEDIES_BUDGET)
+
+    def list_risks(self, changed: Design) -> list[Risk] | None:
+        """Return the risks that remain, or None. The change must also spare the roles that the review leaves out."""
+        if self.original.design.excluded_roles:
+            others = self._compare(self._excluded, changed)
+            if others is None or not identify(*others) <= identify(*_list_all_risks(self._excluded)):
+                return None
+        return self._compare(self.original, changed)
+
+    @cached_property
+    def _excluded(self) -> Survival:
+        """The review of the unchanged design for the roles that the original leaves out."""
+        design = self.original.design
+        return self._review(design, design.excluded_roles)
+
+    def _compare(self, before: Survival, changed: Design) -> list[Risk] | None:
         """Return None without a complete answer, or if a role fares worse, even in a failure that was fatal before."""
-        after = review_like(changed, before.design.roles)
+        after = self._review(changed, before.design.roles)
         harms = (cell.is_fatal and before.is_worse_than_parts(each, cell) for each, cell in after.by_name.values())
         return None if after.untried or not after.is_complete or any(harms) else _list_all_risks(after)
 
-    def list_if_harmless(changed: Design) -> list[Risk] | None:
-        if design.excluded_roles:
-            others = list_risks(review_others(), changed)
-            if others is None or not identify(*others) <= identify(*_list_all_risks(review_others())):
-                return None
-        return list_risks(survival, changed)
-
-    return list_if_harmless
-
-
-def _review_singles(model: Survival, budget: Budget, design: Design, roles: Collection[str]) -> Survival:
-    """Review only these roles, for the model's classes of single failures. A change can bring another role online."""
-    kinds = {cell.combination.kinds for cell in model.cells if cell.combination.order is Order.SINGLE}
-    kinds.add((Kind.WITNESS,))  # a change can add one
-    design = replace(design, excluded_roles=tuple(role for role in design.all_roles if role not in roles))
-    return review(
-        design.with_classes([str(kind) for (kind,) in kinds]),
-        only=lambda each: each.kinds in kinds,
-        budget=budget,
-        keep_errors=True,
-    )
+    def _review(self, design: Design, roles: Collection[str]) -> Survival:
+        """Review the original's classes of single failures, for these roles only. A change can bring another online."""
+        kinds = {cell.combination.kinds for cell in self.original.cells if cell.combination.order is Order.SINGLE}
+        kinds.add((Kind.WITNESS,))  # a change can add one
+        design = replace(design, excluded_roles=tuple(role for role in design.all_roles if role not in roles))
+        return review(
+            design.with_classes([str(kind) for (kind,) in kinds]),
+            only=lambda each: each.kinds in kinds,
+            budget=self.budget,
+            keep_errors=True,
+        )
 
 
 def _list_all_risks(survival: Survival) -> list[Risk]:
