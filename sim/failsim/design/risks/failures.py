@@ -1,13 +1,14 @@
 """Turns the fatal single failures of a review into findings, one for each cause.
 
+A *loss* is one role that can stay down after one failure. Losses with the same rule and cause form one finding.
+A *local* failure affects one node's access to something, such as its path to storage.
+
 Invariant: a setting is named as the cause only if quorum is kept in a review without it. If a role stays down with
            the repair of its reason, the finding says so.
 Checked:   `tests/laws/claims/test_findings.py`.
 """
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
-from contextlib import suppress
-from functools import cache, partial
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -15,22 +16,20 @@ from msgspec.structs import replace
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.risks import Evidence, Risk, Urgency
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
-from failsim.design.candidates import add_network, list_witness_changes, set_voteless, start_witness
 from failsim.design.failures import Combination, Failure, Kind, Order, expect_recovery
 from failsim.design.manual_recovery import ManualRecovery
 from failsim.design.model import Design
 from failsim.design.results import Answer, Cell, Survival, Survives
+from failsim.design.risks.blame import NOT_ENOUGH, Blame, find_blame, is_only_network, review_failure
 from failsim.design.risks.remedies import list_repairs
-from failsim.design.search import review
+from failsim.design.risks.sharing import call_once
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.runs.deadline import is_out_of_time
-from failsim.json_types import JsonObject
 from failsim.judge.outages.obstacles import list_reasons
 from failsim.judge.outages.parts import Part, Phrase, list_kinds, walk_parts
-from failsim.judge.wording import format_count, inflect, join_with_and
+from failsim.judge.wording import format_count, inflect
 from failsim.scenario.suite.subjects import fails_over, list_resources
 from failsim.syntax.sequences import distinct
-from failsim.syntax.yaml_document import ScenarioError
 
 QUORUM = "quorum-at-risk"
 COMPONENT_RULES = {Kind.STORAGE: "single-storage", Kind.NETWORK: "single-network"}
@@ -41,65 +40,69 @@ LOCAL_EVENTS = {
     Kind.CABLE: "{node} loses all its networks",
 }
 MAX_NAMES = 3
-NOT_ENOUGH = ", but repairing only that is not enough"
 
 WITHOUT_PROGRESS = ", assuming that it reports no progress"
 """PendingTimeout limits only the time between a resource's status reports (fact 64)."""
 
 
-_Repair = Callable[[Design], Mapping[str, object]]
-"""Returns the keys of `cluster:` that undo a cause."""
-
-
-class _Blame(NamedTuple):
-    """The settings behind a failure's effect, in words, and as in `Evidence`."""
-
-    text: str = ""
-    cause: JsonObject = {}
-    is_only_cause: bool = False
-
-
 class _Loss(NamedTuple):
     failure: Failure
     role: str
-    reason: str
-    is_certain: bool
-    blame: _Blame
-    more: str = ""
-    recovery: str = ""
+    reason: str  # why the role stays down, in words
+    is_certain: bool  # it stays down in every timing
+    blame: Blame
+    recovery: str  # how an operator can bring it back, in words
+    more: str = ""  # a clause that follows the reason
 
 
 def list_failure_risks(survival: Survival, *, with_causes: bool = True) -> Iterator[Risk]:
     """The subjects of each finding are the names of its failures. Local failures come last."""
-    design = survival.design
     plan = survival.design.plan
-    find_blame = vars(design).setdefault("blame", cache(partial(_find_blame, design)))  # for all its reviews
-    with_causes &= not survival.is_interrupted
+    with_causes = with_causes and not survival.is_interrupted
     groups: dict[tuple[str, bool, Hashable], list[_Loss]] = {}
     for combination, cell in survival.by_name.values():
         failure = combination.first
         recoveries = survival.list_recoveries(combination) if with_causes else {}
-        for role, answer in cell.answers.items() if combination.order is Order.SINGLE else ():
+        if combination.order is not Order.SINGLE:
+            continue
+        for role, answer in cell.answers.items():
             if not answer.is_caused or _repeats_node_failure(survival, failure, role, answer):
                 continue
-            rule = QUORUM if not cell.roles or Phrase.LOST_QUORUM in list_kinds(answer.effects[-1:]) else "no-failover"
-            rule = rule if failure.is_local else COMPONENT_RULES.get(failure.kind, rule)
-            ends_quorum = cell.quorum.can_fail and rule in (QUORUM, COMPONENT_RULES[Kind.NETWORK])
-            is_suspect = ends_quorum or _is_only_network(plan, failure)
-            blame = find_blame(failure) if with_causes and is_suspect else _Blame()
-            if not (ends_quorum or blame.is_only_cause):
-                blame = _Blame()
+            rule = _choose_rule(failure, cell, answer)
+            blame = _select_blame(survival.design, failure, cell, rule) if with_causes else Blame()
             setting = blame.text or _explain_cable(plan, failure, answer)
             reason = setting or describe_effects(answer, failure)
             is_whole_storage = rule == COMPONENT_RULES[Kind.STORAGE] and not failure.place  # nothing else matters then
-            key = rule, failure.is_local, (setting or is_whole_storage or answer.cause, *recoveries.values())
-            loss = _Loss(failure, role, reason, answer.survives is Survives.NO, blame)
-            groups.setdefault(key, []).append(loss._replace(recovery=_describe_recovery(recoveries, role)))
+            cause = setting or is_whole_storage or answer.cause
+            key = rule, failure.is_local, (cause, *recoveries.values())
+            loss = _Loss(
+                failure, role, reason, answer.survives is Survives.NO, blame, _describe_recovery(recoveries, role)
+            )
+            groups.setdefault(key, []).append(loss)
     for (rule, *_), losses in sorted(groups.items(), key=lambda item: item[1][0].failure.is_local):
         first = losses[0]
         if with_causes and rule == "no-failover" and not first.blame.text and _has_second_cause(survival, first):
             losses[0] = first._replace(more=NOT_ENOUGH)
         yield _make_risk(plan, rule, losses)
+
+
+def _choose_rule(failure: Failure, cell: Cell, answer: Answer) -> str:
+    """Return the ID of the finding's rule."""
+    if failure.kind in COMPONENT_RULES and not failure.is_local:
+        return COMPONENT_RULES[failure.kind]
+    if not cell.roles or Phrase.LOST_QUORUM in list_kinds(answer.effects[-1:]):
+        return QUORUM
+    return "no-failover"
+
+
+def _select_blame(design: Design, failure: Failure, cell: Cell, rule: str) -> Blame:
+    """Settings are blamed for a loss of quorum. With quorum, the only network is blamed if another saves every role."""
+    ends_quorum = cell.quorum.can_fail and rule in (QUORUM, COMPONENT_RULES[Kind.NETWORK])
+    if ends_quorum or is_only_network(design.plan, failure):
+        blame = call_once(find_blame, design, failure)
+        if ends_quorum or blame.is_only_cause:
+            return blame
+    return Blame()
 
 
 def _describe_recovery(recoveries: dict[str, ManualRecovery], role: str) -> str:
@@ -111,15 +114,11 @@ def _has_second_cause(survival: Survival, loss: _Loss) -> bool:
     """Whether a repair removes the reason for which a role stays down, and leaves it down for another."""
     before = survival.by_name[str(loss.failure)][1].answers[loss.role]
     for repaired in list_repairs(survival.design, [loss.role]):
-        cell = None if is_out_of_time() else _review_failure(repaired, loss.failure)
+        cell = None if is_out_of_time() else review_failure(repaired, loss.failure)
         after = cell.answers.get(loss.role) if cell else None
         if after and after.can_fail and set(list_kinds(before.effects)).difference(list_kinds(after.effects)):
             return True
     return False
-
-
-def _review_failure(design: Design, failure: Failure) -> Cell | None:
-    return review(design, only=lambda each: str(each) == str(failure), keep_errors=True).find_cell(failure)
 
 
 def _repeats_node_failure(survival: Survival, failure: Failure, role: str, answer: Answer) -> bool:
@@ -147,93 +146,44 @@ def _make_risk(plan: ClusterPlan, rule: str, losses: list[_Loss]) -> Risk:
     failures = distinct(loss.failure for loss in losses)
     roles = distinct(loss.role for loss in losses)
     first = failures[0]
-    if first.is_local:
-        event = LOCAL_EVENTS[first.kind].format(node=first.node, name="".join(first.names))
-        event += f" (or in {format_count(len(failures) - 1, 'similar case')})" if failures[1:] else ""
-    else:
-        event = f"{_join(('the witness' if each.kind is Kind.WITNESS else str(each) for each in failures), 'or')} fails"
+    event = _describe_event(failures)
 
-    is_certain = all(loss.is_certain for loss in losses)
-    hits_all = len(losses) == len(failures) * len(roles)
-    verb = inflect(len(roles) if hits_all else 1, "stays", "stay") if is_certain else "can stay"
+    hits_all = len(losses) == len(failures) * len(roles)  # each failure stops each role
+    verb = "can stay"
+    if all(loss.is_certain for loss in losses):
+        verb = inflect(len(roles) if hits_all else 1, "stays", "stay")
     effect = f"{_join(roles, 'and' if hits_all else 'or')} {verb} down{' without quorum' if rule == QUORUM else ''}"
     if all(_spares_other_services(plan, loss) for loss in losses):
         effect = f"it stays failed while the rest of {_join(roles, 'or')} runs"
     example = "for example, " if len({loss.reason for loss in losses}) > 1 else ""
     recovery = "".join(distinct(loss.recovery for loss in losses))
     text = f"If {event}, {effect}: {example}{losses[0].reason}{losses[0].more}.{recovery}"
+    blame = losses[0].blame
     brief = ""
     if rule in COMPONENT_RULES.values():
-        brief = text if losses[0].blame.text or first.place else f"If {event}, {effect}.{recovery}"
+        brief = text if blame.text or first.place else f"If {event}, {effect}.{recovery}"
         brief += f' If {first.names[0]} is redundant, add --redundant "{first.names[0]}".'
-    blame = losses[0].blame
     down = (each.role for each in losses if each.failure == first and each.role in plan.groups)
     sections = Combination((first,)).to_sections(plan) | expect_recovery(plan, down)
     evidence = Evidence(sections, blame.cause, blame.is_only_cause)
     return Risk(rule, Urgency.ONE_FAULT, roles, tuple(map(str, failures)), text, evidence=evidence, brief=brief)
 
 
+def _describe_event(failures: Sequence[Failure]) -> str:
+    """Return the clause after "If". Of several local failures, only the first is named."""
+    first, *others = failures
+    if not first.is_local:
+        return f"{_join(('the witness' if each.kind is Kind.WITNESS else str(each) for each in failures), 'or')} fails"
+    event = LOCAL_EVENTS[first.kind].format(node=first.node, name="".join(first.names))  # it has at most one name
+    return f"{event} (or in {format_count(len(others), 'similar case')})" if others else event
+
+
 def _join(names: Iterable[str], word: str) -> str:
     *others, last = names
     if len(others) >= MAX_NAMES:
-        others, last = others[:2], f"{'one of ' if word == 'or' else ''}{len(others) - 1:,} more"
+        last = f"{'one of ' if word == 'or' else ''}{len(others) - 1:,} more"
+        others = others[:2]
     return f"{', '.join(others)} {word} {last}" if others else last
-
-
-def _find_blame(design: Design, failure: Failure) -> _Blame:
-    """Name the settings that let a failure end quorum, if undoing them keeps it."""
-    plan = design.plan
-    if failure.stops.issuperset(plan.nodes):
-        return _Blame("no other node is left")
-    suspects = dict(_list_suspects(plan, failure))
-    attempts = [suspects]
-    lost = [node for node in plan.nodes if node in failure.stops]
-    if 2 * len(lost) > len(plan.nodes):
-        majority = f"the site has {len(lost)} of the {len(plan.nodes)} nodes"
-        attempts += (others | {majority: partial(set_voteless, nodes=lost)} for others in ({}, suspects))
-
-    for causes in filter(None, attempts):
-        with suppress(ScenarioError):  # this version of Windows Server lacks the feature
-            repaired = design
-            for repair in causes.values():
-                repaired = repaired.changed(design.name, **repair(repaired))
-            if is_out_of_time():
-                break
-            cell = _review_failure(repaired, failure)
-            # Without a cell, the site had only the witness.
-            if not cell or cell.quorum.survives is Survives.YES:
-                is_only = not cell or cell.survives is Survives.YES
-                # An inconclusive answer, or a role that was down before, does not show that more is needed.
-                more = NOT_ENOUGH if cell and cell.is_fatal else ""
-                return _Blame(", and ".join(causes) + more, design.list_differences(repaired), is_only)
-    return _Blame()
-
-
-def _is_only_network(plan: ClusterPlan, failure: Failure) -> bool:
-    return failure.kind is Kind.NETWORK and failure.names == plan.internal_networks
-
-
-def _list_suspects(plan: ClusterPlan, failure: Failure) -> Iterator[tuple[str, _Repair]]:
-    """Yield the settings and states that may leave too few votes, or no path between the nodes."""
-    if _is_only_network(plan, failure):
-        yield "it is the only network between the nodes", add_network
-        return
-    if plan.stopped_witness:
-        yield f"the witness {plan.stopped_witness} is not online", start_witness
-    places = {
-        "only the quorum disk has a vote": plan.quorum.is_disk_only,
-        "the cluster has no witness": not plan.quorum.has_witness,
-        "the witness is in the same site": failure.kind is Kind.SITE and plan.witness_site in failure.names,
-        f"the witness is on {plan.witness_host}": plan.witness_host in failure.stops,
-    }
-    yield from ((cause, _move_witness) for cause, applies in places.items() if applies)
-    if voteless := [node for node in plan.quorum.without_vote if node not in failure.stops]:
-        cause = f"{join_with_and(voteless)} {inflect(len(voteless), 'has', 'have')} no vote (NodeWeight 0)"
-        yield cause, partial(set_voteless, nodes=[node for node in plan.quorum.without_vote if node not in voteless])
-
-
-def _move_witness(design: Design) -> Mapping[str, object]:
-    return next((keys for _, keys in list_witness_changes(design)), {})
 
 
 def _explain_cable(plan: ClusterPlan, failure: Failure, answer: Answer) -> str:
