@@ -85,7 +85,8 @@ def find_risky_settings(scenario: Scenario) -> Iterator[Risk]:
     names = (*scenario.cluster.nodes, *scenario.cluster.groups, *scenario.cluster.resources)
     for note in select_warnings(*scenario.notes):
         if note.code == RISKY_SETTING:
-            problem, roles = note.parts.statement, note.parts.roles  # without the fix, which no rerun has tested
+            problem = note.parts.statement  # without the fix, which no rerun has tested
+            roles = note.parts.roles
             text = problem if problem.startswith(names) else capitalize(problem)
             if note.key in _ABOUT_ADDRESSES:
                 text = f"In {summarize_names(roles)}: {text}"

@@ -86,8 +86,10 @@ def find_start_risks(scenario: Scenario) -> Iterator[Risk]:
 def _start_on(plan: ClusterPlan, role: str, node: str) -> Evidence:
     """Expect that the role starts on a node, with all that runs now. Only one address of several can."""
     name = quote_powershell(role)
-    moves = [f"Move-ClusterGroup {name} -Node {quote_powershell(node)}"] * (node != plan.first_owner(role))
-    steps = [{"do": command} for command in moves or (f"Stop-ClusterGroup {name}", f"Start-ClusterGroup {name}")]
+    if node == plan.first_owner(role):
+        steps = [{"do": f"Stop-ClusterGroup {name}"}, {"do": f"Start-ClusterGroup {name}"}]
+    else:
+        steps = [{"do": f"Move-ClusterGroup {name} -Node {quote_powershell(node)}"}]
     running = (each.name for each in plan.list_members(role) if each.online and not each.off_subnet)
     resources = {name: {"state": "Online"} for name in running}
     return Evidence(

@@ -433,7 +433,9 @@ class _Search:
     def __init__(self, text: str, original: Decision, build: ScenarioBuilder, trials: int | None) -> None:
         self.scenario = original.scenario
         self.settings = original.settings
-        self.build, self.shell, self.trials = build, _detect_shell(text, self.scenario), trials
+        self.build = build
+        self.shell = _detect_shell(text, self.scenario)
+        self.trials = trials
         self.searches = {text: original.searched.search}
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.required_owners: list[tuple[str, str]] = []
