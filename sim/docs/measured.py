@@ -8,7 +8,7 @@ import msgspec
 import yaml
 
 import failsim
-from failsim.explore.unmeasured import with_slow_durations
+from failsim.explore.reruns.unmeasured import with_slow_durations
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.scenario.times import parse_time

@@ -23,12 +23,13 @@ from failsim.driver.core.choices import PinnedSource
 from failsim.driver.run import make_choice_source
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.causes import diagnose
-from failsim.explore.chance import find_chances
 from failsim.explore.checker.search import AT_MOST
-from failsim.explore.deciding import find_deciding
 from failsim.explore.maps import loss_map as lossmap
 from failsim.explore.repair.adviser import Adviser
-from failsim.explore.reruns import FOR_CHECK, FOR_FAILURES, Reruns, check_and_rerun
+from failsim.explore.reruns.chance import find_chances
+from failsim.explore.reruns.deciding import find_deciding
+from failsim.explore.reruns.sequence import FOR_CHECK, FOR_FAILURES, Reruns, check_and_rerun
+from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
 from failsim.explore.runs.alternatives import judge_run, list_texts, may_be_uncertain
 from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.rerun import RunResult, load_recipe_scenario, replay_recipe, run_scenario
@@ -36,7 +37,6 @@ from failsim.explore.runs.token import ReplayRecipe, decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
 from failsim.explore.sweep import sweep as run_sweep
 from failsim.files.folders import make_folder
 from failsim.files.path_patterns import expand_pattern

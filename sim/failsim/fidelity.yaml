@@ -757,7 +757,7 @@ chapters:
         statement: 'A resource takes 1 s to come online. Unless you state that time, the slow end for its type is also estimated.'
         source: ['fact 253', 'fact 262', 'fact 263', 'fact 264', 'fact 265', 'fact 266', 'fact 267', 'fact 268']
         strength: assumed
-        code: [failsim.cluster.resource.BringOnline, failsim.explore.unmeasured.with_slow_durations]
+        code: [failsim.cluster.resource.BringOnline, failsim.explore.reruns.unmeasured.with_slow_durations]
         pins:
           - tests/driver/test_measured.py::test_ranges_do_not_widen_unnoticed
           - scenarios/edit-while-coming-online.yaml

@@ -19,13 +19,13 @@ from msgspec.structs import replace
 from failsim.driver.core.choices import PinnedSource, last_choice
 from failsim.explore import check, sweep
 from failsim.explore.causes import diagnose
-from failsim.explore.chance import Chance
-from failsim.explore.deciding import without_repeats
 from failsim.explore.maps import loss_map as lossmap
+from failsim.explore.reruns.chance import Chance
+from failsim.explore.reruns.deciding import without_repeats
+from failsim.explore.reruns.slow_end import needs_slow_end
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
-from failsim.explore.slow_end import needs_slow_end
 from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate, all_survive, join_fates
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote

@@ -11,8 +11,8 @@ from click.testing import CliRunner
 from failsim.cli import main
 from failsim.design.results import Survival
 from failsim.design.search import review
-from failsim.explore import list_order
 from failsim.explore.check import check
+from failsim.explore.reruns import list_order
 from failsim.report.console import progress
 from tests.design.small_designs import MAJORITY, NO, document, stated, yes
 

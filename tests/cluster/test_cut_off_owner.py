@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.api import as_scenario
 from failsim.explore.check import check
-from failsim.explore.upgrade import explain_upgrade
+from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.history.events import EventLog
 from failsim.report.console.story import reword_events
 

@@ -6,9 +6,9 @@ import failsim
 from failsim.api import as_scenario
 from failsim.cluster.properties import heartbeat_threshold
 from failsim.declarations.assumptions import HEARTBEATS
-from failsim.explore.assumed_settings import list_assumed_settings
 from failsim.explore.check import check
-from failsim.explore.upgrade import explain_upgrade
+from failsim.explore.reruns.assumed_settings import list_assumed_settings
+from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.history.events import Command
 from failsim.history.notes import INEFFECTIVE_FAULT
 from failsim.report.quorum import count_votes

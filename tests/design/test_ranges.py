@@ -10,8 +10,8 @@ from msgspec.structs import replace
 import failsim
 from failsim.api import load_designs
 from failsim.design.search import review
+from failsim.explore.reruns.unmeasured import with_slow_durations
 from failsim.explore.runs.rerun import run_scenario
-from failsim.explore.unmeasured import with_slow_durations
 from tests.design.command import run_survive
 from tests.design.random_designs import random_design
 from tests.design.small_designs import MEASURED, app, document, role, stated, yes

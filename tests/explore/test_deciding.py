@@ -9,7 +9,7 @@ import failsim
 from failsim.cli import main
 from failsim.design import results
 from failsim.driver.run import RunError
-from failsim.explore import deciding
+from failsim.explore.reruns import deciding
 from failsim.explore.runs.deadline import use_deadline
 from tests.laws.deciding import check_seed
 

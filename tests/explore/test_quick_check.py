@@ -5,7 +5,7 @@ import json
 import pytest
 
 import failsim
-from failsim.explore import reruns
+from failsim.explore.reruns import sequence
 from tests.support.builder import do, fault, nodes
 from tests.support.click_runner import call
 

@@ -6,8 +6,8 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.explore import deciding, list_order
 from failsim.explore.checker.search import AT_MOST
+from failsim.explore.reruns import deciding, list_order
 from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.suite_limits import STRICT_CHECK
 from failsim.gate.suite_parts import judge_test

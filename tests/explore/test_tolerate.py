@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.explore import list_order
 from failsim.explore.check import check
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction, StopSearch
+from failsim.explore.reruns import list_order
 from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.judge.findings.warnings import list_failed_steps
 from failsim.report.result_summary import summarize_run, summarize_search

@@ -8,7 +8,7 @@ import failsim
 from failsim.cluster.profile import Profile
 from failsim.declarations.settings import effective_value
 from failsim.design.parts import Part
-from failsim.explore.assumed_settings import with_timing
+from failsim.explore.reruns.assumed_settings import with_timing
 from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.report.result_summary import summarize_run
 

@@ -14,7 +14,7 @@ from random import Random
 
 import failsim
 from failsim.cli import main
-from failsim.explore.unmeasured import list_unmeasured
+from failsim.explore.reruns.unmeasured import list_unmeasured
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 RESOURCES = ("groups", "Role", "resources")

@@ -14,9 +14,9 @@ import failsim
 from failsim.driver.core.choices import LATE_POLL, PinnedSource, SeededSource
 from failsim.explore.maps.phases import list_axes
 from failsim.explore.maps.picture import draw_phases
+from failsim.explore.reruns.slow_edits import with_durations
+from failsim.explore.reruns.unmeasured import list_unmeasured
 from failsim.explore.runs.job import Job
-from failsim.explore.slow_edits import with_durations
-from failsim.explore.unmeasured import list_unmeasured
 from failsim.history import events
 from tests.support.builder import do, fault, nodes
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from failsim.explore import reruns
+from failsim.explore.reruns import sequence
 from failsim.pytest_plugin import hooks
 from failsim.report import result_observers
 from tests.support.builder import do, nodes

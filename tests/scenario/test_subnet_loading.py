@@ -5,8 +5,8 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.driver.core.witness_holder import place_core_group
+from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
-from failsim.explore.upgrade import explain_upgrade
 
 NETWORKS = "networks: {N1: {role: mixed, subnet: 10.1.0.0/19%s}, N2: {role: mixed, subnet: 10.2.0.0/19%s}}"
 DECLARED, STATED = NETWORKS % ("", ""), NETWORKS % (", nodes: [A]", ", nodes: [B]")

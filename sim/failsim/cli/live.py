@@ -15,8 +15,8 @@ from failsim.cli.exit_codes import exit_on_interrupt, fail
 from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import echo_json, print_verdict, write_history
 from failsim.cli.output_paths import output_folder
+from failsim.explore.reruns.slow_end import list_own_limits
 from failsim.explore.runs.alternatives import may_be_uncertain
-from failsim.explore.slow_end import list_own_limits
 from failsim.judge.failures.uncertainty import CERTAIN
 from failsim.judge.result import exit_code
 from failsim.judge.tracking.monitor import Monitor

@@ -13,7 +13,7 @@ from failsim.cli import options, output
 from failsim.cli.exit_codes import INTERNAL_ERROR, exit_code_for_runs, exit_on_interrupt, fail
 from failsim.cli.options import Batch, exit_on_run_error
 from failsim.cli.output_paths import output_file, output_folder
-from failsim.explore.dependencies import list_run_dependencies
+from failsim.explore.reruns.dependencies import list_run_dependencies
 from failsim.explore.runs import open_choices
 from failsim.gate.known_failures import find_excuse, suggest_accepting
 from failsim.gate.scenario_tests import RunSettings, judge_scenario

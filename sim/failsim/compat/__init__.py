@@ -72,7 +72,8 @@ class _CurrentLoader(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
-        if not hasattr(module, "__path__"):
+        # Importing a submodule looks its name up here, which would read the table. So only a former module answers.
+        if not hasattr(module, "__path__") or module.__name__ == "failsim.explore.reruns":
             vars(module).setdefault("__getattr__", partial(_get_old_name, module.__name__))
 
 

@@ -1,6 +1,6 @@
 """The catalog of assumptions. `failsim.driver.core.assumptions` records them where a run uses them.
 
-An assumption has no short line if a search covers its alternative, or if `failsim.explore.deciding` tries it.
+An assumption has no short line if a search covers its alternative, or if `failsim.explore.reruns.deciding` tries it.
 """
 
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, make_note, summarize_names
@@ -233,4 +233,4 @@ NO_DISK = Assumption(
 WITH_ALTERNATIVES = {
     each.key for each in (HEARTBEATS, QUORUM_MODEL, ADDRESS_NETWORK, ISOLATED_VM, PAUSE, SHARED_VOLUME)
 }
-"""The keys of the assumptions whose alternatives only `failsim.explore.deciding` tries."""
+"""The keys of the assumptions whose alternatives only `failsim.explore.reruns.deciding` tries."""

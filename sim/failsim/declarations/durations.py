@@ -1,7 +1,7 @@
 """How long resources take to start and stop, if the user has not measured it.
 
 Real times vary tenfold within a type, so each is a range. Runs and searches use its `usual` end, which stored tokens
-and golden verdicts depend on. `failsim.explore.slow_end` estimates the effect of the other.
+and golden verdicts depend on. `failsim.explore.reruns.slow_end` estimates the effect of the other.
 
 Units: microseconds.
 """

@@ -18,10 +18,10 @@ from failsim.cluster.generation import SECOND
 from failsim.design.model import Design
 from failsim.design.parts import split_design
 from failsim.explore.maps.picture import draw_phases
+from failsim.explore.reruns.unmeasured import with_slow_durations
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import run_scenario
-from failsim.explore.unmeasured import with_slow_durations
 from failsim.history.events import ResourceState
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate

@@ -14,7 +14,7 @@ from failsim.design.lost import find_lost_roles, limit_failovers
 from failsim.design.model import Design
 from failsim.design.parts import Part, find_quorum_part, split_design
 from failsim.driver.core.choices import ChoiceSource, SeededSource
-from failsim.explore.deciding import find_deciding
+from failsim.explore.reruns.deciding import find_deciding
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import RunResult, run_scenario

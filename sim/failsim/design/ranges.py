@@ -1,6 +1,6 @@
 """The range of a role's downtime, from the search's bound to an estimate with slow starts and stops.
 
-Method:   `failsim.explore.slow_end` repeats the longest of a few runs of the role's part.
+Method:   `failsim.explore.reruns.slow_end` repeats the longest of a few runs of the role's part.
 Assumed:  equal roles with the same bound after the same kind of failure have the same range.
 Checked:  `tests/design/test_ranges.py` compares with a complete review in which the slow durations are stated.
 """
@@ -17,10 +17,10 @@ from failsim.design.failures import Combination, Kind
 from failsim.design.model import Design
 from failsim.design.parts import split_design
 from failsim.driver.core.choices import PinnedSource
+from failsim.explore.reruns.slow_end import estimate_slow_end
+from failsim.explore.reruns.unmeasured import list_unmeasured, with_slow_durations
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import run_scenario
-from failsim.explore.slow_end import estimate_slow_end
-from failsim.explore.unmeasured import list_unmeasured, with_slow_durations
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.scenario.model import Scenario
 

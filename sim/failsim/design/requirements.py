@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from failsim.design.failures import Combination, Kind, Order, find_untried_adapter, list_combinations
 from failsim.design.ranges import SlowRow
 from failsim.design.results import SUMMARY, Survival, Survives, format_bound
-from failsim.explore.slow_end import find_budget
+from failsim.explore.reruns.slow_end import find_budget
 from failsim.history.notes import ScenarioNote
 from failsim.judge.findings.missed_limits import Limit, warn_of_missed_limits
 from failsim.judge.result import combine_results

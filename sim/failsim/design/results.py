@@ -15,7 +15,7 @@ from failsim.design.failures import Combination, Failure, Kind, Order, expect_re
 from failsim.design.manual_recovery import ManualRecovery, find_manual_recovery
 from failsim.design.model import Design
 from failsim.design.ranges import Ranges, SlowRow
-from failsim.explore.assumed_settings import DURATION_KEYS
+from failsim.explore.reruns.assumed_settings import DURATION_KEYS
 from failsim.history.notes import (
     ScenarioNote,
     ScenarioNotes,

@@ -30,7 +30,6 @@ from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.core.moves import Move, record_moves
 from failsim.driver.core.witness_holder import list_holder_choices
 from failsim.driver.run import RunError, make_choice_source
-from failsim.explore.assumed_settings import DURATION_KEYS
 from failsim.explore.branch_limit import BranchLimit, hold_count, within_budget
 from failsim.explore.checker import strategy
 from failsim.explore.checker.assumptions import Assumptions, initial_assumptions
@@ -66,8 +65,11 @@ from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.checker.window_search import search_windows
 from failsim.explore.danger.probes import probe_periods
 from failsim.explore.danger.result import Danger, SearchHints
-from failsim.explore.deciding import find_deciding, rank_roles, read_examples, without_repeats
 from failsim.explore.parts.own import agrees, find_own_part, is_exact
+from failsim.explore.reruns.assumed_settings import DURATION_KEYS
+from failsim.explore.reruns.deciding import find_deciding, rank_roles, read_examples, without_repeats
+from failsim.explore.reruns.slow_edits import SlowRun, expects_edits
+from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict, needs_slow_end
 from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.alternatives import list_variants, summarize_run
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
@@ -90,8 +92,6 @@ from failsim.explore.runs.rerun import RunResult, replay_recipe, run_scenario, s
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
 from failsim.explore.search_result import SearchResult
-from failsim.explore.slow_edits import SlowRun, expects_edits
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits, needs_only_verdict, needs_slow_end
 from failsim.history.account import RATES_NOT_COVERED, Entries
 from failsim.history.expect import PROCEDURE, Expect
 from failsim.history.fates import Fate

@@ -30,8 +30,9 @@ from failsim.driver.run import make_choice_source
 from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.check import recheck
 from failsim.explore.checker.vote_reduction import may_be_drawn
-from failsim.explore.deciding import find_deciding, rank_roles, read_examples, without_repeats
 from failsim.explore.maps.picture import list_slow_runs
+from failsim.explore.reruns.deciding import find_deciding, rank_roles, read_examples, without_repeats
+from failsim.explore.reruns.slow_end import estimate_slow_end, needs_slow_end
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import cpu_count, run_tasks
 from failsim.explore.runs.job import Job, Timing
@@ -66,7 +67,6 @@ from failsim.explore.sampling.uptime import (
     warn_of_few_outages,
 )
 from failsim.explore.search_result import SearchResult
-from failsim.explore.slow_end import estimate_slow_end, needs_slow_end
 from failsim.history.account import Entries, Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest

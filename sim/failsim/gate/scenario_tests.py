@@ -9,12 +9,12 @@ from msgspec.structs import replace
 from failsim import api
 from failsim.cluster.generation import SECOND
 from failsim.explore.checker.search import AT_MOST, Progress
-from failsim.explore.list_order import LIST_ORDER
-from failsim.explore.reruns import FOR_TEST, Reruns
+from failsim.explore.reruns.list_order import LIST_ORDER
+from failsim.explore.reruns.sequence import FOR_TEST, Reruns
+from failsim.explore.reruns.slow_end import needs_only_verdict
 from failsim.explore.runs.open_choices import open_choice_names
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.runs.token import decode_token, encode_token
-from failsim.explore.slow_end import needs_only_verdict
 from failsim.gate.known_failures import (
     can_accept,
     doubt_excuse,

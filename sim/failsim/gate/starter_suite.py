@@ -8,7 +8,7 @@ from zlib import crc32
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import resource_property
-from failsim.explore.unmeasured import list_unmeasured
+from failsim.explore.reruns.unmeasured import list_unmeasured
 from failsim.gate.suite_weaknesses import DEFAULT_RETRY
 from failsim.scenario.suite import subjects
 from failsim.scenario.suite.rows import ALL_TESTS, Kind, fold

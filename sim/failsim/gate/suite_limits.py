@@ -26,7 +26,7 @@ from failsim.explore.checker.roles.search import SearchByRoles
 from failsim.explore.checker.search import AT_MOST, INTERRUPTED
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.parts.influence import find_parts, find_parts_without_writers, keep_groups, queue_time
-from failsim.explore.reruns import FOR_FAILURES
+from failsim.explore.reruns.sequence import FOR_FAILURES
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.samples import Samples
 from failsim.gate.known_failures import fails_anyway

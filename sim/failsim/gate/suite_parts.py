@@ -24,7 +24,7 @@ from failsim.driver.run import RunError
 from failsim.explore.checker.search import Progress
 from failsim.explore.parts.alike import identify_test
 from failsim.explore.parts.own import agrees, find_own_part, is_exact
-from failsim.explore.slow_end import list_own_limits
+from failsim.explore.reruns.slow_end import list_own_limits
 from failsim.gate.scenario_tests import ReportedRun, RunSettings, check_test, is_large, judge_scenario, with_shared_runs
 from failsim.gate.suite_joint import JointTest, join_tests
 from failsim.judge.outages.estimate import Estimate

@@ -18,7 +18,7 @@ from pathlib import Path
 from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.run import RunError
-from failsim.explore.slow_end import list_own_limits
+from failsim.explore.reruns.slow_end import list_own_limits
 from failsim.files.scenario_files import list_yaml_files
 from failsim.gate.known_failures import fails_anyway
 from failsim.gate.starter_suite import list_outdated, read_templates

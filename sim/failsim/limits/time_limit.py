@@ -12,7 +12,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.explore.check import Check, StopSearch
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Progress, Reduction
 from failsim.explore.checker.strategy import OutcomeCallback, StartMerging
-from failsim.explore.reruns import FOR_CHECK, check_and_rerun
+from failsim.explore.reruns.sequence import FOR_CHECK, check_and_rerun
 from failsim.explore.runs.deadline import use_deadline
 from failsim.limits import memory_limit
 from failsim.scenario.model import Scenario

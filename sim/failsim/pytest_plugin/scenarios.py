@@ -181,7 +181,7 @@ class ScenarioItem(FailsimItem):
 
     def _compare(self, verdict: Verdict) -> None:
         from failsim.api import run  # noqa: PLC0415
-        from failsim.explore.upgrade import explain_upgrade  # noqa: PLC0415
+        from failsim.explore.reruns.upgrade import explain_upgrade  # noqa: PLC0415
         from failsim.report.failure_text import AVAILABILITY_HEADING, render_golden  # noqa: PLC0415
 
         path = self.golden

@@ -19,7 +19,6 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.run import make_choice_source
-from failsim.explore.assumed_settings import DURATION_KEYS
 from failsim.explore.check import check
 from failsim.explore.checker.search import (
     AT_MOST,
@@ -30,20 +29,21 @@ from failsim.explore.checker.search import (
     run_until_stopped,
 )
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.deciding import find_deciding
 from failsim.explore.maps.areas import Bounds, ConvexArea, add_piece, have_overlap, negate
 from failsim.explore.maps.drawing import Drawing
 from failsim.explore.maps.drawing import MapError as MapError  # noqa: PLC0414 - a released name
 from failsim.explore.maps.map_search import draw_map
 from failsim.explore.maps.picture import Drawn, draw_phases
 from failsim.explore.maps.region_picture import draw_regions
+from failsim.explore.reruns.assumed_settings import DURATION_KEYS
+from failsim.explore.reruns.deciding import find_deciding
+from failsim.explore.reruns.slow_edits import warn_of_slow_loss
+from failsim.explore.reruns.slow_end import list_own_limits
+from failsim.explore.reruns.unmeasured import with_slow_durations
 from failsim.explore.runs import open_choices
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.deviations import describe_axis
 from failsim.explore.search_result import SearchResult
-from failsim.explore.slow_edits import warn_of_slow_loss
-from failsim.explore.slow_end import list_own_limits
-from failsim.explore.unmeasured import with_slow_durations
 from failsim.history.notes import (
     SLOW_EDIT,
     ScenarioNote,

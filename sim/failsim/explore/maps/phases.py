@@ -32,12 +32,12 @@ from failsim.driver.core.choices import (
 )
 from failsim.explore.checker.region import find_roundest
 from failsim.explore.maps.timeline import Phase, View, list_phases
+from failsim.explore.reruns.slow_edits import SlowRun, list_extremes, with_durations
+from failsim.explore.reruns.unmeasured import list_unmeasured
 from failsim.explore.runs.deadline import require_time
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.pinned_scenario import ALTERNATIVES
 from failsim.explore.runs.rerun import RunResult
-from failsim.explore.slow_edits import SlowRun, list_extremes, with_durations
-from failsim.explore.unmeasured import list_unmeasured
 from failsim.history import events
 from failsim.history.fates import LOSSES, Fate
 from failsim.judge.failures.failure import Subject

@@ -16,10 +16,10 @@ from failsim.explore.maps.columns import Columns, Period
 from failsim.explore.maps.phases import Findings, NoPhasesError, PhaseSearch, Row, list_axes
 from failsim.explore.maps.picture_wording import describe_loss, describe_subject, list_notes
 from failsim.explore.maps.safe_time import suggest_safe_time
+from failsim.explore.reruns.slow_edits import SlowRun, expects_edits
 from failsim.explore.runs.deadline import OutOfTimeError
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult
-from failsim.explore.slow_edits import SlowRun, expects_edits
 from failsim.history.fates import LOSSES, Fate
 from failsim.history.names import ResourceNames
 from failsim.judge.loss_picture import DOWN, PASSIVE, LossPicture, PictureRow

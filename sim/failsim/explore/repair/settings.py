@@ -22,7 +22,7 @@ from failsim.declarations.durations import START, STOP
 from failsim.declarations.replica_modes import CLUSTERED_REPLICAS, FAILOVER_MODE, MODES
 from failsim.declarations.settings import SETTINGS, default_value, effective_value, has_setting
 from failsim.declarations.type_specs import Move
-from failsim.explore.assumed_settings import with_parameter
+from failsim.explore.reruns.assumed_settings import with_parameter
 from failsim.history.events import AnyEvent
 from failsim.judge.outages import Change
 from failsim.judge.outages.obstacles import ClusterSnapshot

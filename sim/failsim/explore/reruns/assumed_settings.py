@@ -23,7 +23,7 @@ from failsim.declarations.assumptions import HEARTBEATS, SHARED_VOLUME
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
 from failsim.declarations.faults import FaultKind, Impact, kinds_with
 from failsim.declarations.settings import default_value
-from failsim.explore.unmeasured import list_uses, with_slow_durations
+from failsim.explore.reruns.unmeasured import list_uses, with_slow_durations
 from failsim.history.events import (
     AnyEvent,
     ClientAccess,
@@ -117,7 +117,7 @@ def _list_hang_cures(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
 
 
 def _list_slow_times(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
-    """`failsim.explore.slow_end` judges the limits on time. Slow starts and stops can change other results too."""
+    """`failsim.explore.reruns.slow_end` judges the limits on time. Slow starts and stops can change other results too."""
     used = [use.duration for use in list_uses(plan, events) if use.duration.timer != LIVE_MIGRATION]
     if used:
         slowest = max(used, key=lambda each: each.slow)

@@ -16,15 +16,15 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import ISOLATED_VM, LIVE_MIGRATION, WITH_ALTERNATIVES
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
-from failsim.explore.assumed_settings import DURATION_KEYS, MIGRATION_TIME, AssumedSetting, list_assumed_settings
-from failsim.explore.chance import describe_outcome
 from failsim.explore.parts.own import find_exact_part
+from failsim.explore.reruns.assumed_settings import DURATION_KEYS, MIGRATION_TIME, AssumedSetting, list_assumed_settings
+from failsim.explore.reruns.chance import describe_outcome
+from failsim.explore.reruns.slow_end import EXTRA_TIME
+from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.runs.token import decode_token
-from failsim.explore.slow_end import EXTRA_TIME
-from failsim.explore.upgrade import explain_upgrade
 from failsim.history.notes import ScenarioNote, ScenarioNotes, make_assumption
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure

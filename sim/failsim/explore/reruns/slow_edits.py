@@ -16,9 +16,9 @@ from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
 from failsim.driver.core.budget import use_budget
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
+from failsim.explore.reruns.unmeasured import list_unmeasured, list_uses, with_slow_durations
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job
-from failsim.explore.unmeasured import list_unmeasured, list_uses, with_slow_durations
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.history.notes import SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote, make_warning

@@ -24,12 +24,12 @@ from failsim.declarations.durations import START
 from failsim.declarations.faults import FaultKind
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
+from failsim.explore.reruns.slow_edits import SlowRun, expects_edits, warn_of_slow_loss
+from failsim.explore.reruns.unmeasured import Use, list_unmeasured, list_uses, measure_overlap, with_slow_durations
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.open_choices import windows
 from failsim.explore.runs.rerun import RunResult
-from failsim.explore.slow_edits import SlowRun, expects_edits, warn_of_slow_loss
-from failsim.explore.unmeasured import Use, list_unmeasured, list_uses, measure_overlap, with_slow_durations
 from failsim.history.events import AnyEvent, Checked, Fault, GroupOwner, Power, ProcessStarted
 from failsim.history.notes import ScenarioNote
 from failsim.judge.findings.missed_limits import Budget, Limit, warn_of_missed_limits

@@ -21,10 +21,10 @@ from failsim.cluster.properties import CROSS_SUBNET, crosses_subnets, with_clust
 from failsim.declarations.assumptions import HEARTBEATS, SHARED_VOLUME
 from failsim.declarations.settings import effective_value
 from failsim.driver.run import RunError
-from failsim.explore.assumed_settings import with_parameter, with_timing
+from failsim.explore.reruns.assumed_settings import with_parameter, with_timing
+from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.notes import ScenarioNote, summarize_names
 from failsim.judge.findings.upgrade_notes import make_upgrade_note
 from failsim.registry import Value

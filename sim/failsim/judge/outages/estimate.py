@@ -1,6 +1,6 @@
 """The downtime if the durations that the user has not stated are at the slow end of their ranges.
 
-`failsim.explore.slow_end` makes these records. Units: microseconds.
+`failsim.explore.reruns.slow_end` makes these records. Units: microseconds.
 """
 
 from typing import Self

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from failsim.explore.dependencies import Losses, vary_settings
+from failsim.explore.reruns.dependencies import Losses, vary_settings
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.rule_ids import CONDITIONAL_LOSS

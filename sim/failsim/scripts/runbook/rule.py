@@ -12,10 +12,10 @@ from functools import cached_property, partial
 
 from msgspec.structs import replace
 
-from failsim.explore.assumed_settings import list_assumed_settings
 from failsim.explore.check import Check
-from failsim.explore.deciding import find_deciding
 from failsim.explore.repair.adviser import Adviser
+from failsim.explore.reruns.assumed_settings import list_assumed_settings
+from failsim.explore.reruns.deciding import find_deciding
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult, make_token

@@ -7,12 +7,12 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import EARLY_POLL
-from failsim.explore.chance import find_chances
 from failsim.explore.check import Check, Shown
+from failsim.explore.reruns.chance import find_chances
+from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import find_script_error
 from failsim.explore.runs.rerun import RunResult
-from failsim.explore.slow_end import estimate_slow_end, list_own_limits
 from failsim.history.account import Entries
 from failsim.history.expect import PROCEDURE
 from failsim.history.notes import SCRIPT_ERROR, ScenarioNote, ScenarioNotes, select_warnings

@@ -1,0 +1,44 @@
+"""The reruns that qualify a result: what each one asks, and which command makes it.
+
+A *rerun* repeats a scenario with one thing changed, such as a setting or the time of a fault. It adds a note, a warning
+or a cause. It never changes a verdict, except that `--strict` fails on the warning of `slow_end`.
+
+    sequence          `check_and_rerun`: a search, followed by the numbered steps below
+    list_order        tries another order of `nodes:` or `groups:`
+    slow_end          estimates the downtime with slow starts and stops
+    slow_edits        finds the edits that are lost with slow starts and stops
+    unmeasured        lists the durations that those two vary
+    deciding          tries the alternatives of the assumed settings
+    assumed_settings  lists those alternatives
+    upgrade           finds the failures that are due to a corrected model
+    chance            tries the other choices within one run
+    dependencies      tries the other value of each engine setting
+
+The table also has the reruns that are in other folders of `explore`.
+
+| Module                 | Question                           | run | replay | check | test | init | sweep | survive |
+| ---------------------- | ---------------------------------- | --- | ------ | ----- | ---- | ---- | ----- | ------- |
+| `check_stages.windows` | Would `tolerate:` make it pass?    |     |        | 1     | 1    | 1    |       |         |
+| `danger.failing_times` | At which times does it fail?       |     |        | 2     | 2    | 2    |       |         |
+| `danger.search`        | When is an optional fault worst?   |     |        | 3     | 3    | 3    |       |         |
+| `list_order`           | Does the order of a list decide?   |     |        | 4     | 4    |      |       |         |
+| `slow_end`             | What if starts and stops are slow? | x   | x      | x     | x    | x    | x     | x       |
+| `deciding`, `upgrade`  | Does an assumed setting decide?    | x   | x      | x     | x    |      | x     | x       |
+| `causes`               | Which setting causes the failure?  | x   | x      | x     | x    | x    | x     |         |
+| `chance`               | Did a tie-breaker decide this run? | x   |        |       | x    |      |       |         |
+| `dependencies`         | Does an engine setting decide?     | -v  |        |       |      |      |       |         |
+
+Columns:  `check` is also `failsim.check`, which skips step 4 with `details=False`. `init` is `init --suite --check`.
+          `test` is `report --check` and `pytest --failsim-check`, which are a `run` without those options. A test skips
+          `chance` after a proof, and in a large cluster. After a suite's proof, `deciding` repeats only one timing.
+          A loss map makes only `slow_end` and `deciding`.
+          No step applies to the cases of a procedure, for which `runbook` has its own searches.
+Picture:  before the search, `maps.answer` draws when an edit is lost. A failure among its runs can replace the search.
+Numbers:  the steps of `check_and_rerun`, which the tuples below select.
+x:        made when the result is first asked for `estimate`, `deciding`, `diagnosis` or `chances`, so a command
+          pays only for what it shows. -v: only with `--verbose`.
+Limits:   each step reports its branches to the search's `progress` callback, which can stop it. Steps 2 to 4 also
+          limit their branches. The other reruns make a limited number of runs, and search with `check.recheck`.
+          Of those, only `chance` and `dependencies` ignore `runs.deadline`. All of them spend the budget.
+Checked:  `tests/explore/test_reruns.py`.
+"""
