@@ -782,14 +782,14 @@ chapters:
         statement: 'A procedure starts at any phase of the health poll, so the cluster can notice a stopped service before the next change.'
         source: ['fact 63']
         strength: documented
-        code: [failsim.driver.handlers.unnoticed_stops.ask_whether_stop_is_noticed]
+        code: [failsim.driver.handlers.scripting.unnoticed_stops.ask_whether_stop_is_noticed]
         pins:
           - tests/runbook/test_timing.py::test_edit_after_a_direct_stop_depends_on_the_health_check
       - id: script-races
         statement: 'A script can be delayed for up to 60 s before a command, and so can a failback or a drain without -Wait. The cluster can take 20 s to start or stop a resource, or longer than a script waits. A direct start or stop always takes no time. A step with only Restart-Computer has none of these delays.'
         source: ['fact 64', 'fact 160', 'fact 201', 'our default']
         strength: assumed
-        code: [failsim.driver.handlers.varied_times.take_command_delay, failsim.driver.handlers.varied_times.delay_moves, failsim.driver.handlers.varied_times.draw_pending_time, failsim.driver.handlers.varied_times.extend_pending_time]
+        code: [failsim.driver.handlers.scripting.varied_times.take_command_delay, failsim.driver.handlers.scripting.varied_times.delay_moves, failsim.driver.handlers.scripting.varied_times.draw_pending_time, failsim.driver.handlers.scripting.varied_times.extend_pending_time]
         pins:
           - tests/runbook/test_timing.py::test_check_finds_a_race_that_one_run_wins
         set: 'timing: resource_online'
@@ -937,7 +937,7 @@ chapters:
         statement: 'After a script has changed a checkpointed key, the program of that role might fail to start, on any node, until the change is undone. A command that starts or moves the role then fails, and nothing is saved during a start that fails. A start without changed settings might fail too, and no rollback ends that. A running resource might have failed when a script tests its state after a change.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.handlers.start_failures.ask_whether_start_fails, failsim.driver.handlers.state_questions.ask_whether_resource_has_failed]
+        code: [failsim.driver.handlers.scripting.start_failures.ask_whether_start_fails, failsim.driver.handlers.scripting.state_questions.ask_whether_resource_has_failed]
         pins:
           - tests/runbook/test_start_failures.py::test_rollback_while_the_resource_is_failed_is_lost
           - tests/runbook/test_start_failures.py::test_starting_the_role_reports_the_failure
@@ -3016,7 +3016,7 @@ chapters:
         statement: 'A script runs each command 10 ms after the previous one returns.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.execution.scripts.RunScript]
+        code: [failsim.driver.execution.scripting.scripts.RunScript]
         pins:
           - tests/scripts/test_protocol.py::test_script_branches_on_the_state_that_it_reads
         set: 'scenario: pace'

@@ -8,7 +8,7 @@ import failsim
 from failsim.api import as_scenario
 from failsim.cluster.membership import HearNode
 from failsim.cluster.profile import PERIODS, TIMERS
-from failsim.driver.execution.initial_state import FORCED_QUORUM
+from failsim.driver.execution.scripting.initial_state import FORCED_QUORUM
 from failsim.history import events
 from failsim.scenario.ambiguities import ONCE_ZERO
 from failsim.simulated.run import start_run

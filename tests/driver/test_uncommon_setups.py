@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.driver.execution.initial_state import doubt_skipped_force
+from failsim.driver.execution.scripting.initial_state import doubt_skipped_force
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.judge.tracking.monitor import monitor_history

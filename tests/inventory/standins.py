@@ -17,7 +17,8 @@ from failsim.cluster.migration import CLUSTER_LIMIT, HOST_LIMIT
 from failsim.cluster.properties import resource_default
 from failsim.declarations.settings import ONLY_IN_DEFAULTS, effective_value
 from failsim.driver.core.world import World
-from failsim.driver.execution import cmdlet_objects, listings
+from failsim.driver.execution import listings
+from failsim.driver.execution.scripting import cmdlet_objects
 from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.registry import KeyPath

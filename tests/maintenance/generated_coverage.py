@@ -57,18 +57,18 @@ SAMPLES = {
 """The number of seeds of each search in `tests/bulk/searches.py`."""
 
 SCRIPT_EXECUTION = {
-    "driver/core/running_script.py": "the state of a running script",
-    "driver/core/tracing.py": "the record of a script, for comparing it with its fix",
-    "driver/core/trail_recording.py": "what each request of a script reads and changes",
-    "driver/execution/scripts.py": "resumes a script's interpreter",
-    "driver/execution/cmdlet_objects.py": "the objects that cmdlets return to a script",
-    "driver/execution/parallel_blocks.py": "races between the copies of an Invoke-Command block",
-    "driver/execution/rejections.py": "the rejected commands that a script handles",
-    "driver/execution/unknown_programs.py": "programs that a script starts",
-    "driver/handlers/start_failures.py": "whether a resource starts after a script has changed its keys",
-    "driver/handlers/state_questions.py": "the other states that a script may find the cluster in",
-    "driver/handlers/unnoticed_stops.py": "whether the cluster notices a service that a script has stopped",
-    "driver/handlers/varied_times.py": "the timings of a script that a check varies",
+    "driver/core/scripting/running_script.py": "the state of a running script",
+    "driver/core/scripting/tracing.py": "the record of a script, for comparing it with its fix",
+    "driver/core/scripting/trail_recording.py": "what each request of a script reads and changes",
+    "driver/execution/scripting/scripts.py": "resumes a script's interpreter",
+    "driver/execution/scripting/cmdlet_objects.py": "the objects that cmdlets return to a script",
+    "driver/execution/scripting/parallel_blocks.py": "races between the copies of an Invoke-Command block",
+    "driver/execution/scripting/rejections.py": "the rejected commands that a script handles",
+    "driver/execution/scripting/unknown_programs.py": "programs that a script starts",
+    "driver/handlers/scripting/start_failures.py": "whether a resource starts after a script has changed its keys",
+    "driver/handlers/scripting/state_questions.py": "the other states that a script may find the cluster in",
+    "driver/handlers/scripting/unnoticed_stops.py": "whether the cluster notices a service that a script has stopped",
+    "driver/handlers/scripting/varied_times.py": "the timings of a script that a check varies",
 }
 """The modules that do their work only for a script. Other modules count in full, with their branches for scripts."""
 

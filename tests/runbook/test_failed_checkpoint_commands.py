@@ -11,7 +11,7 @@ import pytest
 
 import failsim
 from failsim.commands.requests import AddCheckpoints, RemoveCheckpoints
-from failsim.driver.core.tracing import fail_request, record_trace
+from failsim.driver.core.scripting.tracing import fail_request, record_trace
 from failsim.explore.runs.rerun import run_scenario
 from failsim.scenario.script_protocol import Execute, ScriptEnd
 from failsim.scripts.runbook.fix import find_correction

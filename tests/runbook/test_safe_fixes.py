@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from failsim.driver.core.tracing import record_trace
+from failsim.driver.core.scripting.tracing import record_trace
 from failsim.explore.runs.rerun import run_scenario
 from failsim.scenario.script_protocol import TracedCall
 from failsim.scripts.runbook.fix import find_correction

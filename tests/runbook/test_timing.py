@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 import failsim
-from failsim.driver.execution import scripts
+from failsim.driver.execution.scripting import scripts
 from failsim.history.questions import QuestionKind
 from tests.support.service_checks import CLUSTER, EDIT, SERVICE, check
 

@@ -6,8 +6,8 @@ from typing import Any
 
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.requests import RegistryRequest
-from failsim.driver.execution.cmdlet_objects import make_key_objects
 from failsim.driver.execution.edits import compute_outcome
+from failsim.driver.execution.scripting.cmdlet_objects import make_key_objects
 from failsim.history.events import Change
 from failsim.history.inquiry import Inquiry
 from failsim.registry import KeyPath, KeyTree, Type, Value

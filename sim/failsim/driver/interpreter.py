@@ -8,7 +8,8 @@ from typing import Any
 
 from failsim.driver.core import copies, world
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, Listeners
-from failsim.driver.execution import completion, failure_rates, operator, scripts, step_checks, steps
+from failsim.driver.execution import completion, failure_rates, operator, step_checks, steps
+from failsim.driver.execution.scripting import scripts
 from failsim.driver.handlers import (
     cluster,
     database_disk,

@@ -27,7 +27,7 @@ from failsim.driver.core.budget import COPY_COST, spend
 from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, SeededSource, default_choice
 from failsim.driver.core.databases import Databases
 from failsim.driver.core.recorder import Recorder
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.witness_holder import choose_holder, place_core_group, with_first_holder
 from failsim.driver.core.world import END_OF_TIME, World
 from failsim.driver.core.world_parts import Processes, StepProgress, WorldSettings

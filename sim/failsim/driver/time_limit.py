@@ -13,9 +13,9 @@ from typing import Self
 
 from failsim.cluster.profile import longest
 from failsim.driver.core.mutable import Mutable
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import World
-from failsim.driver.execution.scripts import RunScript
+from failsim.driver.execution.scripting.scripts import RunScript
 from failsim.driver.quiescence import is_quiescent
 from failsim.scenario.model import Fault, Scenario, Script, Step
 from failsim.scenario.script_protocol import Pause

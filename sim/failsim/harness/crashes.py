@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, Unpack
 
 from failsim.api import ScenarioOrPath
 from failsim.cluster.effects import Lapse
-from failsim.driver.execution.scripts import RunScript
+from failsim.driver.execution.scripting.scripts import RunScript
 from failsim.harness.applications import Application
 from failsim.harness.callbacks import Callback, Condition
 from failsim.harness.findings import JOURNAL_MODE

@@ -4,7 +4,7 @@
 read on a passive node, it is the key as it was when the role last ran there (facts 5, 7). A file or a backup key keeps
 its `KeySource`, so a later run, such as a script's undo mode, still knows that.
 
-Data that passes through a script's variables or text files is found by `driver.execution.shadow_scripts`.
+Data that passes through a script's variables or text files is found by `driver.execution.scripting.shadow_scripts`.
 """
 
 from collections.abc import Iterator, Mapping

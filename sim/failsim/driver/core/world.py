@@ -48,7 +48,7 @@ from failsim.driver.core.pending_effects import (
     due_order,
 )
 from failsim.driver.core.recorder import Recorder
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world_parts import Checkpoints, Faults, Operations, Processes, StepProgress, WorldSettings
 from failsim.history import events
 from failsim.history.account import UNKNOWN_VALUE, Entry, Status

@@ -86,7 +86,6 @@ from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.driver.core.world import Reply, World
 from failsim.driver.execution import listings
-from failsim.driver.execution.initial_state import assumes_healthy_cluster, note_forced_start, note_needless_start
 from failsim.driver.execution.results import (
     CLUSTER_SERVICE,
     IssuedCommand,
@@ -97,7 +96,12 @@ from failsim.driver.execution.results import (
     note_unhandled_error,
     record_command,
 )
-from failsim.driver.execution.temporary_changes import track_command
+from failsim.driver.execution.scripting.initial_state import (
+    assumes_healthy_cluster,
+    note_forced_start,
+    note_needless_start,
+)
+from failsim.driver.execution.scripting.temporary_changes import track_command
 from failsim.driver.execution.unknown_keys import record_uncertainty
 from failsim.driver.execution.unlisted_entries import add_assumed_key, check_checkpoint_key
 from failsim.driver.handlers import global_updates, processes, replicas
@@ -108,8 +112,8 @@ from failsim.driver.handlers.faults import start_service
 from failsim.driver.handlers.forced_quorum import note_persistent_change
 from failsim.driver.handlers.membership import cancel_restart, has_quorum_after_leave
 from failsim.driver.handlers.nodes import plan_restart, schedule_restart, shut_down, stop_service
-from failsim.driver.handlers.unnoticed_stops import vary_next_poll
-from failsim.driver.handlers.varied_times import delay_moves
+from failsim.driver.handlers.scripting.unnoticed_stops import vary_next_poll
+from failsim.driver.handlers.scripting.varied_times import delay_moves
 from failsim.driver.handlers.witness_retry import set_witness_stopped
 from failsim.history import events
 from failsim.history.account import Location, Status

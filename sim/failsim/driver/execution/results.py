@@ -33,7 +33,7 @@ from failsim.driver.execution.name_resolution import list_targets
 from failsim.driver.handlers.authors import take_reads
 from failsim.driver.handlers.failed_starts import ServiceRuns, note_failed_join
 from failsim.driver.handlers.global_updates import record_write
-from failsim.driver.handlers.start_failures import is_assumed_to_fail
+from failsim.driver.handlers.scripting.start_failures import is_assumed_to_fail
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.history.inquiry import shorten

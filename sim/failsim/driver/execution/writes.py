@@ -7,7 +7,7 @@ from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.world import World
 from failsim.driver.handlers import global_updates, node_registries
 from failsim.driver.handlers.global_updates import record_write
-from failsim.driver.handlers.unnoticed_stops import ask_whether_stop_is_noticed
+from failsim.driver.handlers.scripting.unnoticed_stops import ask_whether_stop_is_noticed
 from failsim.history import events
 
 

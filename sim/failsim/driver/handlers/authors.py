@@ -6,7 +6,7 @@ Limit:  a PowerShell command counts as a read only if it names the value.
 from collections.abc import Iterable
 
 from failsim.commands.requests import QueryKey, Shell
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.driver.handlers.node_registries import read_registry
 from failsim.history.events import OPERATOR, Cell, cell

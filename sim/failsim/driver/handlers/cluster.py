@@ -21,8 +21,8 @@ from failsim.driver.handlers import isolation, nodes, polls
 from failsim.driver.handlers.forced_quorum import note_persistent_change
 from failsim.driver.handlers.membership import move_witness
 from failsim.driver.handlers.replicas import change_primary
+from failsim.driver.handlers.scripting.varied_times import track_open_destination
 from failsim.driver.handlers.timers import timer_span
-from failsim.driver.handlers.varied_times import track_open_destination
 from failsim.history import events
 from failsim.history.names import NodeNames
 

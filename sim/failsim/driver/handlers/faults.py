@@ -22,8 +22,8 @@ from failsim.driver.core.component_state import list_networks, update_components
 from failsim.driver.core.world import World
 from failsim.driver.handlers import forced_quorum, joining, membership, nodes, processes, replicas, stalls
 from failsim.driver.handlers.node_registries import Flush
+from failsim.driver.handlers.scripting.unnoticed_stops import vary_next_poll
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
-from failsim.driver.handlers.unnoticed_stops import vary_next_poll
 from failsim.history import events
 from failsim.history.events import EventIds
 from failsim.history.ledger import Ledger

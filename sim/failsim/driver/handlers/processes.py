@@ -7,7 +7,7 @@ from failsim.declarations.type_specs import Runs
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
 from failsim.driver.core.world_parts import Hang
-from failsim.driver.handlers.start_failures import ask_whether_start_fails
+from failsim.driver.handlers.scripting.start_failures import ask_whether_start_fails
 from failsim.history import events
 from failsim.history.events import EventIds
 from failsim.json_types import Frozen

@@ -32,8 +32,8 @@ from failsim.driver.handlers.processes import (
     refuse_blocked_start,
     refuse_disabled,
 )
-from failsim.driver.handlers.start_failures import is_assumed_to_fail, stop_saving
-from failsim.driver.handlers.varied_times import draw_pending_time, extend_pending_time
+from failsim.driver.handlers.scripting.start_failures import is_assumed_to_fail, stop_saving
+from failsim.driver.handlers.scripting.varied_times import draw_pending_time, extend_pending_time
 from failsim.driver.handlers.virtual_machines import update_client_access, update_pause
 from failsim.history import events
 from failsim.history.events import EventIds

@@ -41,7 +41,7 @@ from failsim.driver.core.beats import Beats
 from failsim.driver.core.databases import AwaitUpdate, Databases, UpdatePurpose
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.core.world_parts import Checkpoints, Operations, Processes, StepProgress, WorldSettings
 from failsim.driver.execution.results import IssuedCommand

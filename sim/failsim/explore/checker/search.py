@@ -27,7 +27,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.budget import weigh_by_size
 from failsim.driver.core.witness_holder import list_holders
 from failsim.driver.core.world import World
-from failsim.driver.execution.scripts import started_without_power
+from failsim.driver.execution.scripting.scripts import started_without_power
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import (
     Assumptions,

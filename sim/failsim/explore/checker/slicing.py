@@ -39,7 +39,7 @@ from failsim.commands.requests import Failback, GroupVerb, NodeVerb, Request, Se
 from failsim.driver.core.world import World
 from failsim.driver.execution.cluster_commands import LISTING, ChangeList
 from failsim.driver.handlers.images import SaveOnChange
-from failsim.driver.handlers.varied_times import has_running_script, is_varied
+from failsim.driver.handlers.scripting.varied_times import has_running_script, is_varied
 from failsim.explore.checker.failure_reduction import nodes_at_power_risk
 from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.parts.influence import saves_when_disturbed

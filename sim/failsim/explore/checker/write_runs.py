@@ -25,7 +25,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.commands.requests import CreateKey, QueryKey, SetValue
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import World
-from failsim.driver.execution.scripts import RunScript
+from failsim.driver.execution.scripting.scripts import RunScript
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.driver.handlers.node_registries import is_signalled
 from failsim.history import events

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 
 from msgspec.structs import replace
 
-from failsim.driver.handlers.varied_times import get_slow_time
+from failsim.driver.handlers.scripting.varied_times import get_slow_time
 from failsim.judge.wording import describe_choice, format_seconds
 from failsim.scenario.model import Act, App, At, Do, Fault, FaultKind, Scenario, Script, Step
 

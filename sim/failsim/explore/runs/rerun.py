@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import ChoiceSource, PinnedSource, picks_defaults
 from failsim.driver.core.moves import Move, note_move, record_moves
-from failsim.driver.core.tracing import TraceRecord, record_trace
+from failsim.driver.core.scripting.tracing import TraceRecord, record_trace
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun, picks_longest
 from failsim.explore.runs.token import ReplayRecipe, TokenError, encode_token

@@ -29,7 +29,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.requests import RemoveCheckpoints
 from failsim.declarations.service_values import UNDO_BLOCKING_WRITE, is_blocking_write
-from failsim.driver.core.tracing import RequestFilter, fail_request
+from failsim.driver.core.scripting.tracing import RequestFilter, fail_request
 from failsim.explore.repair.outdated_copies import list_outdating_lines, with_outdated_copies
 from failsim.explore.repair.trial import Baseline, Trial, place
 from failsim.explore.runs.deadline import require_time

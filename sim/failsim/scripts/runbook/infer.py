@@ -13,7 +13,7 @@ from typing import NamedTuple
 from failsim.commands import requests as rq
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.commands.lookups import Lookup, record_lookups
-from failsim.driver.core.tracing import TraceRecord, record_trace
+from failsim.driver.core.scripting.tracing import TraceRecord, record_trace
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import MISSING_INPUT, Entry
 from failsim.judge.verdict import Verdict

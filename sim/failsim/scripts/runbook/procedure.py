@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.state import initial_cluster
 from failsim.commands.transcript import decode_transcript
-from failsim.driver.handlers.varied_times import WAIT_LIMIT
+from failsim.driver.handlers.scripting.varied_times import WAIT_LIMIT
 from failsim.explore.check import Check, skip_check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.strategy import StartMerging

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from failsim.cluster.profile import Span, Window
 from failsim.declarations.durations import START, STOP
-from failsim.driver.handlers.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
+from failsim.driver.handlers.scripting.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
 from failsim.explore.repair.outdated_copies import with_outdated_copies
 from failsim.explore.runs.rerun import RunResult
 from failsim.history.questions import FAILS, LATE_EVENTS, QuestionKind

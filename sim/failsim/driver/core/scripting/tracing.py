@@ -10,7 +10,7 @@ from contextvars import ContextVar
 
 from msgspec import Struct
 
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.scenario.script_protocol import Answer, ShellRequest, TracedCall
 
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from failsim.commands.reasons import MARK_HARMLESS, MISSING_FILE, REPLACE_CHECK, REWRITE_EDIT
 from failsim.commands.requests import Listing, Nothing, QueryKey, RegistryRequest, SetValue, Shell
 from failsim.commands.side_effects import is_read_only, may_fail
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.history.account import SEARCH_CASES, UNKNOWN_VALUE, Entry, Location, Status, may_write_registry
 from failsim.scenario.script_protocol import Execute, Query, ShellRequest
 from failsim.syntax import lazy_re as re

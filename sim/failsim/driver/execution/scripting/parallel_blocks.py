@@ -28,11 +28,11 @@ from failsim.commands.requests import (
     ResourceVerb,
 )
 from failsim.commands.side_effects import is_read_only
-from failsim.driver.core.running_script import Action, RoleAccess, RunningScript, Subject
+from failsim.driver.core.scripting.running_script import Action, RoleAccess, RunningScript, Subject
 from failsim.driver.core.world import World
 from failsim.driver.execution.name_resolution import resolve_network_names
-from failsim.driver.handlers.state_questions import list_shown_names
-from failsim.driver.handlers.varied_times import list_edited_groups
+from failsim.driver.handlers.scripting.state_questions import list_shown_names
+from failsim.driver.handlers.scripting.varied_times import list_edited_groups
 from failsim.history.account import Entry, Location
 from failsim.scenario.script_protocol import Execute, Query, RoleUse, Skipped
 from failsim.syntax.reason import Reason

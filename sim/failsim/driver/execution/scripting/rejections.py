@@ -18,7 +18,7 @@ from failsim.commands.requests import GroupVerb, NodeVerb, RegistryRequest, Requ
 from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import is_running
-from failsim.driver.handlers.start_failures import list_failing_groups
+from failsim.driver.handlers.scripting.start_failures import list_failing_groups
 from failsim.history import events
 from failsim.history.account import MAYBE_REJECTED, Entry, Status
 from failsim.history.ledger import Ledger

@@ -13,32 +13,37 @@ from failsim.cluster.components.calls import Thawed
 from failsim.cluster.conditions import NodeRestarted, Stopped
 from failsim.cluster.effects import HandOver, Lapse, Operation
 from failsim.commands.requests import Command, Nothing, QueryKey, RegistryRequest, SetParameters
-from failsim.driver.core import tracing
 from failsim.driver.core.pending_effects import RunningOperation
-from failsim.driver.core.running_script import RunningScript
-from failsim.driver.core.trail_recording import record_request
+from failsim.driver.core.scripting import tracing
+from failsim.driver.core.scripting.running_script import RunningScript
+from failsim.driver.core.scripting.trail_recording import record_request
 from failsim.driver.core.world import EffectHandlers, World
-from failsim.driver.execution import rejections, shadow_scripts
 from failsim.driver.execution.cluster_commands import run_cluster_command as ask_cluster
-from failsim.driver.execution.cmdlet_objects import run_query
 from failsim.driver.execution.completion import FinishStep, StepEffect, complete_command, wait_until
-from failsim.driver.execution.initial_state import assumes_healthy_cluster, doubt_skipped_force
 from failsim.driver.execution.key_copies import record_skipped_write
 from failsim.driver.execution.name_resolution import get_file_system, view_cluster
-from failsim.driver.execution.open_questions import doubt_handler, suggest_search, track_open_changes
-from failsim.driver.execution.parallel_blocks import find_race
 from failsim.driver.execution.registry_commands import run_registry_command
-from failsim.driver.execution.replica_changes import record_replica_changes
 from failsim.driver.execution.results import IssuedCommand, note_failure, note_unhandled_error
-from failsim.driver.execution.temporary_changes import track_failed_query
-from failsim.driver.execution.unknown_programs import advise_on_program
+from failsim.driver.execution.scripting import rejections, shadow_scripts
+from failsim.driver.execution.scripting.cmdlet_objects import run_query
+from failsim.driver.execution.scripting.initial_state import assumes_healthy_cluster, doubt_skipped_force
+from failsim.driver.execution.scripting.open_questions import doubt_handler, suggest_search, track_open_changes
+from failsim.driver.execution.scripting.parallel_blocks import find_race
+from failsim.driver.execution.scripting.replica_changes import record_replica_changes
+from failsim.driver.execution.scripting.temporary_changes import track_failed_query
+from failsim.driver.execution.scripting.unknown_programs import advise_on_program
 from failsim.driver.handlers.authors import note_query, note_reads
-from failsim.driver.handlers.state_questions import (
+from failsim.driver.handlers.scripting.state_questions import (
     ask_whether_node_is_down,
     ask_whether_resource_has_failed,
     ask_whether_role_has_moved,
 )
-from failsim.driver.handlers.varied_times import allow_for_delay, take_command_delay, track_open_timing, track_polling
+from failsim.driver.handlers.scripting.varied_times import (
+    allow_for_delay,
+    take_command_delay,
+    track_open_timing,
+    track_polling,
+)
 from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED, UNKNOWN_VALUE, Entry, Status
 from failsim.history.inquiry import Inquiry, shorten

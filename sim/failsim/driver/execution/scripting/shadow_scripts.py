@@ -19,7 +19,7 @@ The shadow is dropped if only one of the two sees a command fail, or gets an ans
 this run gives to questions about unknown values). From then on, a write counts as derived unless it is *trusted*: the
 dropped shadow was going to make it, or it restores the original data.
 
-`driver.execution.scripts` calls the public functions. Their state is in `RunningScript` and `RunFacts.shadow_data`.
+`driver.execution.scripting.scripts` calls the public functions. Their state is in `RunningScript` and `RunFacts.shadow_data`.
 
 Never:    an effect of the shadow on the cluster. Its files and values exist only in `RunFacts.shadow_data`.
 """
@@ -30,9 +30,8 @@ from msgspec.structs import replace
 
 from failsim.commands.requests import Command, QueryKey, RegistryRequest, Target
 from failsim.driver.core.outcomes import Edit
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import World
-from failsim.driver.execution.cmdlet_objects import make_key_objects, run_query
 from failsim.driver.execution.edits import compute_outcome
 from failsim.driver.execution.key_copies import (
     is_original_data,
@@ -43,6 +42,7 @@ from failsim.driver.execution.key_copies import (
     update_shadow_data,
 )
 from failsim.driver.execution.name_resolution import FileRequest, resolve_file, resolve_network_names, view_cluster
+from failsim.driver.execution.scripting.cmdlet_objects import make_key_objects, run_query
 from failsim.driver.handlers.node_registries import read_registry, select_registry
 from failsim.history.account import Location
 from failsim.history.events import Cell, Change

@@ -37,10 +37,15 @@ from failsim.commands.requests import (
     ResourceVerb,
     ServiceVerb,
 )
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import read_keys
-from failsim.driver.handlers.start_failures import NEVER_ASKED, assume_failure, list_changed_values, list_failing_groups
+from failsim.driver.handlers.scripting.start_failures import (
+    NEVER_ASKED,
+    assume_failure,
+    list_changed_values,
+    list_failing_groups,
+)
 from failsim.history.questions import FAILS, NODE_EVENTS, SUCCEEDS, Question, QuestionKind
 from failsim.scenario.cases import ROLE
 from failsim.scenario.script_protocol import Execute, Inspect, Query

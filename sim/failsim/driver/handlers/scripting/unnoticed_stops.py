@@ -17,7 +17,7 @@ from failsim.commands.requests import OnService
 from failsim.driver.core.choices import EARLY_POLL, LATE_POLL
 from failsim.driver.core.world import World
 from failsim.driver.handlers.polls import restart_polls
-from failsim.driver.handlers.varied_times import has_running_script
+from failsim.driver.handlers.scripting.varied_times import has_running_script
 from failsim.history.account import SEARCH_CASES, Location
 from failsim.history.questions import FALSE, TRUE, Question, QuestionKind
 from failsim.registry import KeyPath, physical

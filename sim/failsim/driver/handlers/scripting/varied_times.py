@@ -51,7 +51,7 @@ from failsim.commands.requests import (
 )
 from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.pending_effects import PendingEffect
-from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import physical

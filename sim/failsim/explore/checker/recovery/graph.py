@@ -20,7 +20,7 @@ from failsim.driver.core.beats import BeatSeries
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitStep
-from failsim.driver.handlers.varied_times import has_running_script
+from failsim.driver.handlers.scripting.varied_times import has_running_script
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.downtime import (
     AvailabilityMerging,

@@ -12,7 +12,7 @@ from failsim.commands.requests import Failback, OnNode, SetValue
 from failsim.driver.core.databases import Databases
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.world import World
-from failsim.driver.handlers.varied_times import has_running_script
+from failsim.driver.handlers.scripting.varied_times import has_running_script
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import SearchAssumption
 from failsim.explore.checker.downtime import AvailabilityFingerprints

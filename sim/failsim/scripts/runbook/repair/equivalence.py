@@ -30,7 +30,7 @@ from msgspec.structs import replace
 from failsim.commands import requests
 from failsim.commands.requests import Command, Target
 from failsim.commands.side_effects import is_read_only
-from failsim.driver.core.tracing import TraceRecord
+from failsim.driver.core.scripting.tracing import TraceRecord
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen

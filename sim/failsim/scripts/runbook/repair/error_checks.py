@@ -7,7 +7,7 @@ moves and waits. All else must stay: the exit code, the other edits and commands
 from collections.abc import Callable, Iterator
 from functools import partial
 
-from failsim.driver.core.tracing import RequestFilter, TraceRecord
+from failsim.driver.core.scripting.tracing import RequestFilter, TraceRecord
 from failsim.scenario.script_protocol import Execute
 from failsim.scripts.runbook.repair.equivalence import (
     EffectKind,
