@@ -19,13 +19,13 @@ LOST = "is lost if it is set from when Till goes offline (21 s to 40 s)"
 @pytest.fixture
 def searches(monkeypatch):
     """The result of each search."""
-    found, search = [], reruns.check
+    found, search = [], sequence.check
 
     def record(*arguments, **options):
         found.append(search(*arguments, **options))
         return found[-1]
 
-    monkeypatch.setattr(reruns, "check", record)
+    monkeypatch.setattr(sequence, "check", record)
     return found
 
 

@@ -68,7 +68,7 @@ def test_only_the_failed_result_is_shown_wherever_it_was_made(project, text):
 
 @pytest.mark.parametrize("arguments", [["test_it.py"], ["window.yaml", "--failsim-check"]])
 def test_a_failing_probe_is_shown_without_a_search(project, monkeypatch, arguments):
-    monkeypatch.delattr(reruns, "check")
+    monkeypatch.delattr(sequence, "check")
     project.write("window.yaml", FILES["window.yaml"].to_yaml())
     project.write("test_it.py", "import failsim\ndef test_it():\n    assert failsim.check('window.yaml').passed")
     result = project.run(*arguments)

@@ -117,7 +117,7 @@ def _list_hang_cures(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
 
 
 def _list_slow_times(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
-    """`failsim.explore.reruns.slow_end` judges the limits on time. Slow starts and stops can change other results too."""
+    """`slow_end` judges the limits on time. Slow starts and stops can change other results too."""
     used = [use.duration for use in list_uses(plan, events) if use.duration.timer != LIVE_MIGRATION]
     if used:
         slowest = max(used, key=lambda each: each.slow)

@@ -76,7 +76,7 @@ class RunningScript(Mutable):
     accesses: tuple[RoleAccess, ...] = ()  # those of the latest parallel block
     seen: tuple[tuple[Cell, Value | None], ...] = ()  # what the child of an application has read, and not written since
 
-    # A search delays its commands and slows down resources. `driver.handlers.scripting.varied_times` defines these terms.
+    # A search delays its commands and slows down resources. `handlers.scripting.varied_times` defines these terms.
     delayed: tuple[tuple[str, str], ...] = ()
     """The node and role of each delayed change in the current series, and an entry for a delayed query."""
     is_late: bool = False
@@ -99,7 +99,7 @@ class RunningScript(Mutable):
     """The microseconds by which its delays postpone the stated end of the run (`until`)."""
 
     shadow: RunningScript | None = None
-    """Its *shadow*: the same script, as it would run without outdated data (`driver.execution.scripting.shadow_scripts`)."""
+    """Its *shadow*: the same script, as it would run without outdated data (`execution.scripting.shadow_scripts`)."""
     skipped_writes: tuple[tuple[str, Setting, Location | None], ...] = ()
     """The writes that only its shadow has made, each with its node, and its line if it is meant for the service."""
     skipped_command: Location | None = None

@@ -19,7 +19,7 @@ The shadow is dropped if only one of the two sees a command fail, or gets an ans
 this run gives to questions about unknown values). From then on, a write counts as derived unless it is *trusted*: the
 dropped shadow was going to make it, or it restores the original data.
 
-`driver.execution.scripting.scripts` calls the public functions. Their state is in `RunningScript` and `RunFacts.shadow_data`.
+The module `scripts` calls the public functions. Their state is in `RunningScript` and `RunFacts.shadow_data`.
 
 Never:    an effect of the shadow on the cluster. Its files and values exist only in `RunFacts.shadow_data`.
 """

@@ -1,8 +1,8 @@
 """Whether a disturbance makes a procedure end without undoing a change that it otherwise undoes.
 
-The rule reads the cluster's state when the procedure ends (`driver.execution.scripting.temporary_changes`), so it does not matter
-whether an error, an `exit` or a condition is the reason. The result is inconclusive and not a failure, because state
-merging and slicing can include runs that do not exist.
+The rule reads the cluster's state when the procedure ends (`driver.execution.scripting.temporary_changes`), so it does
+not matter whether an error, an `exit` or a condition is the reason. The result is inconclusive and not a failure,
+because state merging and slicing can include runs that do not exist.
 
 Assumed:  if a script dies with its node, the operator notices it and undoes its changes. No script can do that.
 """
