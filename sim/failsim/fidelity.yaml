@@ -617,7 +617,7 @@ chapters:
         statement: 'A resource is Online, Offline, Failed, OnlinePending, or OfflinePending.'
         source: ['fact 58', 'MSDN clusresource-state']
         strength: documented
-        code: [failsim.cluster.state.State]
+        code: [failsim.cluster.records.State]
         pins:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
@@ -884,7 +884,7 @@ chapters:
         statement: 'A process reports no progress while it starts or stops, so the pending timeout limits the whole operation. A slow resource in a script check is the exception.'
         source: ['fact 64']
         strength: assumed
-        code: [failsim.cluster.resource.BringOnline, failsim.cluster.state.Process]
+        code: [failsim.cluster.resource.BringOnline, failsim.cluster.records.Process]
         pins:
           - scenarios/pending-timeout.yaml
         set: 'timing: pending_timeout'
@@ -1352,7 +1352,7 @@ chapters:
         statement: 'A node is Up, Down, Paused or Joining.'
         source: ['fact 60', 'MSDN clusnode-state']
         strength: documented
-        code: [failsim.cluster.state.NodeStatus]
+        code: [failsim.cluster.records.NodeStatus]
         pins:
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - scenarios/graceful-stop.yaml
@@ -1492,7 +1492,7 @@ chapters:
         statement: 'A paused node is still paused after a restart.'
         source: ['MSDN clusnode-pause', 'MSDN pauseclusternode']
         strength: documented
-        code: [failsim.cluster.state.NodeRecord.as_member, failsim.cluster.node.StartService]
+        code: [failsim.cluster.records.NodeRecord.as_member, failsim.cluster.node.StartService]
         pins:
           - tests/driver/test_clauses.py::test_a_paused_node_is_still_paused_after_a_restart
       - id: heartbeat
@@ -2121,7 +2121,7 @@ chapters:
         statement: 'If nodes fail one at a time, the cluster keeps running down to the last node.'
         source: ['MSDN clusters-dynamicquorum', 'page exchange2k13.blogspot.com 2013-06-19']
         strength: documented
-        code: [failsim.cluster.state.with_votes]
+        code: [failsim.cluster.transitions.with_votes]
         pins:
           - scenarios/node-by-node.yaml
           - tests/cluster/test_generations.py::test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.history import events
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.scenario.cases import list_possible_owners

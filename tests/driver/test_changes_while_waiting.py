@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.scenario.loader import loads
 from failsim.simulated.run import start_run
 

@@ -4,7 +4,7 @@ from itertools import product
 
 import pytest
 
-from failsim.cluster.state import NodeStatus
+from failsim.cluster.records import NodeStatus
 from failsim.scenario.loader import loads
 from failsim.simulated.run import start_run
 

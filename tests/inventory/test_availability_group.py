@@ -10,7 +10,7 @@ import pytest
 import failsim
 from failsim import audit, import_cluster
 from failsim.cli import main
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.registry import KeyPath, KeyTree, Value, write_reg
 from failsim.simulated.run import start_run
 from failsim.sql_server.standard_registry import standard_registry

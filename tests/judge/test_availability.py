@@ -7,7 +7,7 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.driver.run import make_begin_event
 from failsim.history.events import NodeState
 from failsim.history.jsonl import plain

@@ -11,12 +11,14 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.checkpoint.effects import Op
-from failsim.cluster import conditions, effects, membership, network, quorum, regroup, state
+from failsim.cluster import conditions, effects, membership, network, quorum, regroup, transitions
 from failsim.cluster.conditions import MayJoin, NodeGone, ReservationAtRisk
 from failsim.cluster.membership import GoOn
 from failsim.cluster.reconfiguration import EvictNode
+from failsim.cluster.records import Stage
 from failsim.cluster.regroup import Side, hearing, sides
-from failsim.cluster.state import ClusterState, with_view
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_view
 from failsim.driver import interpreter
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
@@ -47,7 +49,7 @@ def nothing(*_: object, **__: object) -> Op[None]:
 
 def without_asking(self: GoOn) -> Op[None]:
     cluster = yield from effects.look()
-    yield from self.clean_up(membership.filter_by_stage(cluster, self.nodes, state.Stage.PRUNING))
+    yield from self.clean_up(membership.filter_by_stage(cluster, self.nodes, Stage.PRUNING))
 
 
 def without_quorum(patch: pytest.MonkeyPatch) -> None:
@@ -114,9 +116,7 @@ def one_network_is_enough(cluster: ClusterState, listener: str, node: str, misse
     enough = cluster.plan.timing.counts["heartbeats_missed"]
     missing = any(link.listener == listener and count >= enough for link, count in missed)
     seen = cluster.nodes[listener]
-    return (
-        missing and cluster.is_active(listener) and node in seen.view.members and seen.stage is state.Stage.STABILIZED
-    )
+    return missing and cluster.is_active(listener) and node in seen.view.members and seen.stage is Stage.STABILIZED
 
 
 def everywhere(name: str, value: Any, *places: Any) -> Break:
@@ -194,7 +194,7 @@ MISTAKES: dict[str, tuple[Break, Catcher]] = {
         laws.missed_enough,
     ),
     "a network for clients counts": (put(ClusterState, "hears", any_network), laws.survivors_hear),
-    "the epoch is not advanced": (put(state, "with_view", same_epoch), laws.epochs),
+    "the epoch is not advanced": (put(transitions, "with_view", same_epoch), laws.epochs),
     JOINS: (put(MayJoin, "holds", joins_at_once), laws.joins_when_settled),
     "an evicted node joins": (put(EvictNode, "applied", as_it_was), laws.joins_when_settled),
     "groups are taken from nodes that run": (put(NodeGone, "holds", lambda *_: True), laws.running_twice),

@@ -82,7 +82,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
     ),
     "failover period never over": (put(effects, "forget_failover", nothing), {"failover period"}),
     "possible owners ignored": (put(ClusterState, "list_excluding", lambda *_: []), {"possible owners"}),
-    "preferred owners ignored": (put(ClusterState, "_owners", in_order_of_setup), {"preferred owners"}),
+    "preferred owners ignored": (put(ClusterState, "list_takers", in_order_of_setup), {"preferred owners"}),
     "IsAlive never asked": (put(polls, "_begin_polls", only_looks), {"hang", "hung-service"}),
     "LooksAlive asks as closely as IsAlive": (put(resource, "ProcessGone", ProcessUnhealthy), {"hang", "hung-service"}),
     "a process that hangs is not ended": (put(effects, "terminate_process", nothing), {"hang", "hang while starting"}),

@@ -11,7 +11,7 @@ from hypothesis import Phase, settings
 from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
-from failsim.cluster import effects, membership, quorum, reservation, state, votes
+from failsim.cluster import effects, membership, quorum, reservation, transitions, votes
 from failsim.cluster.membership import WatchWitness
 from failsim.cluster.quorum import QuorumStatus
 from failsim.cluster.reservation import DiskReservation
@@ -91,11 +91,11 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_at_most_one_side_has_quorum", "share-gone"},
     ),
     "who was away decides by the votes it knew": (
-        put("newest_votes", oldest, votes, state, quorum, test_votes),
+        put("newest_votes", oldest, votes, transitions, quorum, test_votes),
         {"test_who_was_away_counts_by_the_votes_of_today"},
     ),
     "votes of those that are gone stay": (
-        put("adjust_votes", without_members, votes, state, test_votes),
+        put("adjust_votes", without_members, votes, transitions, test_votes),
         {"node-by-node", "test_without_a_witness_the_last_man_stands"},
     ),
     "an even number of votes stays even": (
@@ -103,14 +103,14 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"the-one-vote", "test_of_two_nodes_without_a_witness_only_one_may_fail"},
     ),
     "votes adjusted below three with a witness": (
-        put("adjust_votes", below_three, votes, state, test_votes),
+        put("adjust_votes", below_three, votes, transitions, test_votes),
         {
             "test_a_last_node_that_loses_its_share_stops",
             "test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness",
         },
     ),
     "a node without weight votes": (
-        put("configured_votes", counted_twice, votes, state, test_votes),
+        put("configured_votes", counted_twice, votes, transitions, test_votes),
         {"test_a_node_without_weight_is_never_given_a_vote"},
     ),
     "a node that waits counts those that are not there": (

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import failsim
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.declarations.replica_modes import Failover
 from failsim.history import events
 from failsim.history.notes import list_replica_notes

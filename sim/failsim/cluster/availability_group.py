@@ -10,8 +10,9 @@ from failsim.cluster import effects
 from failsim.cluster.conditions import GroupCondition, NodeGone, NodeIs
 from failsim.cluster.group import MoveGroup, OnlineGroup
 from failsim.cluster.properties import resource_property
+from failsim.cluster.records import NodeStatus, State
 from failsim.cluster.resource import RESOURCE_FAILED, RESTART_THEN_FAIL_OVER, BringOnline, Recover, resource_failed_text
-from failsim.cluster.state import ClusterState, NodeStatus, State
+from failsim.cluster.state import ClusterState
 
 
 class LosePrimary(effects.Operation):

@@ -9,8 +9,9 @@ from failsim.cluster.components.health import has_health_check
 from failsim.cluster.network import Missed, NetworkLink, list_heartbeat_links, list_routes
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import earliest_thresholds, heartbeat_thresholds, isolation_period, priority
+from failsim.cluster.records import PENDING, STOPPED, Mode, NodeStatus, Stage, State
 from failsim.cluster.reservation import DiskReservation
-from failsim.cluster.state import PENDING, STOPPED, ClusterState, Mode, NodeStatus, Stage, State
+from failsim.cluster.state import ClusterState
 from failsim.history.names import ResourceNames, RoleNames
 from failsim.json_types import Frozen
 

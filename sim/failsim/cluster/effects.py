@@ -8,9 +8,11 @@ from failsim.cluster.conditions import Condition
 from failsim.cluster.network import NetworkLink
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import by_priority, priority
-from failsim.cluster.state import ClusterState, NodeStatus, Process, Stage, State, find_reachable
+from failsim.cluster.records import NodeStatus, Process, Stage, State
+from failsim.cluster.state import ClusterState
 from failsim.history.names import NodeNames, RoleNames
 from failsim.json_types import Frozen
+from failsim.syntax.graphs import find_reachable
 
 
 class Operation(Frozen):
@@ -109,7 +111,7 @@ class AwaitHour(Frozen):
 
 
 class SetState(Frozen):
-    """`awaits`: see `failsim.cluster.state.Resource`."""
+    """`awaits`: see `failsim.cluster.records.Resource`."""
 
     resource: str
     state: State

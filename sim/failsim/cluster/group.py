@@ -30,8 +30,9 @@ from failsim.cluster.migration import (
 )
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import failback_window, group_property, site_order
+from failsim.cluster.records import Mode, State
 from failsim.cluster.resource import BringOnline, TakeOffline
-from failsim.cluster.state import ClusterState, Mode, State
+from failsim.cluster.state import ClusterState
 from failsim.declarations.obstacles import ObstacleKind
 from failsim.history.names import NodeNames
 

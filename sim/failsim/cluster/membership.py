@@ -26,7 +26,8 @@ from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.properties import earliest_thresholds, heartbeat_thresholds, isolation_period
 from failsim.cluster.quarantine import count_departures
 from failsim.cluster.quorum import QuorumStatus, acquire_quorum, quorum_status
-from failsim.cluster.state import ClusterState, MembershipView, NodeStatus, Stage
+from failsim.cluster.records import MembershipView, NodeStatus, Stage
+from failsim.cluster.state import ClusterState
 from failsim.history.names import NodeNames
 
 RESERVATION_LOST = 1038

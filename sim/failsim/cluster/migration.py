@@ -8,7 +8,9 @@ from failsim.cluster.components.blockers import find_blocker, may_block
 from failsim.cluster.generation import NEVER
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.properties import MEDIUM, priority
-from failsim.cluster.state import ClusterState, State, with_resources
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_resources
 from failsim.declarations.settings import effective_value, has_setting
 from failsim.declarations.type_specs import Move
 

@@ -22,8 +22,9 @@ from failsim.cluster.membership import TakeGroup, install_view, record_removals,
 from failsim.cluster.migration import is_running_machine, prefers_live
 from failsim.cluster.properties import by_priority
 from failsim.cluster.quorum import MayRestart, MayStart, QuorumStatus, acquire_quorum, quorum_status
+from failsim.cluster.records import Mode, NodeStatus, State
 from failsim.cluster.resource import TakeOffline
-from failsim.cluster.state import ClusterState, Mode, NodeStatus, State
+from failsim.cluster.state import ClusterState
 
 NEITHER_JOINED_NOR_FORMED = 1009
 NOT_THE_LATEST = 1561

@@ -15,7 +15,8 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import MayJoin, MembershipCondition
 from failsim.cluster.effects import PickHolder, Register, look, preempt, reserve, reset_bus, sleep, take_quorum
 from failsim.cluster.profile import longest, shortest
-from failsim.cluster.state import ClusterState, Mode, NodeStatus
+from failsim.cluster.records import Mode, NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import newest_votes
 from failsim.history.names import NodeNames
 

@@ -14,18 +14,9 @@ from failsim.cluster.addresses import follow_address
 from failsim.cluster.database import select_private
 from failsim.cluster.plan import GroupPlan, ResourcePlan, ResourceType, dependency_fields
 from failsim.cluster.properties import HEARTBEAT_RANGES, with_cluster_properties
-from failsim.cluster.state import (
-    OFFLINE,
-    PENDING,
-    STOPPED,
-    ClusterState,
-    Group,
-    NodeStatus,
-    State,
-    find_reachable,
-    with_node,
-    with_votes,
-)
+from failsim.cluster.records import OFFLINE, PENDING, STOPPED, Group, NodeStatus, State
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_node, with_votes
 from failsim.cluster.votes import Model, configured_votes
 from failsim.declarations.possible_owners import Requirements
 from failsim.declarations.settings import SETTINGS, has_setting
@@ -33,6 +24,7 @@ from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
 from failsim.registry.values import NamedValues
+from failsim.syntax.graphs import find_reachable
 from failsim.syntax.sequences import without_key
 
 T = TypeVar("T")

@@ -15,9 +15,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
-from failsim.cluster.state import ClusterState, Stage, find_reachable
+from failsim.cluster.records import Stage
+from failsim.cluster.state import ClusterState
 from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
+from failsim.syntax.graphs import find_reachable
 from failsim.syntax.sequences import distinct
 
 Hearing = frozenset[tuple[str, str]]

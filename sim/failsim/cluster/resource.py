@@ -24,7 +24,8 @@ from failsim.cluster.conditions import (
 from failsim.cluster.effects import Operation, look, wait_for
 from failsim.cluster.generation import NEVER
 from failsim.cluster.properties import failover_threshold, group_property, resource_property
-from failsim.cluster.state import ClusterState, NodeStatus, Process, State
+from failsim.cluster.records import NodeStatus, Process, State
+from failsim.cluster.state import ClusterState
 from failsim.declarations.obstacles import Obstacle, ObstacleKind
 from failsim.history.names import ResourceNames
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import Mode
+from failsim.cluster.records import Mode
 from failsim.commands import arguments, services
 from failsim.commands.arguments import ClusterNames, Word, show
 from failsim.commands.requests import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb

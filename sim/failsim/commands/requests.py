@@ -10,7 +10,7 @@ Units: `wait` is in microseconds; None: return when the request is accepted; `FO
 from enum import StrEnum
 
 from failsim.cluster.reconfiguration import AnyChange
-from failsim.cluster.state import Mode
+from failsim.cluster.records import Mode
 from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Value

@@ -2,7 +2,7 @@
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster import effects
-from failsim.cluster.state import NodeStatus, Stage, State
+from failsim.cluster.records import NodeStatus, Stage, State
 
 
 def lapse(micros: int) -> Op[None]:

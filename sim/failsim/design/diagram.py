@@ -9,7 +9,7 @@ from collections import Counter
 from msgspec.structs import replace
 
 from failsim.cluster.components.blockers import find_blocker
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.design.examples import build_example
 from failsim.design.failures import Combination
 from failsim.design.model import Design

@@ -10,7 +10,8 @@ from msgspec.structs import replace
 from failsim.cluster.components.blockers import find_blocker
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import failover_threshold
-from failsim.cluster.state import State, initial_cluster, with_resources
+from failsim.cluster.records import State
+from failsim.cluster.transitions import initial_cluster, with_resources
 from failsim.design.failures import Combination, Kind
 from failsim.registry import Value
 from failsim.scenario.cases import list_possible_owners

@@ -8,8 +8,9 @@ from failsim.checkpoint import effects as engine
 from failsim.cluster import effects
 from failsim.cluster.conditions import WitnessLost
 from failsim.cluster.membership import HearNode, WatchWitness
+from failsim.cluster.records import Stage
 from failsim.cluster.resource import LetFailoverLapse, LetFailureLapse
-from failsim.cluster.state import ClusterState, Stage
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitStep

@@ -14,7 +14,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import HIVE, Policy, base_key
-from failsim.cluster import database, state
+from failsim.cluster import database, transitions
 from failsim.cluster.components.volumes import find_lost_volumes
 from failsim.cluster.membership import HearNode
 from failsim.cluster.network import WITNESS
@@ -137,7 +137,7 @@ class ActiveRun:
             interpreter=INTERPRETER,
             choices=choices,
             recorder=Recorder(begin, ledger(begin), [begin], begin.id),
-            cluster=with_first_holder(state.initial_cluster(plan), holder),
+            cluster=with_first_holder(transitions.initial_cluster(plan), holder),
             plan=plan,
             database=Databases.create(plan, begin.database),
             event_log=dict.fromkeys(plan.nodes, ()),
@@ -372,7 +372,7 @@ def make_begin_event(scenario: Scenario, plan: ClusterPlan, seed: int | None) ->
 @per_plan
 def _describe_plan(plan: ClusterPlan) -> dict[str, Any]:
     """Return the fields of the first event that depend only on the plan."""
-    cluster = state.initial_cluster(plan)
+    cluster = transitions.initial_cluster(plan)
     quorum = plan.quorum
     timing: dict[str, float | tuple[float, float]] = {}
     for name, span in plan.timing.spans.items():

@@ -16,7 +16,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.addresses import with_first_owner
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.state import State, initial_cluster
+from failsim.cluster.records import State
+from failsim.cluster.transitions import initial_cluster
 from failsim.history.questions import FAILS, QuestionKind
 from failsim.registry import physical
 from failsim.scenario.built_in_keys import with_built_in_keys

@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.state import find_reachable
 from failsim.declarations.assumptions import NO_DISK
 from failsim.history.notes import ScenarioNote, summarize_names, warn_of_setting
 from failsim.json_types import JsonObject
@@ -18,6 +17,7 @@ from failsim.registry import KeyTree
 from failsim.registry.placeholders import is_placeholder
 from failsim.sql_server.example_values import may_be_example_path
 from failsim.sql_server.instance import DEFAULT_INSTANCE, SqlInstance, find_instances
+from failsim.syntax.graphs import find_reachable
 
 _SHARED_PATH = r"(?i)\\\\|.:[\\/]ClusterStorage"
 _LABELS = frozenset("ABC")

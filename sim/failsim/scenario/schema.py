@@ -10,7 +10,7 @@ from failsim.cluster.application import Reads
 from failsim.cluster.network import Role
 from failsim.cluster.plan import Obligations, Policy, ResourceType
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS, Profile
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.cluster.votes import Model
 from failsim.declarations.faults import WITNESS_FAULTS
 from failsim.declarations.resource_types import SHARED_VOLUME

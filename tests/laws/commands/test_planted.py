@@ -4,7 +4,7 @@ import pytest
 
 from failsim.cluster import effects, group, node
 from failsim.cluster.components.calls import Call
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.driver.core.world import World
 from failsim.driver.execution import cluster_commands, completion, results
 from failsim.driver.handlers import nodes

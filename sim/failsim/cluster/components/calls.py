@@ -11,7 +11,8 @@ from itertools import pairwise
 
 from failsim.cluster.components.blockers import find_unplugged
 from failsim.cluster.conditions import Condition, MembershipCondition
-from failsim.cluster.state import ClusterState, Mode
+from failsim.cluster.records import Mode
+from failsim.cluster.state import ClusterState
 from failsim.history.names import RoleNames
 from failsim.registry import Win32
 

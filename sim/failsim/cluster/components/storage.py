@@ -9,7 +9,8 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import ClusterState, State
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
 from failsim.history.events import STALE_COPY, Blocker
 
 ASYNCHRONOUS_COPY = "only an asynchronous copy"

@@ -20,7 +20,9 @@ from failsim.cluster.conditions import Condition
 from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan, ResourceType, names_in, per_plan
 from failsim.cluster.properties import isolation_period
-from failsim.cluster.state import ClusterState, State, with_resource
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_resource
 from failsim.declarations.obstacles import ObstacleKind
 
 FIRST_RELEASE = "2008 R2"

@@ -13,7 +13,8 @@ from failsim.cluster.generation import MILLISECOND, SECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import shortest
 from failsim.cluster.resource import RESTART_THEN_FAIL_OVER
-from failsim.cluster.state import ClusterState, initial_cluster
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import initial_cluster
 from failsim.declarations.defaults import NEVER
 from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.settings import effective_value, has_setting, is_stated, stored_value

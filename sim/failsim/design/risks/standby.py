@@ -12,7 +12,7 @@ from failsim.cluster.generation import MILLISECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import pending_timeout, resource_property
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.commands.requests import FOREVER, Command, GroupVerb, OnGroup, Shell
 from failsim.declarations.risks import Evidence, Risk, Urgency
 from failsim.declarations.service_values import SERVICE_VALUES, is_unsimulated_block, read_start_type

@@ -3,7 +3,7 @@
 from msgspec import Struct
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.design.sharing.courses import Course, Courses, PartState, Tracking
 from failsim.design.sharing.queue import TRANSFERS
 from failsim.explore.checker.downtime import AvailabilityMonitor

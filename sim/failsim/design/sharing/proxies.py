@@ -21,7 +21,8 @@ from msgspec.structs import replace
 from failsim.cluster.generation import MILLISECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import isolation_period, priority, resource_property
-from failsim.cluster.state import ClusterState, initial_cluster, with_group
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import initial_cluster, with_group
 from failsim.declarations.durations import START
 from failsim.design.failures import Combination, Kind
 from failsim.design.parts import Part, can_be_proxy

@@ -15,7 +15,8 @@ from failsim.cluster.components.interfaces import has_lost_paths
 from failsim.cluster.components.volumes import find_volume_users, is_isolated
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.properties import crosses_subnets, list_assumed_thresholds
-from failsim.cluster.state import ClusterState, NodeStatus
+from failsim.cluster.records import NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.declarations import assumptions
 from failsim.declarations.client_waits import note_client_wait
 from failsim.declarations.faults import BLOCKING, CABLES, DISK, LINKS, SHARE, Impact, kinds_of, kinds_with

@@ -29,7 +29,7 @@ from failsim.cluster.components.copies import (
 )
 from failsim.cluster.effects import Operation, Sleep
 from failsim.cluster.generation import SECOND
-from failsim.cluster.state import with_group
+from failsim.cluster.transitions import with_group
 from failsim.declarations import assumptions
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.reservation import DiskReservation
-from failsim.cluster.state import ClusterState, with_nodes
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_nodes
 from failsim.commands.requests import OnGroup, OnResource, RegistryRequest
 from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.choices import Choices

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Checkpoint
 from failsim.checkpoint.engine import SOURCE
-from failsim.cluster import conditions, effects, state
+from failsim.cluster import conditions, effects, transitions
 from failsim.cluster.components.blockers import find_unplugged, may_block
 from failsim.cluster.components.volumes import has_isolated_user
 from failsim.cluster.conditions import Condition
@@ -28,7 +28,8 @@ from failsim.cluster.effects import LOOK, Operation
 from failsim.cluster.node import Boot
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS, Span, Window
-from failsim.cluster.state import ClusterState, NodeStatus
+from failsim.cluster.records import NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.driver.core import ties
 from failsim.driver.core.backend import Backend, Clock, Disk, Machine, UnreachableError
 from failsim.driver.core.beats import Beats
@@ -479,7 +480,7 @@ class World(Mutable, kw_only=True):
 
     def change_progress(self, nodes: Iterable[str], because: EventIds = (), **fields: object) -> None:
         """Like `changed` for the fields of nodes that few conditions read (see `Condition.reads_progress`)."""
-        cluster = state.with_nodes(self.cluster, nodes, **fields)
+        cluster = transitions.with_nodes(self.cluster, nodes, **fields)
         waiters = self.clock.flights.under(PROGRESS)
         self._wake(cluster, sorted(waiters, key=due_order) if len(waiters) > 1 else waiters, because)
 
@@ -518,7 +519,7 @@ class World(Mutable, kw_only=True):
         """Return the cluster after choosing which of several candidate nodes has no vote."""
         lots = cluster.votes.lots
         drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
-        return state.without_vote(cluster, lots[drawn]) if drawn else cluster
+        return transitions.without_vote(cluster, lots[drawn]) if drawn else cluster
 
     def _deliver_beats(self, pending: PendingEffect, cluster: ClusterState, beats: int) -> None:
         """Deliver a batch of beats that elapsed in state `cluster`, before the counted state changes."""

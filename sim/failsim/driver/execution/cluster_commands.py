@@ -36,21 +36,10 @@ from failsim.cluster.group import FailBack, LiveMigration, MoveGroup, plan_move,
 from failsim.cluster.migration import find_machine, prefers_live
 from failsim.cluster.node import LeaveCluster
 from failsim.cluster.properties import by_priority
+from failsim.cluster.records import PENDING, STOPPED, Mode, NodeStatus, State
 from failsim.cluster.resource import BringOnline, HandleFailure, TakeOffline, find_start_obstacle
-from failsim.cluster.state import (
-    PENDING,
-    STOPPED,
-    ClusterState,
-    Mode,
-    NodeStatus,
-    State,
-    with_group,
-    with_node,
-    with_nodes,
-    with_resources,
-    with_votes,
-    without_vote,
-)
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_group, with_node, with_nodes, with_resources, with_votes, without_vote
 from failsim.commands.requests import (
     ALLOW_DATA_LOSS,
     FOREVER,

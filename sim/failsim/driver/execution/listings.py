@@ -12,7 +12,8 @@ from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import database, reconfiguration
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS
-from failsim.cluster.state import PENDING, ClusterState, State
+from failsim.cluster.records import PENDING, State
+from failsim.cluster.state import ClusterState
 from failsim.commands.cluster_names import PLACEHOLDER
 from failsim.commands.requests import (
     ClusterVerb,

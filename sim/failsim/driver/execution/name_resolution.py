@@ -5,7 +5,7 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.commands.requests import Command, ExportKey, ImportFile, Request, RestoreKey, SaveKey, Target
 from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import is_running

@@ -17,7 +17,9 @@ from failsim.cluster.components.storage import with_source_at
 from failsim.cluster.conditions import Condition, Hosted
 from failsim.cluster.effects import HandOver, Operation, wait_for
 from failsim.cluster.profile import Span
-from failsim.cluster.state import ClusterState, Mode, State, with_group
+from failsim.cluster.records import Mode, State
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_group
 from failsim.commands.requests import ALLOW_DATA_LOSS, Command, GroupVerb, NodeVerb, OnGroup, OnNode, Shell
 from failsim.declarations.replica_modes import Failover
 from failsim.declarations.service_values import read_start_type

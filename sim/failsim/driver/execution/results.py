@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.components.calls import Call
 from failsim.cluster.conditions import AllHosted, Condition, NodeIs, NodeRestarted, NodeStarted
-from failsim.cluster.state import NodeStatus, State
+from failsim.cluster.records import NodeStatus, State
 from failsim.commands.requests import (
     FOREVER,
     Command,

@@ -13,7 +13,7 @@ from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import HandOver, Lapse, Operation, sleep
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.profile import shortest
-from failsim.cluster.state import NodeStatus
+from failsim.cluster.records import NodeStatus
 from failsim.commands.cluster_names import (
     OTHER_CLUSTER_REMEDY,
     collect_cluster_names,

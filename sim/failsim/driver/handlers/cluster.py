@@ -8,8 +8,10 @@ from failsim.cluster.clocks import LOCAL_CLOCK_TIMERS
 from failsim.cluster.conditions import Stopped
 from failsim.cluster.group import MoveGroup
 from failsim.cluster.node import LeaveCluster
+from failsim.cluster.records import State
 from failsim.cluster.resource import TakeOffline
-from failsim.cluster.state import ClusterState, State, with_group, with_node, with_resources
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_group, with_node, with_resources
 from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_move, note_client_waits, note_situation
 from failsim.driver.core.copies import force_storage

@@ -15,7 +15,8 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest
 from failsim.cluster.properties import failback_window
 from failsim.cluster.reconfiguration import ConfigChange
-from failsim.cluster.state import OFFLINE, ClusterState, Group, NodeStatus
+from failsim.cluster.records import OFFLINE, Group, NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.component_state import update_components
 from failsim.driver.core.outcomes import Edit, plan_tree_deletions
 from failsim.driver.core.world import World

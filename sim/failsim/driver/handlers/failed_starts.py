@@ -11,7 +11,8 @@ from failsim.checkpoint.engine import OWN_SOURCE, SOURCE
 from failsim.cluster.conditions import MEMBERSHIP, Condition, MembershipCondition, NodeStarted
 from failsim.cluster.node import WITNESS_NOT_ACCESSIBLE, WITNESS_NOT_ACCESSIBLE_TEXT, Boot
 from failsim.cluster.quorum import MayStart, is_witness_taken
-from failsim.cluster.state import ClusterState, NodeStatus
+from failsim.cluster.records import NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.world import World
 from failsim.history.events import EventIds

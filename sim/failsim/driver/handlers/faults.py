@@ -13,7 +13,8 @@ from failsim.cluster.network import WITNESS
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import StoragePlan
 from failsim.cluster.profile import Span, Window
-from failsim.cluster.state import Mode, NodeStatus, with_group, with_node
+from failsim.cluster.records import Mode, NodeStatus
+from failsim.cluster.transitions import with_group, with_node
 from failsim.cluster.votes import Model
 from failsim.declarations.faults import BLOCKING, FAULT_SPECS, Impact, kinds_with
 from failsim.declarations.properties import Situation

@@ -11,9 +11,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from failsim.cluster import effects, state
+from failsim.cluster import effects, transitions
 from failsim.cluster.quorum import QuorumStatus, quorum_status
-from failsim.cluster.state import ClusterState, MembershipView, Mode, NodeStatus, Stage
+from failsim.cluster.records import MembershipView, Mode, NodeStatus, Stage
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, membership, node_registries, nodes
@@ -66,7 +67,7 @@ def _prevail(world: World, running: RunningOperation, effect: effects.Prevail) -
     _adopt_copy(world, running, node, is_forced=is_forced)
     if is_forced:
         for group in world.plan.replica_modes:
-            world.changed(state.with_group(world.cluster, group, resolving=True))
+            world.changed(transitions.with_group(world.cluster, group, resolving=True))
     return True
 
 
@@ -105,7 +106,7 @@ def _with_newest_votes(cluster: ClusterState, node: str) -> ClusterState:
     view = cluster.nodes[node].view
     latest = max(cluster.witness.agreed, *(each.view.votes.agreed for each in cluster.nodes.values()))
     view = replace(view, votes=replace(view.votes, agreed=latest + 1))
-    return state.with_new_revision(state.with_node(cluster, node, view=view), (node,))
+    return transitions.with_new_revision(transitions.with_node(cluster, node, view=view), (node,))
 
 
 def _split_off(world: World, split: NodeNames, because: EventIds) -> None:
@@ -118,7 +119,7 @@ def _split_off(world: World, split: NodeNames, because: EventIds) -> None:
             node_registries.unwatch(world, node, checkpoint)
         known = world.cluster.nodes[node].view
         view = MembershipView(known.epoch, votes=known.votes)
-        world.changed(state.with_node(world.cluster, node, mode=Mode.SPLIT, view=view, stage=Stage.STABILIZED))
+        world.changed(transitions.with_node(world.cluster, node, mode=Mode.SPLIT, view=view, stage=Stage.STABILIZED))
 
 
 def is_second_cluster_alone(cluster: ClusterState) -> bool:
@@ -141,7 +142,7 @@ def note_persistent_change(world: World, *, paused: Sequence[str] = (), wanted: 
 def reset_persistent_states(world: World, node: str) -> None:
     """Record that the node has the initial database again, so it lacks every pause, start and stop so far."""
     cluster = world.cluster
-    initial = state.initial_cluster(world.database.setup_plan).resources
+    initial = transitions.initial_cluster(world.database.setup_plan).resources
     missed = {each for each in world.database.missed_states if each[0] != node}
     missed |= {(node, "paused", name) for name, record in cluster.nodes.items() if record.paused}
     for name, resource in cluster.resources.items():
@@ -160,9 +161,9 @@ def _adopt_persistent_states(world: World, forming: NodeNames) -> None:
             continue
         world.database.missed_states ^= {(each, flag, name) for each in cluster.plan.nodes}
         if flag == "paused":
-            cluster = state.with_node(cluster, name, paused=not cluster.nodes[name].paused)
+            cluster = transitions.with_node(cluster, name, paused=not cluster.nodes[name].paused)
         elif name in cluster.resources:
-            cluster = state.with_resources(cluster, (name,), wanted=not cluster.resources[name].wanted)
+            cluster = transitions.with_resources(cluster, (name,), wanted=not cluster.resources[name].wanted)
     world.changed(cluster)
 
 

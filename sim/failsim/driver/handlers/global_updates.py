@@ -13,7 +13,7 @@ from msgspec.structs import asdict, replace
 
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.files import LogRecord
-from failsim.cluster import database, effects, global_update, quorum_log, state
+from failsim.cluster import database, effects, global_update, quorum_log, transitions
 from failsim.cluster.components import health
 from failsim.cluster.effects import Operation
 from failsim.cluster.global_update import CompleteUpdate, GlobalUpdate, apply_update, can_deliver
@@ -189,7 +189,7 @@ def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveU
     if purpose.request is not None:
         warn_of_settings(world, plan_before, purpose.command)
     if world.cluster.counts_votes:
-        world.changed(state.with_new_revision(world.cluster, nodes))
+        world.changed(transitions.with_new_revision(world.cluster, nodes))
     if underway.logged:
         databases.disk = apply_update_to_root(databases.disk, underway.update)
     databases.root = apply_update_to_root(databases.root, underway.update)

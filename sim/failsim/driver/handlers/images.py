@@ -11,10 +11,12 @@ from failsim.checkpoint.effects import Checkpoint
 from failsim.checkpoint.engine import save_on_change
 from failsim.checkpoint.policy import Policy
 from failsim.checkpoint.store import Contested
-from failsim.cluster import database, effects, state
+from failsim.cluster import database, effects, transitions
 from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import Operation
 from failsim.cluster.quorum import QuorumStatus, in_majority, quorum_status
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
 from failsim.commands.requests import QUORUM
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, require_host
 from failsim.driver.core.quorum_disk import DiskReport
@@ -73,11 +75,11 @@ class SaveUnblocked(Condition):
     node: str
     resource: str
 
-    def holds(self, cluster: state.ClusterState) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if not cluster.counts_votes or cluster.reservation.holder in cluster.active():
             return True
         needs_witness = quorum_status(cluster, cluster.touched(self.node)) is QuorumStatus.CONTESTED
-        return not needs_witness or cluster.state_of(self.resource) is state.State.FAILED
+        return not needs_witness or cluster.state_of(self.resource) is State.FAILED
 
 
 def event_fields(checkpoint: Checkpoint) -> dict[str, object]:
@@ -189,7 +191,7 @@ def _image_saved(world: World, running: RunningOperation, pending: PendingEffect
     del world.checkpoints.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
     if error is None:
         if world.cluster.counts_votes:
-            world.changed(state.with_new_revision(world.cluster, world.cluster.touched(node)))
+            world.changed(transitions.with_new_revision(world.cluster, world.cluster.touched(node)))
         world.report(running, events.Saved, node, **common)
     else:
         world.report(running, events.SaveFailed, node, error=to_history_error(error), **common)

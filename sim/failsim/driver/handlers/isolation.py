@@ -3,10 +3,10 @@
 Assumed:  only a role that is at rest and has no checkpoints keeps running, and only while the cluster has members.
 """
 
-from failsim.cluster import effects, state
+from failsim.cluster import effects, transitions
 from failsim.cluster.membership import AwaitIsolatedNode, RunUnmonitored
 from failsim.cluster.properties import isolation_period
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import polls
@@ -91,7 +91,7 @@ def _stop_resources(world: World, group: str, node: str, because: EventIds) -> N
         if world.cluster.resources[name].process:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")
         world.emit(events.ResourceState, node, because, resource=name, state=State.OFFLINE)
-    world.changed(state.with_resources_reset(world.cluster, names))
+    world.changed(transitions.with_resources_reset(world.cluster, names))
 
 
 def _stop_unmonitored(world: World, running: RunningOperation, effect: effects.StopUnmonitored) -> None:

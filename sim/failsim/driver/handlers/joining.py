@@ -7,7 +7,8 @@ from failsim.checkpoint.engine import SOURCE
 from failsim.cluster import effects
 from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.quorum_log import RecoveryFailure
-from failsim.cluster.state import Mode, with_node
+from failsim.cluster.records import Mode
+from failsim.cluster.transitions import with_node
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World, perform_again
 from failsim.driver.handlers import cluster_changes, database_disk, global_updates

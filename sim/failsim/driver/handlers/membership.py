@@ -11,14 +11,16 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.engine import SOURCE
-from failsim.cluster import conditions, effects, state
+from failsim.cluster import conditions, effects, transitions
 from failsim.cluster.effects import Operation
 from failsim.cluster.membership import RenewReservation, WatchWitness
 from failsim.cluster.network import NetworkLink
 from failsim.cluster.node import Boot
 from failsim.cluster.quorum import QuorumStatus, is_arbitration_sound, is_witness_locked, quorum_status
+from failsim.cluster.records import Mode, NodeStatus, Stage
 from failsim.cluster.reservation import DiskReservation, defend, preempt, register
-from failsim.cluster.state import ClusterState, Mode, NodeStatus, Stage, with_node
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_node
 from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_view, list_for_witness, note_situation
 from failsim.driver.core.pending_effects import RunningOperation
@@ -105,7 +107,7 @@ def catch_up(world: World) -> None:
     revisions = {cluster.nodes[node].revision for node in reached}
     if len(revisions) > 1:
         _deliver_images(world, reached)
-        world.changed(state.with_nodes(cluster, reached, revision=max(revisions)))
+        world.changed(transitions.with_nodes(cluster, reached, revision=max(revisions)))
 
 
 def _deliver_images(world: World, nodes: NodeNames) -> None:
@@ -203,7 +205,7 @@ def _set_stage(world: World, running: RunningOperation, effect: effects.SetStage
 
 
 def _set_view(world: World, running: RunningOperation, effect: effects.SetView) -> None:
-    running.because = (install_view(world, state.with_view(world.cluster, effect.members), running.because),)
+    running.because = (install_view(world, transitions.with_view(world.cluster, effect.members), running.because),)
 
 
 def _set_forming(world: World, _: RunningOperation, effect: effects.SetForming) -> None:
@@ -262,7 +264,7 @@ def _set_waiting(world: World, running: RunningOperation, effect: effects.SetWai
 def _agree_on_votes(world: World, running: RunningOperation, effect: effects.AgreeOnVotes) -> None:
     cluster = world.cluster
     members = tuple(node for node in cluster.view.members if node != effect.leaving)
-    world.changed(state.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members)))
+    world.changed(transitions.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members)))
     if world.cluster.votes.held != cluster.votes.held:
         _report_votes(world, running.because)
 
@@ -301,7 +303,7 @@ def _apart(world: World, running: RunningOperation, effect: effects.Apart) -> No
     world.kill(lambda each: each.host == node and not isinstance(each, SaveOnChange | Flush))
     hosted = [name for name in cluster.resources if cluster.owner(name) == node]
     clings = {*cluster.nodes[node].clings, *(name for name in hosted if cluster.resources[name].process)}
-    cluster = state.with_resources_reset(cluster, hosted)
+    cluster = transitions.with_resources_reset(cluster, hosted)
     world.changed(with_node(cluster, node, clings=tuple(sorted(clings))), running.because)
 
 

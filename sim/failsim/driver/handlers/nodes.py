@@ -49,19 +49,9 @@ from failsim.cluster.profile import Span, longest, shortest
 from failsim.cluster.profiles.common import RESTART_TIME
 from failsim.cluster.properties import isolation_period
 from failsim.cluster.quorum import MayStart
-from failsim.cluster.state import (
-    ClusterState,
-    MembershipView,
-    Mode,
-    NodeStatus,
-    Stage,
-    State,
-    can_receive_from,
-    with_departure,
-    with_group,
-    with_node,
-    with_resources_reset,
-)
+from failsim.cluster.records import MembershipView, Mode, NodeStatus, Stage, State
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import can_receive_from, with_departure, with_group, with_node, with_resources_reset
 from failsim.commands.requests import NodeVerb, OnNode, Shutdown
 from failsim.declarations.faults import FAULT_SPECS
 from failsim.declarations.properties import Situation

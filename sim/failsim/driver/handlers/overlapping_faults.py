@@ -6,7 +6,7 @@ Invariant: a component returns when its last fault ends, or when a recovery step
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import NodeStatus
+from failsim.cluster.records import NodeStatus
 from failsim.declarations.faults import DISK, FAULT_SPECS, NODE, kinds_of
 from failsim.driver.core.component_state import WitnessOutage
 from failsim.driver.core.world import World

@@ -10,8 +10,8 @@ Units:   microseconds; the cluster's own properties are in milliseconds.
 from failsim.cluster.components import health
 from failsim.cluster.generation import NEVER
 from failsim.cluster.properties import resource_property
+from failsim.cluster.records import State
 from failsim.cluster.resource import PollClosely, PollResource, WatchProcess
-from failsim.cluster.state import State
 from failsim.declarations.type_specs import Check
 from failsim.driver.core.world import World
 from failsim.driver.handlers import stalls

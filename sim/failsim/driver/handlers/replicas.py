@@ -7,10 +7,12 @@ Assumed: a replica misses changes whenever its engine or its Cluster service is 
 
 from collections.abc import Iterable
 
-from failsim.cluster import state
+from failsim.cluster import transitions
 from failsim.cluster.application import check_service_disabled
 from failsim.cluster.availability_group import FollowInstance, LosePrimary, RestartPrimary
 from failsim.cluster.components.copies import Replica, Resynchronize
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
 from failsim.declarations.replica_modes import Failover
 from failsim.declarations.resource_types import name_engine_service
 from failsim.driver.core.assumptions import add_notes
@@ -97,7 +99,7 @@ def set_engine(world: World, node: str, resource: str, *, runs: bool) -> None:
     runs = runs and bool(world.plan.is_standalone(node, group) or world.cluster.find_instance(node, group))
     stopped = set(world.cluster.groups[group].stopped_replicas)
     stopped = stopped - {node} if runs else stopped | {node}
-    world.changed(state.with_group(world.cluster, group, stopped_replicas=tuple(sorted(stopped))))
+    world.changed(transitions.with_group(world.cluster, group, stopped_replicas=tuple(sorted(stopped))))
     if world.cluster.synchronizes_at_once(node, resource):
         mark(world, Replica(resource, node), is_synchronized=True)
 
@@ -120,7 +122,7 @@ def awaits_engine(world: World, node: str, resource: str) -> bool:
     seen = world.cluster.resources[resource]
     is_hosted = cluster.owner(resource) == node and cluster.is_up(node)
     is_moving = cluster.group_of(resource).moving
-    return is_hosted and seen.state is state.State.FAILED and seen.wanted and not is_moving
+    return is_hosted and seen.state is State.FAILED and seen.wanted and not is_moving
 
 
 def kill_instance(world: World, node: str, resource: str, because: EventIds) -> None:
@@ -166,11 +168,11 @@ def change_primary(world: World, node: str, group: str, because: EventIds) -> No
         instance = world.cluster.find_instance(node, group)
         if node in record.stopped_replicas or (instance and instance == record.instance and node != record.owner):
             return  # it only follows its instance
-        world.changed(state.with_group(world.cluster, group, instance=instance))
+        world.changed(transitions.with_group(world.cluster, group, instance=instance))
     if (record.attended or record.forced_to == node) and world.cluster.failover_to(node, group) is Failover.FORCED:
         world.emit(events.ForcedFailover, node, because, group=group, can_lose_data=node != record.owner)
         _set_suspended(world, group, ((other, "") for other in world.plan.nodes if other != node))
-        world.changed(state.with_group(world.cluster, group, resolving=False))
+        world.changed(transitions.with_group(world.cluster, group, resolving=False))
         if node != record.owner:
             add_notes(world, warn_of_forced_failover(group, node))
     elif node != record.owner:
@@ -202,7 +204,7 @@ def set_data_movement(world: World, node: str, group: str, database: str, *, sus
     start_catching_up(world, before)
 
 
-def start_catching_up(world: World, before: state.ClusterState) -> None:
+def start_catching_up(world: World, before: ClusterState) -> None:
     """A replica that was suspended or asynchronous `before`, and no longer is, must first become synchronized."""
     for name in filter(before.plan.availability_groups.__contains__, world.plan.availability_groups):
         group = world.plan.resources[name].group
@@ -218,7 +220,7 @@ def _set_suspended(world: World, group: str, copies: Iterable[tuple[str, str]]) 
     after = dict(suspended)
     for node in sorted(before.keys() ^ after.keys()):
         world.emit(events.DataMovement, node, group=group, suspended=node in after)
-    world.changed(state.with_group(world.cluster, group, suspended=suspended))
+    world.changed(transitions.with_group(world.cluster, group, suspended=suspended))
 
 
 NOTICES: Listeners = {CopiesAffected: lambda world, _: follow_instances(world)}

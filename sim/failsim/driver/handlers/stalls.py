@@ -17,8 +17,8 @@ from failsim.cluster.availability_group import RestartPrimary
 from failsim.cluster.components import health
 from failsim.cluster.effects import Operation
 from failsim.cluster.profile import Window, longest, shortest
+from failsim.cluster.records import State
 from failsim.cluster.resource import PollResource, Recover
-from failsim.cluster.state import State
 from failsim.declarations import assumptions
 from failsim.declarations.settings import default_value, effective_value
 from failsim.driver.core.assumptions import add_notes

@@ -13,7 +13,7 @@ from failsim.cluster.components.critical_pause import find_pause_limits
 from failsim.cluster.components.volumes import find_lost_volumes
 from failsim.cluster.effects import LoseVolume, StartProcess, StopProcess, TerminateProcess
 from failsim.cluster.properties import pending_timeout
-from failsim.cluster.state import Process
+from failsim.cluster.records import Process
 from failsim.declarations.assumptions import NO_PROGRESS
 from failsim.driver.core.assumptions import add_notes, list_for_volumes
 from failsim.driver.core.changes import find_concerned, list_changed_parts

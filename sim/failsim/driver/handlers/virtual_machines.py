@@ -10,7 +10,7 @@ from failsim.cluster.effects import Operation
 from failsim.cluster.generation import SECOND
 from failsim.cluster.group import LeaveDisconnectedHost
 from failsim.cluster.migration import is_protected
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.declarations import assumptions
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation

@@ -8,7 +8,8 @@ from enum import StrEnum
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import ClusterState, NodeStatus
+from failsim.cluster.records import NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.world import World
 from failsim.driver.handlers.polls import stop_all_polls

@@ -5,7 +5,7 @@ Never:    a guess. A command that is not known to be harmless is assumed to be a
 
 from collections.abc import Collection
 
-from failsim.cluster import database, state
+from failsim.cluster import database, transitions
 from failsim.cluster.application import check_service_disabled, service_key
 from failsim.cluster.components import health
 from failsim.cluster.components.blockers import may_block
@@ -15,8 +15,9 @@ from failsim.cluster.effects import StartProcess, StopProcess
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import resource_property
+from failsim.cluster.records import State
 from failsim.cluster.resource import HandleFailure, LetFailoverLapse, LetFailureLapse, Recover
-from failsim.cluster.state import ClusterState, State
+from failsim.cluster.state import ClusterState
 from failsim.commands.requests import (
     CopyItem,
     CopyKey,
@@ -111,10 +112,10 @@ def forget_failures(world: World) -> None:
 
     world.kill(lambda operation: isinstance(operation, lapses))
     failed = [name for name, resource in world.cluster.resources.items() if resource.failures]
-    cluster = state.with_resources(world.cluster, failed, failures=())
+    cluster = transitions.with_resources(world.cluster, failed, failures=())
     for name, group in cluster.groups.items():
         if group.failovers:
-            cluster = state.with_group(cluster, name, failovers=(), failed_on=())
+            cluster = transitions.with_group(cluster, name, failovers=(), failed_on=())
     world.cluster = cluster  # no operation waits on these fields
 
 

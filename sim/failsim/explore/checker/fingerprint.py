@@ -33,9 +33,10 @@ from failsim.cluster.group import FailBack, LiveMigration, MoveGroup, OnlineGrou
 from failsim.cluster.membership import GoOn, HearNode, RenewReservation, RetryWitness, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
 from failsim.cluster.properties import by_priority
+from failsim.cluster.records import Group, MembershipView, NodeRecord, Resource
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, Recover, TakeOffline
-from failsim.cluster.state import ClusterState, Group, MembershipView, NodeRecord, Resource
+from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import VoteAssignment
 from failsim.driver.core.beats import Beats
 from failsim.driver.core.databases import AwaitUpdate, Databases, UpdatePurpose

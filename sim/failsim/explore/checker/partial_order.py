@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.policy import Policy
-from failsim.cluster import database, state
+from failsim.cluster import database, transitions
 from failsim.cluster.components.volumes import find_named_volumes, may_be_lost_by_stopping
 from failsim.cluster.conditions import AllHosted, Condition, NotStarting, Settled, Stopped
 from failsim.cluster.effects import Await, AwaitBeat, Operation, StartProcess, StopProcess
@@ -26,8 +26,9 @@ from failsim.cluster.group import MoveGroup
 from failsim.cluster.membership import HearNode, RenewReservation, WatchWitness
 from failsim.cluster.profile import shortest
 from failsim.cluster.properties import enforces_anti_affinity, resource_property
+from failsim.cluster.records import Stage, State
 from failsim.cluster.resource import BringOnline, LetFailureLapse, PollClosely, PollResource, Recover, TakeOffline
-from failsim.cluster.state import ClusterState, Stage, State
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.copies import AwaitCopy
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.witness_holder import CORE_GROUP
@@ -183,8 +184,8 @@ def _may_hold(condition: Condition, cluster: ClusterState, moved: set[str]) -> b
 
 def _assume_settled(cluster: ClusterState, touched: Footprint) -> ClusterState:
     for name in sorted(filter(cluster.resources.__contains__, touched.writes)):
-        cluster = state.with_resource(cluster, name, state=State.OFFLINE)
-    return state.with_group(cluster, touched.moved, moving=False) if touched.moved else cluster
+        cluster = transitions.with_resource(cluster, name, state=State.OFFLINE)
+    return transitions.with_group(cluster, touched.moved, moving=False) if touched.moved else cluster
 
 
 def _all_take_time(world: World) -> bool:

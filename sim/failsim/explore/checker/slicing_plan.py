@@ -8,7 +8,7 @@ from failsim.cluster.components.interfaces import may_lose_routes
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import group_property, isolation_period, pending_timeout, priority
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.declarations.faults import BLOCKING
 from failsim.declarations.service_values import SERVICES
 from failsim.driver.core.witness_holder import CORE_GROUP, list_acts, may_holder_matter

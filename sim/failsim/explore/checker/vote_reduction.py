@@ -7,7 +7,8 @@ Never:    a guess. Anything that is not listed as harmless is assumed to be able
 Checked:  `tests/explore/test_vote_reduction.py` compares with a search that tries every choice.
 """
 
-from failsim.cluster.state import ClusterState, Mode
+from failsim.cluster.records import Mode
+from failsim.cluster.state import ClusterState
 from failsim.commands.requests import OnGroup, OnNode, OnResource, Reconfigure, RegistryRequest
 from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.witness_holder import HARMLESS, list_acts

@@ -12,11 +12,11 @@ from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.profile import longest
 from failsim.cluster.properties import enforces_anti_affinity
-from failsim.cluster.state import find_reachable
 from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.registry import KeyPath, physical
 from failsim.scenario.model import Scenario
+from failsim.syntax.graphs import find_reachable
 from failsim.syntax.sequences import group_by
 
 

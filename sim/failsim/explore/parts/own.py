@@ -15,7 +15,7 @@ from failsim.cluster.components.copies import list_copies
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.profile import Window, longest, shortest
 from failsim.cluster.properties import failback_window, group_property
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.commands.requests import OnGroup, OnResource, Request, SetValue
 from failsim.explore.parts.influence import find_parts, keep_groups, list_read_keys, saves_when_disturbed
 from failsim.explore.runs.outcome import summarize_outcome

@@ -21,7 +21,8 @@ from stat import S_IRWXU
 from typing import NamedTuple
 
 from failsim.cluster.components.blockers import find_blocker
-from failsim.cluster.state import ClusterState, State
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
 from failsim.harness.garbage import clean_up
 from failsim.harness.storage.cache import Boot, WriteCache
 from failsim.harness.storage.file_times import START_NS, FileTimes

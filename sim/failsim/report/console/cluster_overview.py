@@ -19,7 +19,7 @@ from failsim.cluster.generation import MILLISECOND, NEVER, SECOND
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import GroupPlan, Policy, ResourcePlan, names_in
 from failsim.cluster.profile import GENERATIONS, Span, longest, shortest
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.commands.arguments import find_name
 from failsim.declarations.durations import START, STOP
 from failsim.declarations.replica_modes import FAILOVER_MODE

@@ -7,9 +7,9 @@ administrators also turn off the failover of resources that clients need, such a
 import re
 
 from failsim.cluster.plan import ResourcePlan
-from failsim.cluster.state import find_reachable
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
+from failsim.syntax.graphs import find_reachable
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 _AGENT_TYPES = (ResourceType.SQL_SERVER_AGENT, ResourceType.SQL_SERVER_AGENT_7_0)

@@ -24,7 +24,7 @@ from failsim.cluster.plan import (
     under,
 )
 from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, resolve_release, shortest, timing
-from failsim.cluster.state import State, find_reachable
+from failsim.cluster.records import State
 from failsim.cluster.votes import Model
 from failsim.commands.arguments import find_name
 from failsim.declarations.resource_types import SHARED_VOLUME, find_resource_type
@@ -56,6 +56,7 @@ from failsim.scenario.loading.subnets import load_subnet, reject_and_across_subn
 from failsim.scenario.loading.unsimulated import GUESSED, VOLUMES, list_separate_monitors, list_unsimulated
 from failsim.scenario.schema import RELEASES, find_release
 from failsim.syntax.dependency_expression import EXAMPLE, parse_dependency_expression
+from failsim.syntax.graphs import find_reachable
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, join_with_or, merge_nodes, quoted, to_yaml_node
 

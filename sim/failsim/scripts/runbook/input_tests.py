@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from failsim.cluster.state import find_reachable
 from failsim.syntax import lazy_re as re
+from failsim.syntax.graphs import find_reachable
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.sequences import distinct
 

@@ -14,7 +14,8 @@ from dataclasses import dataclass, field, replace
 from itertools import dropwhile
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.state import ClusterState, initial_cluster, with_group
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import initial_cluster, with_group
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.history import events
 from failsim.judge.verdict import Verdict

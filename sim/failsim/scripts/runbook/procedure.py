@@ -13,7 +13,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import initial_cluster
+from failsim.cluster.transitions import initial_cluster
 from failsim.commands.transcript import decode_transcript
 from failsim.driver.handlers.scripting.varied_times import WAIT_LIMIT
 from failsim.explore.check import Check, skip_check

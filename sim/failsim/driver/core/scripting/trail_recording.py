@@ -19,7 +19,7 @@ from collections.abc import Iterable
 
 from failsim.cluster import database
 from failsim.cluster.conditions import Hosted
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.commands import requests
 from failsim.commands.side_effects import is_read_only
 from failsim.declarations.service_values import SERVICES

@@ -1,6 +1,6 @@
 """Notes that a procedure may be meant for a broken cluster, although it is checked against a healthy one."""
 
-from failsim.cluster.state import Mode, State
+from failsim.cluster.records import Mode, State
 from failsim.commands import requests
 from failsim.commands.requests import GroupVerb, OnGroup, OnResource, OnService, ResourceVerb, ServiceVerb
 from failsim.driver.core.world import World

@@ -11,7 +11,7 @@ Sources:  the documentation of Invoke-Command: it opens up to 32 concurrent conn
 
 from collections.abc import Iterator
 
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import (
     AddCheckpoints,

@@ -12,7 +12,7 @@ Invariant: the history is the same without this module.
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import NodeStatus, State
+from failsim.cluster.records import NodeStatus, State
 from failsim.commands import requests
 from failsim.commands.requests import GroupVerb, NodeVerb, RegistryRequest, Request, ResourceVerb, ServiceVerb
 from failsim.commands.side_effects import is_read_only

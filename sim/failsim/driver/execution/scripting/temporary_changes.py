@@ -13,7 +13,8 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import ClusterState, State
+from failsim.cluster.records import State
+from failsim.cluster.state import ClusterState
 from failsim.commands import requests
 from failsim.commands.requests import Command, GroupVerb, NodeVerb, Request, ResourceVerb
 from failsim.driver.core.world import World

@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.commands.reasons import DECLARE_KEY, REWRITE_EDIT
 from failsim.driver.core.world import World
 from failsim.history.account import EXPOSED

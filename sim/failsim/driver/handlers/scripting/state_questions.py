@@ -25,8 +25,10 @@ from msgspec.structs import replace
 
 from failsim.cluster.conditions import Condition, Hosted
 from failsim.cluster.group import MoveGroup, can_hand_over
+from failsim.cluster.records import NodeStatus, State
 from failsim.cluster.resource import HandleFailure
-from failsim.cluster.state import ClusterState, NodeStatus, State, with_node
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_node
 from failsim.commands.requests import (
     GroupVerb,
     NodeVerb,

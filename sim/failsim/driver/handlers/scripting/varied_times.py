@@ -37,7 +37,7 @@ from failsim.cluster.effects import Operation, StartProcess, StopProcess
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.cluster.group import LateMove
 from failsim.cluster.profile import Span, Window, longest
-from failsim.cluster.state import State
+from failsim.cluster.records import State
 from failsim.commands import requests
 from failsim.commands.requests import (
     FOREVER,

@@ -23,7 +23,8 @@ from failsim.cluster.node import Boot
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.quarantine import LetDepartureLapse
 from failsim.cluster.quorum import MayRestart
-from failsim.cluster.state import ClusterState, Mode, NodeStatus, Stage
+from failsim.cluster.records import Mode, NodeStatus, Stage
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitFaultEnd, AwaitStep, RunStep

@@ -1,6 +1,7 @@
 """How far a maintenance run has got: which failures are still to come, and whether the cluster has recovered."""
 
-from failsim.cluster.state import ClusterState, Stage
+from failsim.cluster.records import Stage
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.world import World
 from failsim.scenario.model import Fault, FaultKind, Script
 

@@ -7,7 +7,8 @@ Invariant: runs with equal fingerprints and times have the same availability and
 from msgspec.structs import replace
 
 from failsim.cluster.quarantine import LetDepartureLapse
-from failsim.cluster.state import ClusterState, MembershipView, NodeStatus
+from failsim.cluster.records import MembershipView, NodeStatus
+from failsim.cluster.state import ClusterState
 from failsim.commands.requests import Failback, OnNode, SetValue
 from failsim.driver.core.databases import Databases
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation

@@ -27,7 +27,8 @@ from failsim.cluster.group import HasReachableHost, can_hand_over
 from failsim.cluster.migration import find_machine
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.quorum import MayStart
-from failsim.cluster.state import ClusterState, Mode
+from failsim.cluster.records import Mode
+from failsim.cluster.state import ClusterState
 from failsim.commands.requests import FOREVER, NodeVerb, OnNode
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, World

@@ -27,7 +27,7 @@ from failsim.cluster.migration import prefers_live
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.profile import Window, longest, shortest
 from failsim.cluster.properties import group_property, priority, site_order
-from failsim.cluster.state import PENDING
+from failsim.cluster.records import PENDING
 from failsim.declarations.durations import START, STOP
 from failsim.declarations.properties import find_property
 from failsim.declarations.settings import PRIVATE, RESOURCE, ROLE, find_setting

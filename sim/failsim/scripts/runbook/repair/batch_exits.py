@@ -10,7 +10,6 @@ Sources:  learn.microsoft.com windows-commands exit, goto, call and endlocal.
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto
 
-from failsim.cluster.state import find_all_reachable
 from failsim.files.text import get_indent
 from failsim.scenario.script_protocol import SUCCESS_CODES
 from failsim.scripts.batch.arithmetic import parse_integer
@@ -18,6 +17,7 @@ from failsim.scripts.batch.command_sites import CommandSite, classify_site, inde
 from failsim.scripts.batch.declared import BUILTIN_NAME
 from failsim.scripts.batch.parser import SimpleCommand, list_commands
 from failsim.syntax import lazy_re as re
+from failsim.syntax.graphs import find_all_reachable
 
 SET_FLAG = 'set "CHECKPOINT_FAILED=1"'
 _IF_FAILED = "if defined CHECKPOINT_FAILED"

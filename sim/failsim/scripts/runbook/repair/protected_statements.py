@@ -14,7 +14,6 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import pairwise, takewhile
 
-from failsim.cluster.state import find_all_reachable
 from failsim.commands import certutil_exe
 from failsim.commands.transcript import SESSION, SESSION_END
 from failsim.scripts.batch import parser as batch
@@ -38,6 +37,7 @@ from failsim.sql_server import tools
 from failsim.sql_server.display_names import SqlTool
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose, has_verb
+from failsim.syntax.graphs import find_all_reachable
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.sequences import distinct, select_instances
 
