@@ -134,7 +134,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"behind-the-share"},
     ),
     "the share is not told of a change": (
-        put("with_new_revision", lambda cluster, nodes: cluster, state),
+        put("with_new_revision", lambda cluster, nodes: cluster, transitions),
         {"behind-the-share"},
     ),
     "a save needs no majority": (
