@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 import failsim
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.scenario.model import Scenario
 
 AMPLE = "5s-10min"

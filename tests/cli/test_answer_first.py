@@ -86,7 +86,7 @@ def test_a_long_check_gives_its_answer_before_the_details(monkeypatch):
 
 
 def test_ctrl_c_while_shortening_keeps_the_failure(monkeypatch):
-    monkeypatch.setattr(import_module("failsim.explore.check"), "shorten_witnesses", press_ctrl_c)
+    monkeypatch.setattr(import_module("failsim.explore.check_stages.writes"), "shorten_witnesses", press_ctrl_c)
     step = {"do": r"reg add HKLM\SOFTWARE\App /v Port /d 80 /f", "on": "A", "label": "port"}
     result = invoke("check", document() | {"steps": [step], "expect": {"writes": {"port": "lost"}}}, "--json")
     assert (result.exit_code, json.loads(result.stdout)["passed"]) == (130, False)

@@ -296,5 +296,5 @@ def test_a_long_check_says_that_it_is_still_running(monkeypatch):
 
 def test_a_check_makes_only_the_searches_that_its_report_shows(monkeypatch):
     save(a=CRASH + "expect: {anomalies: []}\n")
-    monkeypatch.setattr("failsim.explore.check._search_availability", None)
+    monkeypatch.setattr("failsim.explore.check.run_availability_search", None)
     assert call("report suite --check --format junit").exit_code == 0

@@ -23,7 +23,8 @@ from unittest.mock import patch
 import failsim
 from failsim.driver.core.choices import SeededSource
 from failsim.driver.run import RunError
-from failsim.explore.check import Check, StopSearch, check
+from failsim.explore.check import StopSearch, check
+from failsim.explore.check_result import Check
 from failsim.explore.checker import slicing_plan
 from failsim.explore.checker.search import Progress
 from failsim.explore.checker.symbolic_choices import SymbolicChoices

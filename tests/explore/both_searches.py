@@ -11,7 +11,8 @@ from collections import Counter
 from unittest.mock import patch
 
 import failsim
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from failsim.explore.checker import slicing_plan, strategy
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, HISTORIES, Reduction
 from failsim.explore.runs.rerun import replay_recipe

@@ -13,7 +13,8 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.driver.core.choices import PinnedSource
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, HISTORIES, Leaf, PathSearch, Reduction
 from failsim.explore.checker.shortest import shorten_witnesses
 from failsim.explore.checker.strategy import CheckJob, PartialSearch, RunCache, explore
@@ -219,7 +220,7 @@ def test_random_choices_are_described_in_words() -> None:
 
 @pytest.mark.long
 def test_parallel_check_matches_serial_check(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("failsim.explore.check.ALONE", 5)
+    monkeypatch.setattr("failsim.explore.check_stages.writes.ALONE", 5)
     found = CASES["three edits of one value in any order"]
     assert check(found, jobs=2, reductions=HISTORIES).to_json() == check(found, reductions=HISTORIES).to_json()
     apart, together = check(found), check(found, jobs=2)  # each process knows its own states: the counts differ

@@ -3,7 +3,8 @@
 import pytest
 
 import failsim
-from failsim.explore.check import _Searcher, check
+from failsim.explore.check import check
+from failsim.explore.check_stages.writes import Searcher
 from failsim.explore.checker.search import ALL, Reduction
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger import search
@@ -93,7 +94,7 @@ def test_skipping_the_search_for_writes_loses_nothing(monkeypatch):
     steps = MOVE.replace("[", "[{do: Resume-ClusterNode B}, ")  # fails, and so gives a warning
     scenario = load(steps, "{roles: {Web: {online: true, node: B}}}", "{fault: crash, node: any, for: 1min}")
     full = check(scenario, reductions=ALL - {Reduction.KNOWN})
-    monkeypatch.delattr(_Searcher, "search")
+    monkeypatch.delattr(Searcher, "search")
     skipped = check(scenario)
     assert (skipped.passed, skipped.failing.keys()) == (False, full.failing.keys())
     assert set(skipped.all_warnings) == set(full.all_warnings) != set()

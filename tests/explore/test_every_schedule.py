@@ -11,7 +11,8 @@ from rich.console import Console
 import failsim
 from failsim.cli import main
 from failsim.compat.runbook_steps import disturbed_scenarios
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from failsim.explore.maps.loss_map import loss_map
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sweep import sweep

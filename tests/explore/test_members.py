@@ -9,7 +9,8 @@ from unittest.mock import patch
 
 import pytest
 
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.members.peers import Peers, find_peers
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, PathSearch, Reduction
 from tests import sizes

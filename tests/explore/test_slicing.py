@@ -46,8 +46,8 @@ def slices(monkeypatch: pytest.MonkeyPatch) -> list[set[str]]:
         return sliced
 
     monkeypatch.setattr("failsim.explore.checker.optimism.plan_slice", noted)
-    monkeypatch.setattr(checking, "_search_availability", lambda *_: ())  # that search has no slice
-    monkeypatch.setattr(checking, "_with_availability", lambda checked, *_: checked)
+    monkeypatch.setattr(checking, "run_availability_search", lambda *_: ())  # that search has no slice
+    monkeypatch.setattr(checking, "with_availability", lambda checked, *_: checked)
     return found
 
 

@@ -14,7 +14,8 @@ import pytest
 from failsim.api import as_scenario
 from failsim.declarations.faults import FAULT_SPECS, FaultKind, Impact
 from failsim.driver.core.world import World
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from failsim.history import events
 from failsim.history.notes import IGNORED_SETTING
 from failsim.scenario.model import Scenario

@@ -11,7 +11,8 @@ import pytest
 import failsim
 from failsim.cli import explore, main, runbook
 from failsim.compat.runbook_steps import disturbed_scenarios
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from tests.support.clusters import ONE_ROLE
 
 EDIT = r"""steps:

@@ -6,7 +6,8 @@ from functools import cache
 
 import failsim
 from failsim.compat.runbook_steps import disturbed_scenarios
-from failsim.explore.check import Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
 from tests.support.clusters import ONE_ROLE
 
 SECOND = 1_000_000

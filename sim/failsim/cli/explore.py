@@ -16,7 +16,7 @@ from failsim.cli.output_paths import output_file, output_folder
 from failsim.cli.variants import STARTED, SWEEPS, each_variant, is_one_of_several, print_result, show_briefly
 from failsim.driver.core.budget import use_budget
 from failsim.explore.blame import SCHEDULES
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIES, Reduction
 from failsim.explore.checker.search_position import describe_position
 from failsim.explore.checker.strategy import StartMerging

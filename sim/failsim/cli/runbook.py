@@ -21,7 +21,7 @@ from failsim.cli.exit_codes import exit_on, fail, print_errors, print_stderr, su
 from failsim.cli.fix import fix, fix_options
 from failsim.cli.output import echo_json, print_format, write
 from failsim.cli.output_paths import SCENARIOS, output_file
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_pattern
 from failsim.gate.check import INVALID_INPUT, Detail, build_report, describe_error

@@ -7,10 +7,7 @@ from typing import TYPE_CHECKING
 
 from failsim.cluster.properties import enforces_anti_affinity, site_order
 from failsim.cluster.records import State
-from failsim.declarations.obstacles import (
-    OWNER_RULES,
-    ObstacleKind,
-)
+from failsim.declarations.obstacles import OWNER_RULES, ObstacleKind
 from failsim.history.names import NodeNames, RoleNames
 from failsim.syntax.sequences import distinct
 

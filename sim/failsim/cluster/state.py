@@ -26,12 +26,7 @@ from failsim.cluster.records import (
 )
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.votes import Model, VoteAssignment
-from failsim.declarations.obstacles import (
-    Obstacle,
-    ObstacleKind,
-    list_obstacles,
-    list_owner_obstacles,
-)
+from failsim.declarations.obstacles import Obstacle, ObstacleKind, list_obstacles, list_owner_obstacles
 from failsim.history.names import NetworkNames, NodeNames
 from failsim.json_types import Frozen
 

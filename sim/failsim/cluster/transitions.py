@@ -5,17 +5,7 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, per_plan
-from failsim.cluster.records import (
-    FAILED,
-    OFFLINE,
-    Group,
-    MembershipView,
-    Mode,
-    NodeRecord,
-    Resource,
-    Stage,
-    State,
-)
+from failsim.cluster.records import FAILED, OFFLINE, Group, MembershipView, Mode, NodeRecord, Resource, Stage, State
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import adjust_votes, configured_votes, newest_votes

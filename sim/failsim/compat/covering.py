@@ -1,6 +1,6 @@
 """The released names of the searches that also answered for other disturbances. Each disturbance now has its own."""
 
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.slicing import SliceState
 from failsim.explore.checker.state_merging import MergingSearch
 from failsim.json_types import Frozen

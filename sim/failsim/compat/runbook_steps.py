@@ -10,7 +10,7 @@ from rich.console import Console
 
 from failsim import api
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.strategy import MERGE_AFTER_FAILURE
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict

@@ -9,7 +9,8 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import Check, StopSearch
+from failsim.explore.check import StopSearch
+from failsim.explore.check_result import Check
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Progress, Reduction
 from failsim.explore.checker.strategy import OutcomeCallback, StartMerging
 from failsim.explore.reruns.sequence import FOR_CHECK, check_and_rerun

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.search import (
     INTERRUPTED,
     Leaf,

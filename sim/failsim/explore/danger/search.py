@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from failsim.driver.core.choices import ChoiceSource, default_choice
 from failsim.explore.branch_limit import BranchLimit
-from failsim.explore.check import Check, recheck
+from failsim.explore.check import recheck
+from failsim.explore.check_result import Check
 from failsim.explore.checker.availability import CLOSE_ENOUGH
 from failsim.explore.checker.search import INTERRUPTED, Progress, run_until_stopped
 from failsim.explore.danger.probes import Placement, Probe, place_faults, run_probe

@@ -5,7 +5,10 @@ from itertools import chain, islice
 
 from msgspec.structs import replace
 
-from failsim.explore.check import Check, Shown, show_run, summarize_runs, validate_pins
+from failsim.explore.check import summarize_runs
+from failsim.explore.check_result import Check, Shown
+from failsim.explore.check_stages.examples import show_run
+from failsim.explore.check_stages.pins import validate_pins
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.maps.phases import list_axes
 from failsim.explore.maps.picture import Drawn, draw_phases

@@ -24,7 +24,9 @@ from failsim.cluster.reconfiguration import CreateGroup, SetPreferredOwners
 from failsim.commands.requests import Reconfigure
 from failsim.driver.run import RunError
 from failsim.explore.branch_limit import BranchLimit
-from failsim.explore.check import ALONE, Check, check
+from failsim.explore.check import check
+from failsim.explore.check_result import Check
+from failsim.explore.check_stages.writes import ALONE
 from failsim.explore.checker.search import Progress
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import GroupOwner, NodeState

@@ -4,7 +4,9 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from failsim.explore.branch_limit import hold_count, within_budget
-from failsim.explore.check import Check, accept_sample, check, note_unavoidable_losses
+from failsim.explore.check import check
+from failsim.explore.check_result import Check, accept_sample
+from failsim.explore.check_stages.windows import note_unavoidable_losses
 from failsim.explore.checker.search import AT_MOST, Progress
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger.failing_times import locate_failures

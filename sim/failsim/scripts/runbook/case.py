@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.runs.nothing_checked import Progress, measure_progress
 from failsim.explore.runs.rerun import RunResult, replay_recipe
 from failsim.explore.runs.token import decode_token

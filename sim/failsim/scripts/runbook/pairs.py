@@ -22,7 +22,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.explore.check import Check, Shown
+from failsim.explore.check_result import Check, Shown
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token

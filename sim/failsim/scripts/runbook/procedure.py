@@ -16,7 +16,8 @@ from msgspec.structs import replace
 from failsim.cluster.transitions import initial_cluster
 from failsim.commands.transcript import decode_transcript
 from failsim.driver.handlers.scripting.varied_times import WAIT_LIMIT
-from failsim.explore.check import Check, skip_check
+from failsim.explore.check import skip_check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.strategy import StartMerging
 from failsim.explore.runs.deadline import OutOfTimeError, is_out_of_time

@@ -8,7 +8,7 @@ from functools import cached_property
 
 from rich.console import Console
 
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
 from failsim.history.notes import list_accepted, notes_to_json
 from failsim.json_types import Frozen, JsonObject

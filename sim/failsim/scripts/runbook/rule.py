@@ -12,7 +12,7 @@ from functools import cached_property, partial
 
 from msgspec.structs import replace
 
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.reruns.assumed_settings import list_assumed_settings
 from failsim.explore.reruns.deciding import find_deciding

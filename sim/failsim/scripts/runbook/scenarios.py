@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import EARLY_POLL
-from failsim.explore.check import Check, Shown
+from failsim.explore.check_result import Check, Shown
 from failsim.explore.reruns.chance import find_chances
 from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits
 from failsim.explore.runs.job import Job

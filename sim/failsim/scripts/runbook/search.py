@@ -22,7 +22,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.runs.alternatives import Variant, list_variants
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario, share_default_run

@@ -11,7 +11,8 @@ from functools import partial
 from inspect import signature
 from itertools import islice
 
-from failsim.explore.check import Check, skip_check
+from failsim.explore.check import skip_check
+from failsim.explore.check_result import Check
 from failsim.explore.checker.search import AT_MOST, INTERRUPTED
 from failsim.explore.checker.strategy import POLL, StartMerging
 from failsim.explore.runs.deadline import is_out_of_time

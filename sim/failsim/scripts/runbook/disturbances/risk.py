@@ -5,7 +5,10 @@ from collections.abc import Callable, Sequence
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import Check, StopSearch, replay_examples, without_accepted
+from failsim.explore.check import StopSearch
+from failsim.explore.check_result import Check
+from failsim.explore.check_stages.examples import replay_examples
+from failsim.explore.check_stages.windows import without_accepted
 from failsim.explore.checker.assumptions import initial_assumptions
 from failsim.explore.checker.search import PathSearch, Progress, gc_disabled
 from failsim.explore.checker.strategy import CheckJob

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import Check
+from failsim.explore.check_result import Check
 from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import NOT_UNDONE, Entry, Status, find_suppression

@@ -1,0 +1,379 @@
+"""The result of `failsim check`. The docstring of `failsim.explore.check` defines the terms."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from functools import cached_property, partial
+from itertools import islice
+from typing import Any
+
+from msgspec.structs import replace
+
+from failsim.driver.core.budget import restore_reserve
+from failsim.driver.core.moves import Move
+from failsim.driver.core.witness_holder import list_holder_choices
+from failsim.driver.run import make_choice_source
+from failsim.explore.checker.availability import CheckedAvailability
+from failsim.explore.checker.search import DEFAULT_REDUCTIONS, SAMPLED, Reduction
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.danger.probes import probe_periods
+from failsim.explore.danger.result import Danger, SearchHints
+from failsim.explore.parts.own import is_exact
+from failsim.explore.reruns.assumed_settings import DURATION_KEYS
+from failsim.explore.reruns.deciding import find_deciding, rank_roles, read_examples, without_repeats
+from failsim.explore.reruns.slow_edits import SlowRun, expects_edits
+from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
+from failsim.explore.runs.accounts import LocatedWarning, entries_to_json
+from failsim.explore.runs.deadline import OutOfTimeError, require_time
+from failsim.explore.runs.job import Timing
+from failsim.explore.runs.outcome import placeholders_to_json
+from failsim.explore.runs.rerun import share_default_run
+from failsim.explore.search_result import SearchResult
+from failsim.history.account import Entries
+from failsim.history.fates import Fate
+from failsim.history.notes import ScenarioNote, ScenarioNotes, merge_notes, notes_to_json, select_warnings
+from failsim.history.questions import Question
+from failsim.history.temporary import TemporaryChange
+from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.findings.warnings import list_unchecked_losses, list_unused_answers
+from failsim.judge.loss_picture import LossPicture
+from failsim.judge.loss_windows.loss_window import LossWindow, list_window_notes, windows_to_json
+from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
+from failsim.judge.result import decide
+from failsim.judge.shown_failures import state_failure
+from failsim.judge.wording import describe_example, format_count
+from failsim.scenario.model import Fault, Scenario
+
+SLOW_END_BRANCHES = 2_000
+"""The limit of a search for the timings that are worst with slow durations."""
+
+REPEATED_TIMINGS = 50
+"""A check with at most this many timings is repeated in full for each alternative to an assumed setting."""
+
+
+Recheck = Callable[..., "Check"]
+"""The function `failsim.explore.check.recheck`. It is passed down, because that module imports this one."""
+
+
+class Shown(Frozen, kw_only=True):
+    """One outcome of a check.
+
+    `schedules`: how many schedules have it; 0 for a failure of availability, which is not counted. `replay`: the replay
+    token of the shortest one. `departures`: how that schedule differs from the default run, in words.
+    `condition`: the times at which a failure occurs, in words, if they are known.
+    `windows`: the choices that the condition names, if it is exact.
+    """
+
+    schedules: int
+    replay: str
+    departures: tuple[str, ...]
+    condition: str = ""
+    windows: tuple[str, ...] = ()
+
+    def __repr__(self) -> str:
+        return f"<Shown: {format_count(self.schedules, 'schedule')}>"
+
+    def to_json(self) -> JsonObject:
+        """This outcome as it appears in `check --json`."""
+        return {"schedules": self.schedules, "replay": self.replay, "departures": list(self.departures)}
+
+
+def _to_json(outcomes: dict[str, Shown]) -> JsonObject:
+    return {str(name): shown.to_json() for name, shown in outcomes.items()}
+
+
+class CheckedWrites(Frozen):
+    """The outcomes of one label's writes, by fate and by cause.
+
+    Several fates in one schedule are joined, as in `kept+lost`. `without`: the number of schedules in which the step
+    makes no write. `always`: the fate if it is the same in every schedule; None if it varies or is not proven.
+    `has_label`: if false, the step is named `step N`, and its causes and schedules are not counted.
+    """
+
+    fates: dict[str, Shown]
+    causes: dict[str, Shown]
+    without: int
+    always: str | None
+    has_label: bool = True
+
+
+class Check(SearchResult, kw_only=True):
+    """The result of checking every schedule of a scenario.
+
+    `left`: the reasons why the check is incomplete. It combines `unfinished` (what the search did not explore) and
+    `unresolved` (commands that could not be analyzed in some schedule).
+    `not_reached`: commands that no schedule reaches.
+    `assumptions`: the assumptions of all schedules.
+    `uncertainty`: how the result differs on the other clusters that the scenario allows; `failing` has only the
+    failures that occur on all of them.
+    `temporary`: under a disturbance, the changes that some schedule does not undo.
+    `warnings`: under a disturbance, the likely mistakes of all schedules.
+    `questions`: those that any schedule of a procedure asks.
+    `availability`: None for a procedure.
+    `covers`: always empty; a released name.
+    `unlabeled`: the changes of steps without a label that do not survive in the default run or in a random one.
+    `fault_notes`: the warnings about faults that have no effect in the default run.
+    `danger`: when the faults of `may:` break an expectation or cost the most downtime. `hints` serves its search.
+    `loss_windows`: those of the losses, if they were measured. `failing` lacks the tolerated ones.
+    `moves`: the changes of owner that the search has seen.
+    `part`: the check of the scenario's own part, if that has answered. Nothing is then proven of the other roles.
+    `sampled`: the budget was spent, and a sample of timings stands in for the search. That can pass, but is no proof.
+    `picture`: when a write is lost, if a time range decides that. `str()` gives it as text.
+    `slow_runs`: the picture's probes that fail with slow unmeasured durations.
+    `is_probed`: one of its probes has failed, so there was no search.
+    `recheck`: starts the searches of its reruns.
+    """
+
+    recheck: Recheck
+    schedules: int
+    interrupted: bool
+    bounds: JsonObject
+    writes: dict[str, CheckedWrites]
+    anomalies: dict[str, Shown]
+    failing: dict[str, Shown]
+    unfinished: tuple[str, ...] = ()
+    fault_notes: ScenarioNotes = ()
+    not_reached: Entries = ()
+    assumptions: Entries = ()
+    uncertainty: Uncertainty = CERTAIN
+    temporary: tuple[TemporaryChange, ...] = ()
+    warnings: tuple[LocatedWarning, ...] = ()
+    questions: tuple[Question, ...] = ()
+    availability: CheckedAvailability | None = None
+    covers: tuple[Fault, ...] = ()
+    unlabeled: dict[str, Shown] = {}
+    danger: Danger | None = None
+    hints: SearchHints = SearchHints()
+    loss_windows: tuple[LossWindow, ...] = ()
+    moves: frozenset[Move] = frozenset()
+    part: Check | None = None
+    picture: LossPicture | None = None
+    sampled: bool = False
+    slow_runs: tuple[SlowRun, ...] = ()
+    is_probed: bool = False
+
+    @property
+    def scenario_notes(self) -> ScenarioNotes:
+        """The notes about the scenario, and the assumptions that any timing uses."""
+        windows = list_window_notes(self.loss_windows)
+        return merge_notes(*self.scenario.search_notes, *self.fault_notes, *self.assumed_settings, *windows)
+
+    @property
+    def job(self) -> CheckJob:
+        """What was searched. It has the scenario itself if possible, because a copy does not share its default run."""
+        job = CheckJob(self.scenario, self.policy, self.until)
+        return job.changed(failure_rates=()) if self.scenario.failure_rates else job
+
+    @cached_property
+    def deciding(self) -> tuple[ScenarioNote, ...]:
+        """The assumed settings whose alternative changes the result of a small check, or of a sample of timings."""
+        if self.interrupted or not self.schedules:
+            return ()
+        scenario = self.job.scenario
+        fates = (shown for writes in self.writes.values() for shown in writes.fates.values())
+        worst = self.danger.worst if self.danger else {}
+        tokens = [shown.replay for shown in self.failing.values()]
+        tokens += (worst[name].run.replay for name in rank_roles(scenario, worst))
+        examples = _list_distinct(
+            *read_examples(scenario, tokens),
+            *self.hints.worst,
+            *read_examples(scenario, (shown.replay for shown in fates)),
+            *(make_choice_source(scenario, seed) for seed in (None, 0, 1, 2)),
+        )
+        used = self.assumed_settings if self.passed else ()
+        scope = " in a sample of timings"
+        skipped = DURATION_KEYS if self.picture else ()  # it covers them
+        found = find_deciding(
+            self.job, examples, skipped=skipped, scope=scope, used=used, check_again=self._check_again
+        )
+        return without_repeats(found, self.estimate) if needs_slow_end(scenario) else found
+
+    @cached_property
+    def estimate(self) -> Estimate:
+        """The ranges of the worst downtimes that depend on unmeasured durations. The proof covers their low ends."""
+        if self.part is not None and is_exact(self.part.scenario, self.scenario) and not self.slow_runs:
+            return self.part.estimate
+        scenario = self.job.scenario
+        has_limits = bool(list_own_limits(scenario))
+        has_edits = expects_edits(scenario) and not self.failing
+        if self.interrupted or not self.schedules or not (self.availability or has_limits or has_edits):
+            return NO_ESTIMATE
+
+        worst = self.danger.worst.values() if self.danger else ()
+        examples: list[Timing] = [*read_examples(scenario, (each.run.replay for each in worst)), *self.hints.worst, {}]
+        bounds = self.availability.downtime_bounds if self.availability else {}
+        if has_limits or has_edits:  # the search has no worst case for a `within`, or for an edit
+            examples += (make_choice_source(replace(scenario, has_longest_times=True), seed) for seed in (None, 0, 1))
+        if not bounds:  # it finds the longest downtime only below a limit that holds
+            examples += list_holder_choices(scenario)
+        examples += read_examples(scenario, filter(None, [self.counterexample]))
+        longest = self.availability.outage_bounds if self.availability else {}
+        search = None if self.failing or self.unfinished or self.sampled else self._find_worst_timings
+        if search and has_limits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`
+            restore_reserve()
+        suspects = self.slow_runs if has_edits else None
+        estimate = partial(estimate_slow_end, self.job, _list_distinct(*examples), suspects=suspects)
+        found = estimate(bounds=bounds, outage_bounds=longest, search=search)
+
+        # A part's bounds allow for a queue that may never form, so they alone should not cause a warning.
+        if self.part is not None and search and found.warnings and not estimate().warnings:
+            with suppress(OutOfTimeError):
+                whole = self._check_briefly(scenario, reductions=DEFAULT_REDUCTIONS - {Reduction.ROLES})
+                return whole.estimate if whole.passed else found
+        return found
+
+    def _find_worst_timings(self, changed: Scenario) -> list[Mapping[str, int]]:
+        # A search proves a bound without a run that reaches it, so each fault is also tried in each period.
+        worst: dict[str, tuple[int, Mapping[str, int]]] = {}
+        failing: list[Mapping[str, int]] = []
+        for run in islice(probe_periods(replace(self.job, scenario=changed)), 4 * REPEATED_TIMINGS):
+            verdict = run.verdict()
+            if verdict.failed and not failing:
+                failing.append(run.taken)
+            for name, role in verdict.availability.roles.items():
+                if role.serves_clients and role.downtime > worst.get(name, (0,))[0]:
+                    worst[name] = role.downtime, run.taken
+        probed = [*failing, *(choices for _, choices in worst.values())]
+        if changed.may and self.hints.branches > SLOW_END_BRANCHES:  # the search would not finish
+            return probed
+
+        other = self._check_briefly(changed)
+        shown = read_examples(changed, (each.replay for each in other.failing.values()))
+        return [*shown, *other.hints.worst, *probed]
+
+    def _check_briefly(self, changed: Scenario, at_most: int = SLOW_END_BRANCHES, **options: Any) -> Check:
+        return self.recheck(
+            self.job, changed, at_most=at_most, progress=lambda *_: require_time(), only_expected=True, **options
+        )
+
+    def _check_again(self, changed: Scenario) -> str | None:
+        """Repeat a small check that passed, and describe a failure. Another release can need a far larger search."""
+        is_small = max(self.schedules, self.hints.branches) <= REPEATED_TIMINGS and not changed.has_open_cases
+        is_same_release = changed.cluster.release == self.scenario.cluster.release
+        if not (self.passed and changed.expect.stated and is_small and is_same_release):
+            return None
+        other = self._check_briefly(share_default_run(changed), 4 * REPEATED_TIMINGS)
+        if other.failing:
+            return f"in some timings {state_failure(next(iter(other.failing)))}"
+        return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss
+
+    @property
+    def complete(self) -> bool:
+        """Whether every schedule was checked and every command was analyzed."""
+        return not (self.left or self.sampled)
+
+    @property
+    def failure_lines(self) -> tuple[str, ...]:
+        """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+        lines = []
+        for line in self.failing:
+            when = self.describe_when(line)
+            lines.append(str(replace(get_failure(line), condition=when and f", {when}")))
+        if self.uncertainty.cases:
+            lines += self.uncertainty.cases.more_failures
+        return *lines, *self.strict_failures
+
+    def always_fails(self, line: str) -> bool:
+        """Whether every timing has this failure of `failing`."""
+        return self.complete and self.failing[line].schedules == self.schedules
+
+    def describe_when(self, line: str) -> str:
+        """Say when a failure of `failing` occurs. A count would read as odds, but schedules are not equally likely."""
+        shown = self.failing[line]
+        if shown.condition or not shown.schedules:
+            return shown.condition
+        if self.always_fails(line):
+            return "in every timing" if self.schedules > 1 else ""
+        return describe_example(shown.departures)
+
+    @property
+    def all_warnings(self) -> tuple[ScenarioNote, ...]:
+        """Every warning that the scenario does not accept, each with a `code` and a `text`."""
+        fates = {label: writes.fates for label, writes in self.writes.items() if writes.has_label}
+        losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
+        unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
+        slow = self.estimate.warnings if needs_slow_end(self.scenario) else ()
+        return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *unused)
+
+    @property
+    def passed(self) -> bool | None:
+        """True if every schedule meets the expectations, False if one does not, None if inconclusive."""
+        failures = self.failing or self.strict_failures
+        return decide(failures=failures, unresolved=self.unresolved, incomplete=bool(self.left))
+
+    @property
+    def counterexample(self) -> str | None:
+        """The replay token of the shortest failing schedule, or with a `picture`, of a typical one; else None."""
+        return next((shown.replay for shown in self.failing.values()), None)
+
+    @property
+    def unjudged(self) -> tuple[str, ...]:
+        """The labels whose writes do not always survive and that `expect:` does not cover."""
+        expect = self.scenario.expect
+        if expect.changes is not None:
+            return ()
+        return tuple(
+            label
+            for label, writes in self.writes.items()
+            if label not in expect.writes
+            and not all(Fate(fate).survives for joined in writes.fates for fate in joined.split("+"))
+        )
+
+    def to_json(self) -> JsonObject:
+        """The document of `failsim check --json`."""
+        document = {
+            "scenario": self.scenario.title,
+            "file": self.scenario.file,
+            "schedules": self.schedules,
+            "complete": self.complete,
+            "left": list(map(str, self.left)),
+            "expected": self.scenario.expect.stated,
+            "changes": self.scenario.expect.changes,
+            "passed": self.passed,
+            "failures": list(self.failures),
+            "counterexample": self.counterexample,
+            "counterexample_departures": next((list(shown.departures) for shown in self.failing.values()), None),
+            "bounds": self.bounds,
+            "writes": {
+                label: {
+                    "always": writes.always,
+                    "fates": _to_json(writes.fates),
+                    "causes": _to_json(writes.causes),
+                    "without": writes.without,
+                }
+                for label, writes in self.writes.items()
+            },
+            "anomalies": _to_json(self.anomalies),
+            "availability": self.availability and self.availability.to_json() | placeholders_to_json(self.scenario),
+            "assumptions": [],
+            **entries_to_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
+            **self.uncertainty.to_json(),
+            **self.estimate.to_json(has_regression_limits=self.scenario.has_regression_limits),
+            **windows_to_json(self.loss_windows),
+            # Up to 0.7.0, the commands that a fault under `may:` hit were warnings, so programs expect this key.
+            **({"all_warnings": []} if self.scenario.may else {}),
+            **notes_to_json(self.scenario_notes, self.all_warnings),
+        }
+        if self.sampled:
+            document["sampled"] = True
+        if self.danger:
+            document["danger"] = self.danger.to_json()
+        if self.picture:
+            document["picture"] = self.picture.to_json()
+        if self.unlabeled:
+            document["unlabeled"] = _to_json(self.unlabeled)
+        if self.unjudged and self.scenario.expect.stated:
+            document["unjudged"] = list(self.unjudged)
+        return document
+
+
+def accept_sample(checked: Check) -> Check:
+    """Let a sample stand in for the search, if nothing else is left. Any doubt about a pass must apply to this one."""
+    return replace(checked, left=(), unfinished=(), sampled=True) if checked.left == (SAMPLED,) else checked
+
+
+def _list_distinct(*timings: Timing) -> list[Timing]:
+    return [each for index, each in enumerate(timings) if each not in timings[:index]]

@@ -1,0 +1,32 @@
+"""The example runs of a check: describes them, and replays them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from failsim.explore.check_result import Check, Shown
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.runs.deviations import describe_deviations
+from failsim.explore.runs.rerun import RunResult, replay_recipe
+from failsim.explore.runs.token import decode_token
+from failsim.judge.verdict import Verdict
+from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct, without_keys
+
+
+def show_run(work: CheckJob, result: RunResult) -> Shown:
+    """Describe a run that the search did not count."""
+    deviations = without_keys(result.taken, work.scenario.choices)
+    return Shown(schedules=0, replay=work.make_token(result), departures=describe_deviations(work.scenario, deviations))
+
+
+def replay_examples(scenario: Scenario, examples: Iterable[Shown]) -> Iterator[Verdict]:
+    """Rerun each distinct schedule among these."""
+    for token in distinct(shown.replay for shown in examples if shown.replay):
+        yield replay_recipe(decode_token(token, scenario), scenario).verdict()
+
+
+def replay_witnesses(checked: Check) -> Iterator[Verdict]:
+    """Rerun the shortest schedule of each fate of a write, and of each failure."""
+    examples = [shown for writes in checked.writes.values() for shown in writes.fates.values()]
+    return replay_examples(checked.scenario, [*examples, *checked.failing.values()])

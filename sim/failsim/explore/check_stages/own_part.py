@@ -1,0 +1,82 @@
+"""Confirms on the whole cluster what a search of only some roles has found (`failsim.explore.parts`)."""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from failsim.explore.check_result import Check, Shown
+from failsim.explore.check_stages.examples import show_run
+from failsim.explore.checker import strategy
+from failsim.explore.checker.availability import UNKNOWN, Guarantee
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.parts.own import agrees, is_exact
+from failsim.explore.runs.accounts import distinct_entries
+from failsim.explore.runs.outcome import describe_problems
+from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.explore.runs.token import decode_token
+from failsim.judge.failures.stored_failures import get_failure
+
+
+class Undecided(Exception):  # noqa: N818 - control flow, not an error
+    """Another search must answer."""
+
+
+_Example = TypeVar("_Example", Shown, Guarantee)
+
+
+def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
+    """Return the check of a part with runs of the whole cluster. Raises Undecided if one of them disagrees."""
+    part = own.scenario
+    whole = work.scenario
+    verdict = default.verdict()
+    own_default = run_scenario(part, until=work.until).verdict()
+    is_missed = not {each.key for each in verdict.failed} <= {get_failure(line).key for line in own.failing}
+    with_times = is_exact(part, whole)
+    is_too_wide = own.passed is None and not with_times
+    if not own.interrupted and (is_missed or is_too_wide or not agrees(own_default, verdict, with_times=with_times)):
+        raise Undecided
+
+    @cache
+    def repeat(token: str) -> Shown:
+        choices = decode_token(token, part).choices
+        expected = replace(work, scenario=part).run(choices).verdict()
+        run = work.run(choices)
+        if expected.failure_lines != run.verdict().failure_lines or not agrees(
+            expected, run.verdict(), with_times=False
+        ):
+            raise Undecided
+        return show_run(work, run)
+
+    def confirm(example: _Example) -> _Example:
+        shown = repeat(example.replay) if example.replay else example
+        return replace(example, replay=shown.replay, departures=shown.departures)
+
+    def confirm_all(examples: dict[str, _Example]) -> dict[str, _Example]:
+        return {name: confirm(example) for name, example in examples.items()}
+
+    if found := own.availability:
+        # Of the other roles, only what the default run shows is known.
+        comes_back = dict.fromkeys(verdict.availability.roles, UNKNOWN)
+        if problems := describe_problems(verdict.availability):
+            shown = show_run(work, default)
+            for role in problems.keys() & comes_back.keys():
+                comes_back[role] = Guarantee(False, problems[role], shown.replay, shown.departures)
+        comes_back |= confirm_all(found.comes_back)
+        found = replace(found, comes_back=comes_back, keeps_quorum=confirm(found.keeps_quorum))
+    return replace(
+        own,
+        scenario=whole,
+        part=own,
+        bounds=strategy.get_search_bounds(work, own.bounds["at_most"]),
+        writes={
+            label: replace(each, fates=confirm_all(each.fates), causes=confirm_all(each.causes))
+            for label, each in own.writes.items()
+        },
+        anomalies=confirm_all(own.anomalies),
+        failing=confirm_all(own.failing),
+        assumptions=distinct_entries((*own.assumptions, *verdict.assumptions)),
+        availability=found,
+    )

@@ -1,0 +1,61 @@
+"""The fates of the writes whose steps have no label."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import cache, partial
+
+from msgspec.structs import replace
+
+from failsim.explore.branch_limit import BranchLimit
+from failsim.explore.check_result import Check, CheckedWrites, Shown
+from failsim.explore.check_stages.availability import UNASKED
+from failsim.explore.check_stages.examples import show_run
+from failsim.explore.checker.search import Progress
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.reruns.deciding import read_examples
+from failsim.explore.samples import Samples
+from failsim.history.expect import PROCEDURE, Expect
+from failsim.scenario.loading.expectations import add_default_labels
+
+
+def with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | None, *, only_losses: bool) -> Check:
+    """Add the writes of steps without a label, as `step N`. The search does not follow them.
+
+    They come from random runs and, unless `only_losses`, from a brief search of a copy that has labels.
+    """
+    scenario = work.scenario
+    has_unlabeled = any(step.label is None and step.may_write for step in scenario.steps)
+    if not has_unlabeled or scenario.expect.changes is not None or checked.interrupted:
+        return checked
+
+    runs = [work.run({})]
+    is_complete = runs[0].is_only_run and checked.complete
+    samples = () if is_complete else Samples(work).runs
+    if not (only_losses or is_complete) and any(run.verdict().unlabeled_fates for run in (*runs, *samples)):
+        steps = add_default_labels(scenario.steps, PROCEDURE)
+        labeled = replace(scenario, steps=steps, expect=Expect(in_steps=scenario.expect.in_steps))
+        other = checked.recheck(work, labeled, progress=BranchLimit(UNASKED, progress), only_expected=True)
+        is_complete = other.complete
+        tokens = (shown.replay for writes in other.writes.values() for shown in writes.fates.values())
+        runs += map(work.run, read_examples(labeled, tokens))
+    runs += samples
+
+    losses: dict[str, Shown] = {}
+    fates: dict[str, dict[str, Shown]] = {}
+    writing_runs: Counter[str] = Counter()
+    for result in runs:
+        verdict = result.verdict()
+        shown = cache(partial(show_run, work, result))
+        losses |= {line: shown() for line in verdict.unlabeled_losses if line not in losses}
+        for label, own in verdict.unlabeled_fates.items():
+            writing_runs[label] += 1
+            if own not in fates.setdefault(label, {}):
+                fates[label][own] = shown()
+
+    writes = dict(checked.writes)
+    for label, found in () if only_losses else fates.items():
+        without = len(runs) - writing_runs[label]
+        always = next(iter(found)) if is_complete and len(found) == 1 and not without else None
+        writes.setdefault(label, CheckedWrites(found, {}, without, always, has_label=False))
+    return replace(checked, writes=writes, unlabeled=losses)
