@@ -12,7 +12,8 @@ from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED
 from failsim.history.fates import Fate
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.loading.load import load_procedure
 from tests.differential.generator import Script

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from failsim.history.fates import Cause
-from failsim.judge.verdict import WriteVerdict
+from failsim.judge.write_verdicts import WriteVerdict
 from tests.support.builder import Data, do, fault, nodes
 
 CLUSTER = nodes("A", "B").role("G", preferred_owners=["A"]).checkpoint("G", "App", r"SOFTWARE\App", Port=80)

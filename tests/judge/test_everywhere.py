@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from failsim.history.fates import AnomalyKind, Fate
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from tests.support.builder import do, nodes
 
 AGENT = r"HKLM\SYSTEM\CurrentControlSet\Services\Agent"

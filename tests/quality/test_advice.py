@@ -21,7 +21,8 @@ from failsim.history.fates import Fate
 from failsim.judge.fixes import advice
 from failsim.judge.fixes.suggested_writes import render_write_command, select_top_level_writes
 from failsim.judge.tracking.history_index import ONLINE_OR_STARTING
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import After, Do, Scenario, Step
 from tests import sizes
 from tests.library import NAMES, scenario, verdict_of

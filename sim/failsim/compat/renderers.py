@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
 from failsim.judge.fates.fate import CAUSE_RULES
-from failsim.judge.verdict import WriteVerdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.account import describe_entry
 from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.findings import LineFinding

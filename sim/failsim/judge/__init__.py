@@ -1,6 +1,7 @@
 """The judge: computes each write's fate, an explanation and a suggested fix from a history and its context.
 
-Start with `verdict`, which puts the parts together. Each folder imports only from those that are listed after it:
+Start with `verdict`, which puts the parts together, and `write_verdicts`, which has its result for each write.
+Each folder imports only from those that are listed after it:
 
     loss_windows    the times of a disturbance that lose a write, over many runs
     failures        the expectations that do not hold

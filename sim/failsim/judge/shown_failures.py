@@ -11,8 +11,9 @@ from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.fates.explain import explain_briefly
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_count, format_duration, format_elapsed
+from failsim.judge.write_verdicts import WriteVerdict
 
 _FATES = {
     Fate.STRANDED: "is stranded and will be lost",

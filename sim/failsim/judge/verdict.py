@@ -1,16 +1,16 @@
 """The verdict on a run: each write's fate and explanation, the anomalies, and the unmet expectations.
 
 It is computed from the history, whose `end` event carries the run's context (`failsim.history.run_facts`).
-`to_json` returns the output of `failsim run --json`.
+`to_json` returns the output of `failsim run --json`. The results for single writes are in `write_verdicts`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from copy import copy
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import cached_property, partial
-from typing import Any, Self
+from typing import Self
 
 from msgspec import structs
 
@@ -18,12 +18,9 @@ from failsim.declarations.assumptions import OUTSIDE_SUBNET
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.account import (
-    SECOND_CLUSTER_REMAINS,
     Entries,
     Entry,
-    Location,
     Status,
-    make_unnoticed_entry,
     merge_sites,
 )
 from failsim.history.context_json import Deferred
@@ -40,14 +37,15 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import JsonObject
-from failsim.judge.failures.expectations import availability_failures, failures, is_failing_change
+from failsim.judge.failures.expectations import availability_failures, failures
 from failsim.judge.failures.failure import Failure, Subject, fail_warnings
 from failsim.judge.failures.step_checks import list_early_checks, list_unintended_errors
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.fates.application_writes import Overwrite, find_overwrites
 from failsim.judge.fates.explain import explain_write
 from failsim.judge.fates.fate import judge
-from failsim.judge.fates.write_judgment import Judgment, write_rule_id
+from failsim.judge.fates.write_judgment import Judgment
+from failsim.judge.final_registries import checkpoints_to_json, registry_to_json
 from failsim.judge.findings.anomalies import anomalies
 from failsim.judge.findings.lost_settings import (
     LostSetting,
@@ -56,6 +54,7 @@ from failsim.judge.findings.lost_settings import (
     find_unverified_copies,
     list_lost_settings,
 )
+from failsim.judge.findings.older_histories import list_older_entries
 from failsim.judge.findings.warnings import (
     find_removal_warnings,
     find_write_warnings,
@@ -77,7 +76,10 @@ from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.judge.wording import MAX_LISTED, name_change
-from failsim.registry import KeyTree, as_typed
+from failsim.judge.write_verdicts import WriteGroup as WriteGroup  # noqa: PLC0414 - a public name
+from failsim.judge.write_verdicts import Writes as Writes  # noqa: PLC0414 - a public name
+from failsim.judge.write_verdicts import WriteVerdict as WriteVerdict  # noqa: PLC0414 - a public name
+from failsim.judge.write_verdicts import make_write_verdict
 from failsim.syntax.reason import with_arguments
 from failsim.syntax.sequences import distinct, select_instances, without_keys
 
@@ -85,250 +87,8 @@ Adviser = Callable[["Verdict", int], Advice]
 """A callback that suggests a fix for a write and tests it by repeating the run."""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True, repr=False)
-class WriteVerdict:
-    """One registry change and its outcome. Times are in microseconds, and `key` is a full path that starts with HKLM.
-
-    `why` and `advice` are computed on first use, because advice is tested with extra runs. In `Verdict.told`, `others`
-    is the number of further changes by the same command that have the same outcome.
-    """
-
-    id: int
-    label: str | None
-    at: int
-    by: str
-    node: str
-    key: str
-    value: str | None
-    change: str
-    fate: Fate
-    cause: Cause | None
-    undone_at: int | None
-    undone_on: str | None
-    command: str
-    others: int = 0
-    _verdict: Verdict = field(repr=False, compare=False)
-
-    def __repr__(self) -> str:
-        label = "" if self.label is None else f" {self.label!r}"
-        name = self.key if self.value is None else self.value or "(default)"
-        return f"<write {self.id}{label}: {name} {self.outcome}>"
-
-    @property
-    def name(self) -> str:
-        """The change in the user's terms, such as `Port = 8080`. It includes the node if another node has it too."""
-        name = name_change(self.event)
-        return f"{name} on {self.node}" if len(self._verdict.nodes_by_change[name]) > 1 else name
-
-    @property
-    def step(self) -> int:
-        """The number of its step, from 1."""
-        return self._verdict.monitor.commands[self._command_id].step
-
-    @property
-    def source(self) -> str:
-        """The label that the user gave its step, or its line in a script. Empty if it has neither."""
-        return "" if self.label in (None, f"step {self.step}", f"unlabelled step {self.step}") else str(self.label)
-
-    @property
-    def outcome(self) -> str:
-        """The fate with its cause, such as `lost (offline-edit)`."""
-        return f"{self.fate} ({self.cause})" if self.cause else f"{self.fate}"
-
-    @property
-    def event(self) -> events.Write:
-        """The write in the run's history."""
-        return self._verdict.monitor.records[self.id].event
-
-    @property
-    def _command_id(self) -> int:
-        return self.event.command
-
-    @property
-    def why(self) -> tuple[str, ...]:
-        """The explanation of the outcome, as sentences in time order. It ends with the fix, if that has no commands."""
-        return *self.story, *(self.advised.why_none() if self.fate in LOSSES else ())
-
-    @property
-    def story(self) -> tuple[str, ...]:
-        """The same sentences, without any fix."""
-        first, *rest = self._verdict.story(self.id, advice=False)
-        if self.others:
-            first = f"{first.removesuffix('.')}, and made {self.others:,} more changes with the same command."
-        return first, *rest
-
-    @property
-    def survives(self) -> bool:
-        """Whether the change is kept or superseded. In a procedure, a superseded change must also have been safe."""
-        return self._verdict.judged(self.id).survives
-
-    @property
-    def suppressed(self) -> bool:
-        """Whether the change does not survive, and a `failsim: ignore` comment accepts that."""
-        monitor = self._verdict.monitor
-        judged = self._verdict.judged(self.id)
-        return not judged.survives and monitor.is_suppressed(self._command_id, write_rule_id(judged))
-
-    @property
-    def needs_fix(self) -> bool:
-        """Whether the change does not survive, and is neither unfinished after a script's error nor outdated data."""
-        return is_failing_change(self._verdict.monitor, self.id, self._verdict.judged(self.id))
-
-    @property
-    def fails(self) -> bool:
-        """Whether the change fails a procedure: it needs a fix, and is neither disputed nor suppressed."""
-        is_accepted = self.fate is Fate.REJECTED and self._verdict.monitor.is_disturbed
-        return self.needs_fix and not (self.disputed or self.suppressed or is_accepted)
-
-    @property
-    def disputed(self) -> bool:
-        """Whether its survival depends on checkpoints that are not known. `fate` is then one of the possible fates."""
-        verdict = self._verdict
-        command = verdict.monitor.commands[self._command_id]
-        return (self.label or f"step {command.step}") in verdict.uncertainty.disputed_labels
-
-    @property
-    def location(self) -> Location | None:
-        """The file and line of the command, or None in a history from before 0.9.0."""
-        return self._verdict.monitor.locations.get(self._command_id)
-
-    @property
-    def doubt(self) -> str | None:
-        """A warning if the change looks like a mistake, such as a misspelled name; otherwise None."""
-        return self._verdict.doubts.get(self.id)
-
-    @property
-    def advised(self) -> Advice:
-        """The suggested fix, and the outcome with that fix."""
-        return self._verdict.advised(self.id)
-
-    @property
-    def advice(self) -> tuple[str, ...]:
-        """The commands of the suggested fix; empty if no command would help."""
-        return self.advised.commands
-
-    def to_json(self) -> JsonObject:
-        """The write as it appears in `failsim run --json`."""
-        seconds = None if self.undone_at is None else self.undone_at / 1_000_000
-        location = self.location
-        return {
-            "id": self.id,
-            "label": self.label,
-            **({**location.to_json(), "location": str(location)} if location is not None and location.file else {}),
-            "at": self.at / 1_000_000,
-            "by": self.by,
-            "node": self.node,
-            "key": self.key,
-            "value": self.value,
-            "change": self.change,
-            "fate": str(self.fate),
-            "cause": None if self.cause is None else str(self.cause),
-            **({"survives": False} if self.fate.survives and not self.survives else {}),
-            **({"disputed": True} if self.disputed else {}),
-            **({"suppressed": True} if self.suppressed else {}),
-            "undone_at": seconds,
-            "undone_on": self.undone_on,
-            "why": list(self.why),
-            "advice": list(self.advice),
-            "advised": self.advised.to_json(),
-        }
-
-
 ADVISED = (Fate.LOST, Fate.STRANDED, Fate.UNPROTECTED, Fate.UNKNOWN)
 """The fates for which a fix is suggested."""
-
-
-class WriteGroup:
-    """The writes of the steps that share one label. Iterate over it to get each `WriteVerdict`."""
-
-    def __init__(self, label: str, writes: Sequence[WriteVerdict]) -> None:
-        self.label = label
-        self._writes = tuple(writes)
-
-    def __repr__(self) -> str:
-        fates = distinct(write.outcome for write in self)
-        return f"<{self.label}: {' and '.join(fates)}>"
-
-    def __iter__(self) -> Iterator[WriteVerdict]:
-        return iter(self._writes)
-
-    def __len__(self) -> int:
-        return len(self._writes)
-
-    @property
-    def fate(self) -> Fate | None:
-        """The fate that all the writes share, or None if they differ."""
-        fates = {write.fate for write in self._writes}
-        return fates.pop() if len(fates) == 1 else None
-
-    @property
-    def cause(self) -> Cause | None:
-        """The cause that all the writes share, or None if they differ or have no cause."""
-        causes = {write.cause for write in self._writes}
-        return causes.pop() if len(causes) == 1 else None
-
-    @property
-    def why(self) -> tuple[str, ...]:
-        """The explanation for the first write that does not survive, or else for the first write."""
-        return self._representative.why
-
-    @property
-    def advice(self) -> tuple[str, ...]:
-        """The commands of the suggested fixes, with each fix listed once."""
-        return tuple(line for lines in distinct(write.advice for write in self._writes) for line in lines)
-
-    @property
-    def advised(self) -> Advice:
-        """The suggested fix of the first write that has commands in `advice`."""
-        return next((write.advised for write in self._writes if write.advice), self._representative.advised)
-
-    @property
-    def _representative(self) -> WriteVerdict:
-        not_surviving = (write for write in self._writes if not write.survives)
-        return next(not_surviving, self._writes[0])
-
-
-class Writes:
-    """The writes of a run. Look them up by ID or label, or iterate over them in time order."""
-
-    def __init__(self, all_writes: Sequence[WriteVerdict], labels: dict[str, list[int]]) -> None:
-        self._by_id = {write.id: write for write in all_writes}
-        self._labels = labels
-
-    def __repr__(self) -> str:
-        return f"<writes: {', '.join(distinct(write.label or f'{write.id}' for write in self))}>"
-
-    def __getitem__(self, name: str | int) -> Any:
-        """A WriteGroup for a label, a WriteVerdict for an id. Raises KeyError."""
-        if isinstance(name, int):
-            return self._by_id[name]
-        return WriteGroup(name, [self._by_id[write] for write in self._labels[name]])
-
-    def __contains__(self, name: object) -> bool:
-        return name in self._labels or name in self._by_id
-
-    def __iter__(self) -> Iterator[WriteVerdict]:
-        return iter(self._by_id.values())
-
-    def __len__(self) -> int:
-        return len(self._by_id)
-
-    @property
-    def labels(self) -> tuple[str, ...]:
-        """The labels of steps that made a write."""
-        return tuple(self._labels)
-
-    def keys(self) -> tuple[str, ...]:
-        """The same as `labels`."""
-        return self.labels
-
-    def items(self) -> tuple[tuple[str, WriteGroup], ...]:
-        """Each label with its writes."""
-        return tuple((label, self[label]) for label in self._labels)
-
-    def get(self, name: str | int, default: Any = None) -> Any:
-        """The writes of a label or the write with an ID, or else `default`."""
-        return self[name] if name in self else default  # noqa: SIM401 - this is get
 
 
 class Verdict:
@@ -415,7 +175,7 @@ class Verdict:
     @cached_property
     def writes(self) -> Writes:
         """Every write, with its outcome."""
-        return Writes([self._make_write_verdict(write) for write in self.monitor.records], self.monitor.by_label())
+        return Writes([make_write_verdict(self, write) for write in self.monitor.records], self.monitor.by_label())
 
     @cached_property
     def told(self) -> tuple[WriteVerdict, ...]:
@@ -423,7 +183,7 @@ class Verdict:
         alike: dict[tuple[object, ...], list[WriteVerdict]] = {}
         for write in self.writes:
             # A change with a warning must not disappear behind others that have none.
-            kind = write._command_id, write.fate, write.survives, write.cause, write.undone_at, write.doubt is None
+            kind = write.event.command, write.fate, write.survives, write.cause, write.undone_at, write.doubt is None
             alike.setdefault(kind, []).append(write)
 
         listed: list[WriteVerdict] = []
@@ -545,8 +305,8 @@ class Verdict:
         """The warnings about steps that failed, or whose changes look like mistakes."""
         monitor = self.monitor
         suspect = find_write_warnings(self.history) if self.doubts else {}
-        mistakes = [(write._command_id, *suspect[write.id]) for write in self.writes if write.id in suspect]
-        mistakes += [(self.writes[each.write]._command_id, STALE_OVERWRITE, each.text) for each in self.overwrites]
+        mistakes = [(write.event.command, *suspect[write.id]) for write in self.writes if write.id in suspect]
+        mistakes += [(self.writes[each.write].event.command, STALE_OVERWRITE, each.text) for each in self.overwrites]
         mistakes += [(by, CHECKPOINT_REMOVED, text) for by, text in find_removal_warnings(self.history).items()]
         mistakes += [(by, UNVERIFIED_COPY, text) for by, text in self.unverified_copies.items()]
 
@@ -663,30 +423,6 @@ class Verdict:
             self._judged[write] = judge(self.monitor, write)
         return self._judged[write]
 
-    def _make_write_verdict(self, write: int) -> WriteVerdict:
-        record = self.monitor.records[write]
-        event = record.event
-        command = self.monitor.commands[event.command]
-        judged = self.judged(write)
-        undoing = record.undone if judged.fate is Fate.LOST else None
-        assert event.node is not None
-        return WriteVerdict(
-            id=write,
-            label=command.label,
-            at=event.at,
-            by=command.by,
-            node=event.node,
-            key=as_typed(event.key),
-            value=event.value,
-            change=event.change,
-            fate=judged.fate,
-            cause=judged.cause,
-            undone_at=None if undoing is None else undoing.at,
-            undone_on=None if undoing is None else undoing.node,
-            command=command.text,
-            _verdict=self,
-        )
-
     @property
     def resources(self) -> dict[str, dict[str, str]]:
         """The state and owner node of each resource at the end of the run."""
@@ -699,20 +435,8 @@ class Verdict:
         if self.uncertainty.cases is not None:
             return self.uncertainty.all_unresolved
 
-        # A history from before 0.9.0 has no account, so add the events that the account lacks.
-        account = self.monitor.account
-        known = {(entry.step, entry.text, entry.why) for entry in account if entry.status is Status.UNRESOLVED}
-        recorded = []
-        for event in self.history:
-            if not isinstance(event, events.PassedOver) or (event.step, event.text, event.why) in known:
-                continue
-            if event.step:
-                recorded.append(Entry(Status.UNRESOLVED, Location(event.line), event.text, event.why, step=event.step))
-            elif event.text == SECOND_CLUSTER_REMAINS.text:
-                recorded.append(SECOND_CLUSTER_REMAINS)
-            else:
-                recorded.append(make_unnoticed_entry(event.why))
-        return *self.monitor.entries(Status.UNRESOLVED), *distinct(recorded), *self.uncertainty.unresolved
+        older = list_older_entries(self.history, self.monitor)
+        return *self.monitor.entries(Status.UNRESOLVED), *older, *self.uncertainty.unresolved
 
     @property
     def not_reached(self) -> Entries:
@@ -789,8 +513,8 @@ class Verdict:
             "resources": self.resources,
             "availability": self.availability.to_json(),
             **self.estimate.to_json(has_regression_limits=self.has_regression_limits),
-            "checkpoints": self._checkpoints_to_json(),
-            "registry": self._registry_to_json(),
+            "checkpoints": checkpoints_to_json(self.reading, self.monitor),
+            "registry": registry_to_json(self.reading, self.monitor),
             "history_sha256": digest(self.history),
             "replay": self.replay,
             "assumptions": [],
@@ -801,43 +525,3 @@ class Verdict:
             **notes_to_json(self.scenario_notes, self.all_warnings),
             **({} if self.diverged is None else {"diverged": self.diverged}),
         }
-
-    def _checkpoints_to_json(self) -> JsonObject:
-        by_resource: JsonObject = {}
-        saved_at = {(save.resource, save.key, save.version): save.at for save in self.reading.saves}
-        for span in self.reading.spans:
-            image = self.monitor.newest.get(span.checkpoint)
-            if span.last is not None or image is None:
-                continue
-            at = saved_at.get((span.resource, span.key, image.version), 0)
-            by_resource.setdefault(span.resource, {})[str(span.key)] = {
-                "version": image.version,
-                "saved_at": at / 1_000_000,
-                "values": _flatten_values(image.tree),
-            }
-        return by_resource
-
-    def _registry_to_json(self) -> JsonObject:
-        """For each node every key that a checkpoint covers or a write touched, with the keys below it."""
-        roots = {span.physical for span in self.reading.spans}
-        roots |= {event.key for _, event in self.reading.writes.values()}
-        by_node: JsonObject = {}
-        for node in self.begin.nodes:
-            keys: JsonObject = {}
-            for root in sorted(roots):
-                place = self.monitor.place_of(node, root)
-                tree = place.tree.at(root)
-                for names, key in () if tree is None else tree.walk():
-                    path = root.descend(names)
-                    keys[as_typed(path)] = {name or "(default)": value.to_json() for name, value in key.values.items()}
-            by_node[node] = keys
-        return by_node
-
-
-def _flatten_values(tree: KeyTree) -> JsonObject:
-    """Values by name, those of subkeys as `Sub\\Name`."""
-    return {
-        "\\".join((*names, name or "(default)")): value.to_json()
-        for names, key in tree.walk()
-        for name, value in key.values.items()
-    }

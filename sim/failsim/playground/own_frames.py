@@ -13,8 +13,9 @@ from failsim.history.fates import Fate
 from failsim.history.notes import INEFFECTIVE_FAULT, REJECTED_COMMAND, SCRIPT_ERROR, ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.outages import Outage, parts
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_duration, format_elapsed, inflect, join_with_and
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.outage_bars import list_outage_bars
 from failsim.report.picture.model import Part, Picture, Replica
 from failsim.report.picture.story import MAX_NAMES, summarize_action, tell

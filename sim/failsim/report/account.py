@@ -22,7 +22,7 @@ from failsim.history.account import (
 from failsim.history.fates import LOSSES, AnomalyKind, Fate
 from failsim.history.notes import ScenarioNote, make_assumption
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import (
     begin_sentence,
     format_count,
@@ -32,6 +32,7 @@ from failsim.judge.wording import (
     inflect,
     summarize_names,
 )
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.entry_text import describe_hint
 from failsim.syntax.quoting import TargetShell
 from failsim.syntax.reason import as_variant, get_kind

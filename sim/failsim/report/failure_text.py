@@ -11,8 +11,9 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import format_failure_briefly
 from failsim.judge.outages import Outage
 from failsim.judge.shown_failures import state_failure
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock, format_count
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.log_text import blank_unprintable
 from failsim.report.account import distinguish_write, name_write
 from failsim.report.availability.run import describe_availability

@@ -34,8 +34,9 @@ from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.lost_settings import describe_lost_settings, group_lost_settings
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.shown_failures import find_failing_write, is_detail, name_expectation, state_write
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Win32
 from failsim.report.account import describe_failing_warnings
 from failsim.report.availability.run import summarize_availability

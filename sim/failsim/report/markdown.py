@@ -9,8 +9,9 @@ import re
 from collections.abc import Iterator
 
 from failsim.files.text import collapse_spaces
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.log_text import blank_unprintable
 from failsim.report import account
 from failsim.report.availability.run import report_availability

@@ -9,7 +9,8 @@ from itertools import islice
 from failsim.history.fates import Fate
 from failsim.json_types import Document
 from failsim.judge.loss_picture import LossPicture, read_picture
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.account import describe_anomalies, describe_setup, name_write
 from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_availability

@@ -21,8 +21,9 @@ from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.tracking.history_index import HistoryIndex
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_duration
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import EMPTY, KeyPath, Value, physical
 from failsim.report.outage_bars import OutageBar, list_outage_bars
 from failsim.report.picture.follower import Follower

@@ -44,8 +44,9 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.outages.estimate import Unmeasured
 from failsim.judge.shown_failures import is_detail
 from failsim.judge.tracking.history_index import HistoryIndex
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_duration
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import At, Scenario
 from failsim.syntax.sequences import distinct, select_instances
 

@@ -22,7 +22,8 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Step
 from failsim.syntax.sequences import distinct
 

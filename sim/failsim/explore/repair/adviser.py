@@ -44,8 +44,9 @@ from failsim.history.fates import Cause, Fate
 from failsim.judge.fixes.advice import LOSS_FATES, SAMPLES, USE_CLUSTER_COMMAND, Advice, FixRules
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import After, App, Do, Scenario, Script, Step
 from failsim.syntax.errors import ParseError
 from failsim.syntax.sequences import distinct

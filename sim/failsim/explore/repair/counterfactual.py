@@ -30,7 +30,8 @@ from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fixes.advice import LOSS_FATES
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
 from failsim.scenario.script_loader import detect_shell
 from failsim.simulated.run import start_run

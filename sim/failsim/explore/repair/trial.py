@@ -20,7 +20,8 @@ from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.account import NO_ELEMENTS, STOPPED
 from failsim.judge.findings.lost_settings import find_unverified_copies
 from failsim.judge.tracking.write_record import ONLINE
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import Scenario
 
 Place = tuple[str, str | None]

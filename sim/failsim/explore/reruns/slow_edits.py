@@ -25,8 +25,9 @@ from failsim.history.notes import SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote, 
 from failsim.judge.failures.failure import Subject
 from failsim.judge.outages.estimate import Unmeasured
 from failsim.judge.shown_failures import is_detail
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_duration, format_elapsed, join_with_and, summarize_names
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import Scenario
 
 STEPS = 64

@@ -7,8 +7,9 @@ from rich.console import Console
 from failsim.json_types import JsonObject
 from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.shown_failures import describe_failure, is_detail, state_write
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import DEFAULT_TIMING, format_count
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.console.terminal import (
     choose_symbols,
     print_item,

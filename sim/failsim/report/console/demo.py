@@ -9,7 +9,8 @@ from rich.console import Console
 
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.console.scenario_result import show_outcome
 from failsim.report.console.terminal import STYLES, print_item, print_paragraph
 from failsim.report.moment import Moment

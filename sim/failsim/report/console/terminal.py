@@ -24,7 +24,7 @@ from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.outages.stops import Stops
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import (
     MAX_LISTED,
     convert_long_times,
@@ -34,6 +34,7 @@ from failsim.judge.wording import (
     inflect,
     summarize_names,
 )
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.log_text import find_command_breaks, make_log_safe
 from failsim.registry.unknown_text import show_unknown
 from failsim.report import account

@@ -22,8 +22,9 @@ from matplotlib.transforms import ScaledTranslation
 
 from failsim.declarations.faults import describe_fault
 from failsim.history.fates import Fate
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_elapsed
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, PHASE_COLORS, SKY, VERMILLION
 from failsim.report.figures.abridged import abridge
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, set_title, shown, style, symbol

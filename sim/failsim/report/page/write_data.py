@@ -9,8 +9,9 @@ from collections import Counter
 
 from failsim.json_types import JsonObject
 from failsim.judge.shown_failures import state_failure
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_elapsed
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.account import name_write
 from failsim.report.availability.run import describe_availability
 from failsim.report.page.escaping import escape_invisible

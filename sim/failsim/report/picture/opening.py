@@ -15,7 +15,7 @@ from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.outages.parts import Phrase, describe_parts, walk_parts
 from failsim.judge.shown_failures import find_failing_write, is_detail, state_failure, word_failure
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import (
     begin_sentence,
     convert_long_times,
@@ -26,6 +26,7 @@ from failsim.judge.wording import (
     name_change,
     summarize_names,
 )
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.syntax.sequences import distinct
 
 PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)

@@ -17,8 +17,9 @@ from failsim.judge.fates.fate import find_unedited_nodes
 from failsim.judge.fates.replica_settings import find_lacking_replicas
 from failsim.judge.fates.uniform_values import find_nodes_lacking_write
 from failsim.judge.tracking.write_record import get_written_data
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import summarize_names
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Value, as_typed, physical
 from failsim.registry.placeholders import CURRENT_VALUE, PROGRAM_VALUE, contains_unknown
 from failsim.registry.unknown_text import show_unknown

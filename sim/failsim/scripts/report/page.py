@@ -19,8 +19,9 @@ from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import Result, combine_results
 from failsim.judge.rule_ids import INCOMPLETE_CHECK
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, inflect
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import CONTENTS, VALUES
 from failsim.report import account

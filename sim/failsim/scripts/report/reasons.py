@@ -13,7 +13,8 @@ from failsim.judge.fates.explain import cite_setting
 from failsim.judge.fates.replica_settings import explain_instance
 from failsim.judge.tracking.write_record import ONLINE, PENDING, WriteRecord
 from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Win32
 
 _CHANGES = "\0"

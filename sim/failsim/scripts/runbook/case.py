@@ -20,7 +20,8 @@ from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import Fact, get_failure_subject
 from failsim.judge.loss_windows.loss_window import LossWindow
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown
 from failsim.registry.unlisted import CONTENTS, make_stand_in
 from failsim.scenario.model import Scenario

@@ -46,8 +46,9 @@ from failsim.judge.nodes.key_owners import find_successor
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED, LOST_SETTING
 from failsim.judge.tracking.outdated_copies import MANUAL_START
 from failsim.judge.tracking.write_record import ONLINE
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges, join_with_and
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import KeyPath, overlap
 from failsim.registry.placeholders import PROGRAM_VALUE
 from failsim.scenario.cases import OWNER, without_holders

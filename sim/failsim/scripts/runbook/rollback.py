@@ -45,8 +45,9 @@ from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import Rollback, UnfinishedWork
 from failsim.judge.fates.original_data import get_original, writes_original
 from failsim.judge.result import Result
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import summarize_names
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Value, physical
 from failsim.registry.placeholders import contains_unknown
 from failsim.scripts.runbook.account import list_unknown

@@ -34,7 +34,8 @@ from failsim.driver.core.scripting.tracing import TraceRecord
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import KeyPath
 from failsim.scenario.model import Do, Scenario
 from failsim.scenario.script_protocol import (

@@ -24,8 +24,9 @@ from failsim.json_types import Frozen
 from failsim.judge.fates.original_data import writes_original
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import join_with_and
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import KeyPath, as_typed, physical
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
