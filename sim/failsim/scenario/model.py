@@ -375,84 +375,76 @@ class LimitKinds(Frozen):
 
 
 class Scenario(Frozen, kw_only=True, dict=True):
-    """A cluster, its initial registries, the steps to run, and the expectations.
+    """A cluster, its initial registries, the steps to run, and the expectations."""
 
-    `registry` maps a node's name to the tree of its HKEY_LOCAL_MACHINE. `until` None: 60 s after the last step.
-    `choices`: values pinned for every run, by choice name (`failsim.driver.core.choices`).
-    `generation`: the profile that overrides the scenario's own, if any.
-    `file` is the path as given (empty: built without a file), `sha256` the digest of its bytes with LF line endings.
-    `text` is the YAML source if it is self-contained; otherwise empty.
-    `code_page`: for ANSI files. `remarks`: one-line notices about the files that were read.
-    `assumed_checkpoints`: what is unknown about the checkpoints. `inferred`: the assumptions of a guessed cluster.
-    `assumed_values`: the part of the registry that is a product's defaults, and may differ on the real cluster.
-    `own_assumed_values`: the same, for each node that has only some of the SQL Server instances.
-    `former_registry`: if there is such a node, `registry` as up to 0.10.0, with every instance on every node.
-    `open_keys`: a tree with a default value in each key that may have other values and subkeys. It applies to cases.
-    `unknown_checkpoints`: the resources whose checkpoints cannot even be assumed. No procedure passes with one.
-    `init_command`: the `failsim init` command that writes a guessed cluster.
-    `suppressions`: the findings that the comments of a procedure accept.
-    `applications`: the resources whose steps are a recording of a Python application.
-    `problems`: the errors and refused calls of the recorded Python code. Each fails the run.
-    `written_files`: the files that an earlier run has left on the nodes. A scenario file cannot state them.
-    `backup_keys`: likewise, the sources of its copies of checkpointed keys (`Ledger.backup_keys`).
-    `shadow_data`: likewise, what it has derived from outdated data.
-    `generated`: the resources that the file does not list itself, and `RESOURCE/Address` for each invented address.
-    `expected_failure`: why it is known to fail. Its failure is then reported, but does not fail a suite.
-    `has_longest_times`: a run without a seed takes the upper end of each range under `timing:`.
-    `is_in_suite`: it comes from a file with `for_each:`, which no release before 0.8.0 could load.
-    `suite_role`: the role that such a test is about; empty if it is about the whole cluster.
-    `known_failures`: what its table expects to fail. `recorded_policies`: that table's values, by role and item.
-    `tolerate`: the longest window of an unavoidable loss that does not fail a check or a sweep.
-    `variant`: its name in a matrix, which also ends `file` and `title`.
-    `case`: the answers to a procedure's unknowns. If None, code that depends on an unknown value is skipped.
-    `recorded`: the steps are those of a `Simulation`, which chooses each one after it has seen the cluster. So a step
-    starts after all other events of its instant, and nothing in the run depends on a step that is still to come.
-    """
+    title: str  # the value of `scenario:`
+    cluster: ClusterPlan  # the nodes, roles, resources and settings
+    about: str = ""  # the description, for readers
+    registry: dict[str, KeyTree] = {}  # by node, the tree of its HKEY_LOCAL_MACHINE
+    steps: tuple[Step, ...] = ()  # the commands, faults and waits, in order
+    until: int | None = None  # when a run ends, in microseconds; None: 60 s after the last step
+    may: tuple[May, ...] = ()  # the faults and commands that can occur at any time
+    choices: dict[str, int] = {}  # pinned for every run, by name (`failsim.driver.core.choices`)
+    expect: Expect = Expect()  # what a run must show to pass
+    file: str = ""  # the path as given; empty if it was built without a file
+    sha256: str = ""  # the digest of the file's bytes, with LF line endings
+    generation: Profile | None = None  # the profile that overrides the scenario's own
+    text: str = ""  # the YAML source, if it is self-contained
+    code_page: int = WESTERN_CODE_PAGE  # for ANSI files
+    remarks: tuple[str, ...] = ()  # one-line notices about the files that were read
+    assumed_checkpoints: tuple[AssumedCheckpoint, ...] = ()  # what is unknown about the checkpoints
+    inferred: tuple[str, ...] = ()  # the assumptions of a guessed cluster
+    assumed_values: KeyTree = EMPTY  # the product's defaults in the registry, which may differ on the real cluster
 
-    title: str
-    cluster: ClusterPlan
-    about: str = ""
-    registry: dict[str, KeyTree] = {}
-    steps: tuple[Step, ...] = ()
-    until: int | None = None
-    may: tuple[May, ...] = ()
-    choices: dict[str, int] = {}
-    expect: Expect = Expect()
-    file: str = ""
-    sha256: str = ""
-    generation: Profile | None = None
-    text: str = ""
-    code_page: int = WESTERN_CODE_PAGE
-    remarks: tuple[str, ...] = ()
-    assumed_checkpoints: tuple[AssumedCheckpoint, ...] = ()
-    inferred: tuple[str, ...] = ()
-    assumed_values: KeyTree = EMPTY
+    # The resources whose checkpoints cannot even be assumed. No procedure passes with one.
     unknown_checkpoints: tuple[UnknownCheckpoints, ...] = ()
-    init_command: str = ""
-    suppressions: tuple[Suppression, ...] = ()
+
+    init_command: str = ""  # the `failsim init` command that writes a guessed cluster
+    suppressions: tuple[Suppression, ...] = ()  # the findings that the comments of a procedure accept
+
+    # The answers to a procedure's unknowns. If None, code that depends on an unknown value is skipped.
     case: Case | None = None
+
+    # A tree with a default value in each key that may have other values and subkeys. It applies to cases.
     open_keys: KeyTree = EMPTY
-    variant: str = ""
-    origin: Origin = Origin()
+
+    variant: str = ""  # its name in a matrix, which also ends `file` and `title`
+    origin: Origin = Origin()  # what the file states, and on which lines
+
+    # The steps are those of a `Simulation`, which chooses each one after it has seen the cluster. So a step starts
+    # after all other events of its instant, and nothing in the run depends on a step that is still to come.
     recorded: bool = False
-    applications: tuple[str, ...] = ()
-    failure_rates: tuple[FailureRate, ...] = ()
-    operator: Operator | None = None
-    problems: tuple[str, ...] = ()
+
+    applications: tuple[str, ...] = ()  # the resources whose steps are a recording of a Python application
+    failure_rates: tuple[FailureRate, ...] = ()  # how often each component fails at random
+    operator: Operator | None = None  # the person who repairs what the cluster cannot
+    problems: tuple[str, ...] = ()  # the errors and refused calls of the recorded Python code; each fails the run
+
+    # The files that an earlier run has left on the nodes. A scenario file cannot state these three fields.
     written_files: dict[FileLocation, FileContent] = {}
+
+    # The sources of an earlier run's copies of checkpointed keys (`Ledger.backup_keys`).
     backup_keys: dict[tuple[str, KeyPath], KeySource] = {}
-    shadow_data: ShadowData = ShadowData()
+
+    shadow_data: ShadowData = ShadowData()  # what an earlier run has derived from outdated data
+
+    # The resources that the file does not list itself, and `RESOURCE/Address` for each invented address.
     generated: tuple[str, ...] = ()
-    expected_failure: str = ""
-    has_longest_times: bool = False
-    is_in_suite: bool = False
-    suite_role: str = ""
-    known_failures: tuple[str, ...] = ()
-    recorded_policies: dict[str, dict[str, str]] = {}
-    tolerate: int | None = None
-    limits: LimitKinds = LimitKinds()
-    check_timings: bool = True
+
+    expected_failure: str = ""  # why it is known to fail; the failure is reported, but does not fail a suite
+    has_longest_times: bool = False  # a run without a seed takes the upper end of each range under `timing:`
+    is_in_suite: bool = False  # it is from a file with `for_each:`, which no release before 0.8.0 could load
+    suite_role: str = ""  # the role that such a test is about; empty for the whole cluster
+    known_failures: tuple[str, ...] = ()  # what its suite's table expects to fail
+    recorded_policies: dict[str, dict[str, str]] = {}  # that table's values, by role and item
+    tolerate: int | None = None  # the longest window of an unavoidable loss that does not fail a check or a sweep
+    limits: LimitKinds = LimitKinds()  # whether its time limits are objectives or regression limits
+    check_timings: bool = True  # if false, `report --check` and pytest try only one timing
+
+    # Like `assumed_values`, for each node that has only some of the SQL Server instances.
     own_assumed_values: dict[str, KeyTree] = {}
+
+    # If there is such a node, `registry` as up to 0.10.0, with every instance on every node.
     former_registry: dict[str, KeyTree] = {}
 
     @property
