@@ -27,8 +27,12 @@ class JudgedRun(Protocol):
 
     monitor: Monitor
     uncertainty: Uncertainty
-    doubts: dict[int, str]
-    nodes_by_change: dict[str, set[str]]
+
+    @property
+    def doubts(self) -> dict[int, str]: ...
+
+    @property
+    def nodes_by_change(self) -> dict[str, set[str]]: ...
 
     def judged(self, write: int) -> Judgment: ...
 
