@@ -225,7 +225,9 @@ class ClusterState(Frozen):
         """Return the sites that can serve something on the storage. An asynchronous copy does so only as the source."""
         storage = self.plan.all_storage[name]
         source = self.storage_sources.get(held)
-        return (source,) if source in storage.lagging else storage.mirrored if storage.lagging else storage.sites
+        if source in storage.lagging:
+            return (source,)
+        return storage.mirrored if storage.lagging else storage.sites
 
     def reaches_storage(self, node: str, name: str, held: str) -> bool:
         """Return whether the node has a path to the storage. Assumed: without a site, it outlives every site."""
