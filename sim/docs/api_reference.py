@@ -25,7 +25,7 @@ SECTIONS = {
     "Hypothesis": """strategies.runs strategies.schedules strategies.scenarios strategies.ClusterMachine
         strategies.OperatorMachine""",
     "The pytest fixture": "pytest_plugin.hooks.Failsim",
-    "Results": "Run Verdict judge.verdict.WriteGroup Check Sweep Survival ProcedureResult",
+    "Results": "Run judge.verdict.WriteGroup Check Sweep Survival ProcedureResult Verdict",
 }
 """The names in each section, relative to the package `failsim`."""
 
@@ -40,8 +40,6 @@ ONLY_NAMED = {
     "Parts of a design review": "design.results.Cell design.results.Answer design.results.Survives",
     "Other results": "LossMap Shrunk explore.blame.Cure scripts.runbook.result.Correction Audit",
     "[Errors](python.md#errors)": "ScenarioError ClusterError TokenError SimulationError MapError",
-    "Helpers of the command line": """api.as_scenario api.run_and_blame api.load_designs api.scenario_imported
-        api.write_imported""",
 }
 """The public names that the page lists without a description."""
 
@@ -54,18 +52,22 @@ CREATED_BY_USERS = {"Simulation", "Program", "SharedFolder"}
 ONLY_MEMBERS = {
     "ClusterMachine": "cluster applications editable settling_time new_value seeds shared",
     "OperatorMachine": "",
-    "Run": "reasons chances deciding at plot save_figure",
-    "Verdict": "passed failures writes outages resources replay all_warnings unresolved as_strict to_json",
-    "Check": "passed complete reasons counterexample writes availability all_warnings plot_picture as_strict to_json",
+    "Run": """passed reasons failures writes outages resources all_warnings replay chances deciding
+        at plot save_figure as_strict to_json""",
+    "Verdict": "",
+    "Check": """passed reasons complete writes picture availability counterexample all_warnings schedules
+        plot plot_picture as_strict to_json""",
     "Sweep": "passed reasons writes availability all_warnings as_strict to_json",
-    "Survival": "passed summary cells risks find_cell to_json",
+    "Survival": """passed reasons risks summary cells edits is_complete untried all_warnings
+        find_cell scenario_text to_json""",
     "ProcedureResult": "passed reasons verdict check fix findings to_json to_html",
     "SharedFolder": "",
 }
-"""The members that are shown, for classes that also have internal or rarely used ones."""
+"""The members that are shown, in this order, for classes that also have internal or rarely used ones."""
 
 SEE_ALSO = {
     "Scenario": "See the [scenario keys](language.md).",
+    "Verdict": "The base class of [`Run`](#run), without its `reasons`, `chances`, `deciding`, `at` and figures.",
     "Failsim": "A test gets it through an argument named `failsim`.",
 }
 
@@ -102,13 +104,13 @@ def _list_imports(module: str) -> dict[str, str]:
 
 
 def _list_members(module: str, definition: ast.ClassDef) -> dict[str, tuple[ast.stmt, str]]:
-    """Return each member with its docstring, including those inherited from classes that have no section."""
+    """Return each member with its docstring, including the inherited ones."""
     members: dict[str, tuple[ast.stmt, str]] = {}
     for base in definition.bases:
         first, dot, rest = ast.unparse(base).partition(".")
         name = _list_imports(module).get(first, f"{module}.{first}") + dot + rest
         match _find(name):
-            case home, ast.ClassDef() as parent if parent.name != "Verdict":
+            case home, ast.ClassDef() as parent:
                 members |= _list_members(home, parent)
     for node, following in pairwise([*definition.body, None]):
         match node:
@@ -190,15 +192,14 @@ def _describe_class(name: str, module: str, definition: ast.ClassDef) -> Iterato
             case _:
                 yield _format_signature(name, list(_list_field_parameters(definition)))
     yield from _format_docstring(ast.get_docstring(definition) or "")
-    if "Verdict" in map(ast.unparse, definition.bases):
-        yield "It also has the attributes and methods of [`Verdict`](#verdict)."
 
     only = ONLY_MEMBERS.get(definition.name)
     attributes: list[tuple[str, str, str]] = []
     methods: list[str] = []
-    for member, (node, docstring) in members.items():
-        if member.startswith("_") or (only is not None and member not in only.split()):
+    for member in members if only is None else only.split():
+        if member.startswith("_"):
             continue
+        node, docstring = members[member]
         is_public = bool(docstring) or only is not None
         match node:
             case ast.AnnAssign() if docstring or definition.name not in CREATED_BY_USERS:
@@ -225,6 +226,13 @@ def _require(name: str) -> tuple[str, Definition]:
     if not (found := _find(name)):
         raise ValueError(f"{name} is not a function or class; correct the names in sim/docs/api_reference.py")
     return found
+
+
+def read_docstrings(name: str) -> dict[str, str]:
+    """Return the docstring of each member that a class declares or inherits; empty if it has none."""
+    module, definition = _require(name)
+    assert isinstance(definition, ast.ClassDef)
+    return {member: docstring for member, (_, docstring) in _list_members(module, definition).items()}
 
 
 def _list_other_names() -> Iterator[tuple[str, str]]:
@@ -265,7 +273,7 @@ def page() -> str:
     introduction = [
         "# Python API reference",
         "This page lists the entry points and the main attributes of their results. Python's `help()` shows the rest, "
-        "as in `help(failsim.Verdict)`. For examples and explanations, see [Python API](python.md).",
+        "as in `help(failsim.Run)`. For examples and explanations, see [Python API](python.md).",
         *_format_docstring((ast.get_docstring(api) or "").partition("\n\n")[2]),
         table(("Subject", "Functions and classes"), contents),
     ]

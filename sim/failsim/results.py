@@ -55,6 +55,8 @@ class Run(Verdict):
     find_deciding: Callable[[], tuple[ScenarioNote, ...]] = tuple
     diagnose: Callable[[Verdict], Diagnosis] | None = None
     unapplied_choice: str | None = None
+    """The pinned choice from which the run diverged, if any."""
+
     _estimate: Deferred[Estimate] | None = None
 
     def defer_estimate(self, scenario: Scenario, find: Callable[[], Estimate]) -> None:
@@ -97,7 +99,7 @@ class Run(Verdict):
 
     @property
     def passed(self) -> bool | None:
-        """True for a pass, False for a failure, and None if nothing failed but something is `undecided`."""
+        """True for a pass, False for a failure, and None if the run is inconclusive. `reasons` says why."""
         return decide(failures=self.failures, unresolved=self.unresolved, incomplete=bool(self.unapplied_choice))
 
     @property
@@ -136,7 +138,7 @@ class Run(Verdict):
 
 
 class Check(check.Check, kw_only=True):
-    """The result of exploring every schedule of a scenario. `left` lists what is undecided."""
+    """The result of exploring every schedule of a scenario."""
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw whether each labeled write always survives, each role always comes back, and quorum is always kept.
@@ -385,5 +387,6 @@ def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str)
     has_loss = result.passed and any(warning.code == UNCHECKED_LOSS for warning in result.all_warnings)
     word = name_result(result.passed, has_unexpected_loss=bool(has_loss))
     if result.passed is None:
-        details = (_first_few((shorten(each, 120, placeholder="...") for each in result.reasons), 1),)
-    return f"<{subject}: {'; '.join(filter(None, (word, *details)))}>"
+        details = (_first_few(result.reasons, 1),)
+    room = max(80, 116 - len(subject))  # a long path must not hide the result
+    return f"<{subject}: {shorten('; '.join(filter(None, (word, *details))), room, placeholder='...')}>"

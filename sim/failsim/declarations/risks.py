@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from failsim.history.names import RoleNames
 from failsim.history.notes import RISKY_SETTING
 from failsim.json_types import Frozen, JsonObject
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import without_key
 
 _STATED = "the file or the collection states it"
@@ -89,6 +90,9 @@ class Risk(Frozen):
     evidence: Evidence | None = None
     lacks_remedy: bool = False
     brief: str = ""
+
+    def __repr__(self) -> str:
+        return make_repr(f"risk {self.rule}: {self.text}")
 
     def to_json(self) -> JsonObject:
         return without_key(json.decode(json.encode(self)), "brief")

@@ -35,6 +35,7 @@ from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario
 from failsim.scenario.suite.subjects import read_certain_plan
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import distinct, group_by
 from failsim.syntax.yaml_document import to_yaml_node
 
@@ -59,6 +60,11 @@ class KeyEdits(Frozen):
     resource: str
     keys: tuple[str, ...]
     fates: dict[str, Fate]
+
+    def __repr__(self) -> str:
+        return make_repr(
+            f"edits of {self.resource}: {', '.join(f'{when} {fate}' for when, fate in self.fates.items())}"
+        )
 
 
 def simulate_edits(design: Design) -> Iterator[KeyEdits]:

@@ -31,6 +31,7 @@ from failsim.judge.outages.estimate import DowntimeRange, Estimate
 from failsim.judge.outages.parts import Part, Phrase, list_kinds
 from failsim.judge.wording import format_clock
 from failsim.scenario.client_waits import list_failover_waits
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_writer import write
 
@@ -90,6 +91,12 @@ class Answer(Frozen):
     is_contradicted: bool = False
     placed: Combination | None = None
     sampled: int | None = None
+
+    def __repr__(self) -> str:
+        detail = f"; {self.reason}" if self.reason else ""
+        if self.downtime:
+            detail = f"; down for at most {format_bound(self.downtime)}"
+        return make_repr(f"survives: {self.survives}{detail}")
 
     @property
     def is_complete(self) -> bool:
@@ -157,6 +164,9 @@ class Cell(Frozen, dict=True):
     equivalent: tuple[Combination, ...] = ()
     error: Exception | None = None
 
+    def __repr__(self) -> str:
+        return make_repr(f"survives {self.combination}: {self.survives}")
+
     @property
     def answers(self) -> dict[str, Answer]:
         """The answer of each role; without roles, that of quorum."""
@@ -195,25 +205,36 @@ class Cell(Frozen, dict=True):
 
 
 class Survival(Frozen, dict=True):
-    """The failures that one design survives. Single failures come before pairs, and within each the worst first.
-
-    `is_interrupted`: Ctrl-C ended the review, so the remaining cells are inconclusive.
-    `margins`, `limit_warnings`, `passed` and `reasons`: see `failsim.design.requirements.with_requirement`.
-    `risks`: the ranked findings; see `failsim.design.risks.with_risks`. It also sets `edits`, which is None if
-    no edits were tried. `untried`: the failures that the command's default budget did not cover.
-    """
+    """The failures that one design survives. Single failures come before pairs, and within each the worst first."""
 
     design: Design
     cells: tuple[Cell, ...]
+    """A cell for each set of equivalent failures, with its `combination` and the answer for each of its `roles`."""
+
     is_interrupted: bool = False
+    """Whether Ctrl-C ended the review, so that the remaining cells are inconclusive."""
+
     margins: Margins = {}
+    """By how much each failure meets the limit on downtime (`failsim.design.requirements`)."""
+
     limit_warnings: ScenarioNotes = ()
+    """A warning if that limit is met only with quick starts and stops."""
+
     is_strict: bool = False
     passed: bool | None = None
+    """Whether the design meets `classes`, `max_downtime` and `strict`. None if inconclusive, or if none is given."""
+
     risks: tuple[Risk, ...] = ()
+    """The findings, the most urgent first. Each has a `rule`, a `text` and `advice`."""
+
     edits: tuple[KeyEdits, ...] | None = None
+    """The fates of an edit of each checkpointed key, by situation. None if no edits were tried."""
+
     untried: tuple[Combination, ...] = ()
+    """The failures that the command's default budget did not cover."""
+
     reasons: tuple[str, ...] = ()
+    """One line for each requirement that is not met, or is inconclusive."""
 
     def __repr__(self) -> str:
         return (
@@ -308,7 +329,7 @@ class Survival(Frozen, dict=True):
 
     @property
     def is_complete(self) -> bool:
-        """Whether every cell is complete."""
+        """Whether every failure that was tried has a conclusive answer."""
         return all(cell.is_complete for cell in self.cells)
 
     @property
@@ -326,7 +347,7 @@ class Survival(Frozen, dict=True):
         }
 
     def find_cell(self, failure: Combination | Failure) -> Cell | None:
-        """Return None if the failure was not tried."""
+        """Return the cell of a failure, or None if it was not tried."""
         _, cell = self.by_name.get(str(failure), (None, None))
         return cell
 

@@ -99,61 +99,93 @@ class CheckedWrites(Frozen):
     always: str | None
     has_label: bool = True
 
+    def __repr__(self) -> str:
+        return f"<writes: {' or '.join(self.fates) or 'none'}>"
+
 
 class Check(SearchResult, kw_only=True):
-    """The result of checking every schedule of a scenario.
-
-    `left`: the reasons why the check is incomplete. It combines `unfinished` (what the search did not explore) and
-    `unresolved` (commands that could not be analyzed in some schedule).
-    `not_reached`: commands that no schedule reaches.
-    `assumptions`: the assumptions of all schedules.
-    `uncertainty`: how the result differs on the other clusters that the scenario allows; `failing` has only the
-    failures that occur on all of them.
-    `temporary`: under a disturbance, the changes that some schedule does not undo.
-    `warnings`: under a disturbance, the likely mistakes of all schedules.
-    `questions`: those that any schedule of a procedure asks.
-    `availability`: None for a procedure.
-    `covers`: always empty; a released name.
-    `unlabeled`: the changes of steps without a label that do not survive in the default run or in a random one.
-    `fault_notes`: the warnings about faults that have no effect in the default run.
-    `danger`: when the faults of `may:` break an expectation or cost the most downtime. `hints` serves its search.
-    `loss_windows`: those of the losses, if they were measured. `failing` lacks the tolerated ones.
-    `moves`: the changes of owner that the search has seen.
-    `part`: the check of the scenario's own part, if that has answered. Nothing is then proven of the other roles.
-    `sampled`: the budget was spent, and a sample of timings stands in for the search. That can pass, but is no proof.
-    `picture`: when a write is lost, if a time range decides that. `str()` gives it as text.
-    `slow_runs`: the picture's probes that fail with slow unmeasured durations.
-    `is_probed`: one of its probes has failed, so there was no search.
-    `recheck`: starts the searches of its reruns.
-    """
+    """The result of checking every schedule of a scenario."""
 
     recheck: Recheck
+    """Starts the searches of its reruns."""
+
     schedules: int
+    """The number of schedules that were checked. They are not equally likely."""
+
     interrupted: bool
+    """Whether Ctrl-C ended the search."""
+
     bounds: JsonObject
+    """The time ranges, faults and limits of the search, as JSON."""
+
     writes: dict[str, CheckedWrites]
+    """By label, the `fates` and `causes` of its writes. `always` is the fate that they have in every timing."""
+
     anomalies: dict[str, Shown]
+    """The problems of whole runs, such as a start with stale data, by kind."""
+
     failing: dict[str, Shown]
+    """Each failure that occurs on all clusters that the scenario allows, with an example."""
+
     unfinished: tuple[str, ...] = ()
+    """What the search did not explore. `left` combines this with `unresolved`."""
+
     fault_notes: ScenarioNotes = ()
+    """The warnings about faults that have no effect in the default run."""
+
     not_reached: Entries = ()
+    """The commands that no schedule reaches."""
+
     assumptions: Entries = ()
+    """The assumptions of all schedules."""
+
     uncertainty: Uncertainty = CERTAIN
+    """How the result differs on the other clusters that the scenario allows."""
+
     temporary: tuple[TemporaryChange, ...] = ()
+    """Under a disturbance, the changes that some schedule does not undo."""
+
     warnings: tuple[LocatedWarning, ...] = ()
+    """Under a disturbance, the likely mistakes of all schedules."""
+
     questions: tuple[Question, ...] = ()
+    """The questions that any schedule of a procedure asks."""
+
     availability: CheckedAvailability | None = None
+    """Whether each role always `comes_back`, and whether the cluster `keeps_quorum`. None for a procedure."""
+
     covers: tuple[Fault, ...] = ()
+    """Always empty; a released name."""
+
     unlabeled: dict[str, Shown] = {}
+    """The changes of steps without a label that do not survive in the default run or in a random one."""
+
     danger: Danger | None = None
+    """When the faults of `may:` break an expectation or cost the most downtime."""
+
     hints: SearchHints = SearchHints()
+    """What the search for `danger` can reuse."""
+
     loss_windows: tuple[LossWindow, ...] = ()
+    """The windows of the losses, if they were measured. `failing` lacks the tolerated ones."""
+
     moves: frozenset[Move] = frozenset()
+    """The changes of owner that the search has seen."""
+
     part: Check | None = None
+    """The check of the scenario's own part, if that has answered. Nothing is then proven of the other roles."""
+
     picture: LossPicture | None = None
+    """When a write is lost, if a time range decides that. `str()` gives it as text."""
+
     sampled: bool = False
+    """Whether the budget was spent, and a sample of timings replaces the search. That can pass, but is no proof."""
+
     slow_runs: tuple[SlowRun, ...] = ()
+    """The picture's probes that fail with slow unmeasured durations."""
+
     is_probed: bool = False
+    """Whether one of the picture's probes has failed, so that there was no search."""
 
     @property
     def scenario_notes(self) -> ScenarioNotes:

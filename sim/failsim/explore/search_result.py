@@ -19,10 +19,18 @@ class SearchResult(Frozen, kw_only=True, dict=True):
     scenario: Scenario
     policy: Policy | None = None
     until: int | None = None
-    left: tuple[str, ...] = ()  # a line for each reason why the result is incomplete
-    unresolved: Entries = ()  # the commands that could not be analyzed in some run
-    run_warnings: ScenarioNotes = ()  # the failed steps of all runs, and the other warnings of examples
-    assumed_settings: ScenarioNotes = ()  # the assumptions that any run uses
+    left: tuple[str, ...] = ()
+    """A line for each reason why the result is incomplete."""
+
+    unresolved: Entries = ()
+    """The commands that could not be analyzed in some run."""
+
+    run_warnings: ScenarioNotes = ()
+    """The failed steps of all runs, and the other warnings of examples."""
+
+    assumed_settings: ScenarioNotes = ()
+    """The assumptions that any run uses."""
+
     strict_failures: tuple[str, ...] = ()
 
     @property

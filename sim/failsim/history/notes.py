@@ -89,6 +89,9 @@ class ScenarioNote(Frozen, omit_defaults=True):
     record: NoteParts | None = None
     client_wait: ClientWait | None = None
 
+    def __repr__(self) -> str:
+        return f"<{self.code}: {self.text}>"  # a message is not shortened
+
     def __eq__(self, other: object) -> bool:
         return isinstance(other, ScenarioNote) and astuple(self)[:-2] == astuple(other)[:-2]
 

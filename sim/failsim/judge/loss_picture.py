@@ -19,6 +19,7 @@ from failsim.json_types import Document, Frozen, JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.wording import format_elapsed
+from failsim.syntax.reprs import make_repr
 
 _Item = TypeVar("_Item")
 
@@ -75,6 +76,9 @@ class LossPicture(Frozen):
     latest: tuple[int | None, ...] = ()
     note: str = ""
     labels: tuple[str, ...] = ()
+
+    def __repr__(self) -> str:
+        return make_repr(f"picture: {self.window or self.caption}")
 
     def __str__(self) -> str:
         words = filter(None, (self.note, self.window, self.fix))

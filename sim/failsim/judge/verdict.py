@@ -94,6 +94,7 @@ ADVISED = (Fate.LOST, Fate.STRANDED, Fate.UNPROTECTED, Fate.UNKNOWN)
 class Verdict:
     """The result of one run, computed from its history of events.
 
+    Details:
     `replay` is the token that repeats the run; it is empty for a history that was read from a file. `file` is the path
     of the scenario. `diverged` describes where a replay departed from its token, and is None otherwise. `adviser` tests
     each suggested fix with another run; without it, fixes are suggested untested. `uncertainty`: how the result
@@ -174,7 +175,7 @@ class Verdict:
 
     @cached_property
     def writes(self) -> Writes:
-        """Every write, with its outcome."""
+        """Every registry change, by label or in time order. `writes["edit"]` has a `fate`, a `cause` and `why`."""
         return Writes([make_write_verdict(self, write) for write in self.monitor.records], self.monitor.by_label())
 
     @cached_property
@@ -338,6 +339,7 @@ class Verdict:
         return tuple(with_arguments(line, fate=fate) for line, fate in fates.items())
 
     def describe_unlabeled(self, write: WriteVerdict) -> str:
+        """The line of `unlabeled_losses` for this write."""
         return f"a change by {self.name_source(write.id)} is {write.outcome}"
 
     expected_failure = ""

@@ -19,6 +19,7 @@ from failsim.judge.fixes.advice import Advice
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.wording import name_change
 from failsim.registry import as_typed
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import distinct
 
 
@@ -270,7 +271,7 @@ class Writes:
         self._labels = labels
 
     def __repr__(self) -> str:
-        return f"<writes: {', '.join(distinct(write.label or f'{write.id}' for write in self))}>"
+        return make_repr(f"writes: {', '.join(distinct(write.label or f'{write.id}' for write in self))}")
 
     def __getitem__(self, name: str | int) -> Any:
         """A WriteGroup for a label, a WriteVerdict for an id. Raises KeyError."""

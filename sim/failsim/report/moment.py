@@ -23,6 +23,7 @@ from failsim.report.folder import can_draw
 from failsim.report.notebook_html import escape_text, render_table
 from failsim.report.page.registries import relevant_roots
 from failsim.report.picture.storyboard import build_moment_panel
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
@@ -66,7 +67,7 @@ class Moment:
         states = ", ".join(
             f"{name} {resource['state']} on {resource['node']}" for name, resource in self.resources.items()
         )
-        return f"<at {format_clock(self.at)}: {states}>"
+        return make_repr(f"at {format_clock(self.at)}: {states}")
 
     def _repr_html_(self) -> str:
         return render_moment(self)

@@ -52,6 +52,7 @@ from failsim.judge.failures.expectations import availability_failures
 from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.outages.availability import Availability
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import without_keys
 
 
@@ -67,6 +68,9 @@ class Guarantee(Frozen):
     replay: str = ""
     departures: tuple[str, ...] = ()
     sometimes: bool | None = None
+
+    def __repr__(self) -> str:
+        return make_repr(f"always: {self.always}; {self.reason}".removesuffix("; "))
 
     def to_json(self) -> JsonObject:
         example = {"reason": self.reason, "replay": self.replay, "departures": list(self.departures)}
@@ -98,6 +102,10 @@ class CheckedAvailability(Frozen):
     downtime_bounds: dict[str, int]
     outage_bounds: dict[str, int] = {}
     outage_count_bounds: dict[str, int] = {}
+
+    def __repr__(self) -> str:
+        roles = ", ".join(f"{role} {each.always}" for role, each in self.comes_back.items())
+        return make_repr(f"keeps quorum: {self.keeps_quorum.always}; comes back: {roles}")
 
     def proven_in(self, other: CheckedAvailability | None) -> CheckedAvailability:
         """Keep only the proofs that another check also has. With None, keep only what a run has shown."""

@@ -18,6 +18,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.shown_failures import describe_failure
 from failsim.scenario.model import Fault, Scenario
+from failsim.syntax.reprs import make_repr
 
 MAX_RUNS = 40
 """The limit on repeated runs for each kind of chance."""
@@ -65,6 +66,9 @@ class Chance(Frozen):
     replay: str
     worded: tuple[str, ...] = ()
     setting: str = ""
+
+    def __repr__(self) -> str:
+        return make_repr(f"chance: {self.departure}")
 
     def to_json(self) -> JsonObject:
         example = {"departure": self.departure, "failures": list(self.failures), "replay": self.replay}

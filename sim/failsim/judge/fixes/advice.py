@@ -57,6 +57,7 @@ from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key
 from failsim.syntax.code_text import has_verb
 from failsim.syntax.quoting import TargetShell
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import distinct, group_pairs, without_keys
 
 NO_COMMAND = "No command was found that would keep this change."
@@ -112,6 +113,9 @@ class Advice(Frozen, kw_only=True):
     fix: str = ""
     withheld: bool = False
     shell: TargetShell | None = None
+
+    def __repr__(self) -> str:
+        return make_repr(f"fix: {self.fix or '; '.join(self.commands) or self.otherwise or 'none'}")
 
     @property
     def caveat(self) -> str:

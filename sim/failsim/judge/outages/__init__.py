@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Self
 from failsim.declarations.obstacles import Obstacle, ObstacleKind
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages.parts import Part
+from failsim.judge.wording import format_clock
 
 __all__ = ["Change", "Diagnosis", "Evidence", "Obstacle", "ObstacleKind", "Outage", "OutageCause", "Quarantine"]
 
@@ -111,6 +112,9 @@ class Outage(_Deferrable):
     reason: str
     obstacles: tuple[Obstacle, ...] = ()
     parts: tuple[Part, ...] = ()
+
+    def __repr__(self) -> str:
+        return f"<outage at {format_clock(self.start)} for {format_clock(self.length)}: {self.cause}>"
 
     def to_json(self) -> JsonObject:
         end = None if self.end is None else self.end / 1_000_000
