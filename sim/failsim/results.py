@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property, partial
 from os import PathLike
 from pathlib import Path
-from textwrap import shorten
 from typing import TYPE_CHECKING, Any, Self
 
 from msgspec.structs import replace
@@ -40,6 +39,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count, name_result
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
+from failsim.syntax.reprs import make_result_repr
 from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
@@ -388,5 +388,4 @@ def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str)
     word = name_result(result.passed, has_unexpected_loss=bool(has_loss))
     if result.passed is None:
         details = (_first_few(result.reasons, 1),)
-    room = max(80, 116 - len(subject))  # a long path must not hide the result
-    return f"<{subject}: {shorten('; '.join(filter(None, (word, *details))), room, placeholder='...')}>"
+    return make_result_repr(subject, word, *details)

@@ -79,7 +79,7 @@ def list_long_reprs(*values):
 
 
 @pytest.mark.parametrize("kind", UNDOCUMENTED)
-@pytest.mark.parametrize("name", ["offline-edit", "11-site-split", "08-witness-vote"])
+@pytest.mark.parametrize("name", ["offline-edit", "16-edit-during-restart", "08-witness-vote"])
 def test_a_result_and_its_main_members_fit_a_line(kind, name):
     result = make_result(kind, name)
     members = [getattr(result, member) for member in ONLY_MEMBERS[kind].split()]
@@ -87,9 +87,10 @@ def test_a_result_and_its_main_members_fit_a_line(kind, name):
 
 
 def test_the_other_results_fit_a_line():
-    path = "scenarios/11-site-split.yaml"
+    path = "scenarios/16-edit-during-restart.yaml"
     procedure = failsim.check_procedure("x.cmd", "scenarios/offline-edit.yaml", text="Install-Widget")
-    assert list_long_reprs(failsim.sweep(path, seeds=2), failsim.loss_map(path), failsim.load(path), procedure) == []
+    searches = failsim.sweep(path, seeds=2), failsim.loss_map(path, "edit")
+    assert list_long_reprs(searches, failsim.load(path), procedure) == []
 
 
 def test_a_run_with_many_roles_and_writes_fits_a_line():

@@ -4,6 +4,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from enum import StrEnum
 from functools import cached_property
 from math import ceil, inf
+from pathlib import PurePath
 
 from msgspec import json
 
@@ -237,9 +238,8 @@ class Survival(Frozen, dict=True):
     """One line for each requirement that is not met, or is inconclusive."""
 
     def __repr__(self) -> str:
-        return (
-            f"<Survival of {self.design.name}: {', '.join(f'{key} {answer}' for key, answer in self.summary.items())}>"
-        )
+        answers = ", ".join(f"{key} {answer}" for key, answer in self.summary.items())
+        return make_repr(f"Survival of {PurePath(self.design.name).name}: {answers}")
 
     @property
     def summary(self) -> dict[str, Survives]:

@@ -47,6 +47,7 @@ from failsim.scripts.report.runbook_result import (
 )
 from failsim.scripts.report.uncertainty import describe_cases, describe_unfinished, list_unfinished_warnings
 from failsim.scripts.runbook.case import list_example_tokens
+from failsim.syntax.reprs import make_result_repr
 from failsim.syntax.sequences import distinct
 
 
@@ -137,7 +138,7 @@ class ProcedureResult:
     is_check_implied: bool = False
 
     def __repr__(self) -> str:
-        return f"<check of {self.context.file!r}: {'; '.join((RESULT_WORDS[self.passed], *self.reasons[:1]))}>"
+        return make_result_repr(f"check of {self.context.file!r}", RESULT_WORDS[self.passed], *self.reasons[:1])
 
     @property
     def reasons(self) -> tuple[str, ...]:
