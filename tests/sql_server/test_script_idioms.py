@@ -111,4 +111,4 @@ def test_a_failed_change_reaches_its_handler(text, is_safe):
     if is_safe:
         assert verdict.passed is True
     else:
-        assert "lost (offline-edit)" in repr(verdict)
+        assert "lost (offline-edit)" in verdict.reasons[0]
