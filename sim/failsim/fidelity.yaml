@@ -617,7 +617,7 @@ chapters:
         statement: 'A resource is Online, Offline, Failed, OnlinePending, or OfflinePending.'
         source: ['fact 58', 'MSDN clusresource-state']
         strength: documented
-        code: [failsim.cluster.state.State]
+        code: [failsim.cluster.records.State]
         pins:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
@@ -757,7 +757,7 @@ chapters:
         statement: 'A resource takes 1 s to come online. Unless you state that time, the slow end for its type is also estimated.'
         source: ['fact 253', 'fact 262', 'fact 263', 'fact 264', 'fact 265', 'fact 266', 'fact 267', 'fact 268']
         strength: assumed
-        code: [failsim.cluster.resource.BringOnline, failsim.explore.unmeasured.with_slow_durations]
+        code: [failsim.cluster.resource.BringOnline, failsim.explore.reruns.unmeasured.with_slow_durations]
         pins:
           - tests/driver/test_measured.py::test_ranges_do_not_widen_unnoticed
           - scenarios/edit-while-coming-online.yaml
@@ -782,14 +782,14 @@ chapters:
         statement: 'A procedure starts at any phase of the health poll, so the cluster can notice a stopped service before the next change.'
         source: ['fact 63']
         strength: documented
-        code: [failsim.driver.handlers.unnoticed_stops.ask_whether_stop_is_noticed]
+        code: [failsim.driver.handlers.scripting.unnoticed_stops.ask_whether_stop_is_noticed]
         pins:
           - tests/runbook/test_timing.py::test_edit_after_a_direct_stop_depends_on_the_health_check
       - id: script-races
         statement: 'A script can be delayed for up to 60 s before a command, and so can a failback or a drain without -Wait. The cluster can take 20 s to start or stop a resource, or longer than a script waits. A direct start or stop always takes no time. A step with only Restart-Computer has none of these delays.'
         source: ['fact 64', 'fact 160', 'fact 201', 'our default']
         strength: assumed
-        code: [failsim.driver.handlers.varied_times.take_command_delay, failsim.driver.handlers.varied_times.delay_moves, failsim.driver.handlers.varied_times.draw_pending_time, failsim.driver.handlers.varied_times.extend_pending_time]
+        code: [failsim.driver.handlers.scripting.varied_times.take_command_delay, failsim.driver.handlers.scripting.varied_times.delay_moves, failsim.driver.handlers.scripting.varied_times.draw_pending_time, failsim.driver.handlers.scripting.varied_times.extend_pending_time]
         pins:
           - tests/runbook/test_timing.py::test_check_finds_a_race_that_one_run_wins
         set: 'timing: resource_online'
@@ -884,7 +884,7 @@ chapters:
         statement: 'A process reports no progress while it starts or stops, so the pending timeout limits the whole operation. A slow resource in a script check is the exception.'
         source: ['fact 64']
         strength: assumed
-        code: [failsim.cluster.resource.BringOnline, failsim.cluster.state.Process]
+        code: [failsim.cluster.resource.BringOnline, failsim.cluster.records.Process]
         pins:
           - scenarios/pending-timeout.yaml
         set: 'timing: pending_timeout'
@@ -937,7 +937,7 @@ chapters:
         statement: 'After a script has changed a checkpointed key, the program of that role might fail to start, on any node, until the change is undone. A command that starts or moves the role then fails, and nothing is saved during a start that fails. A start without changed settings might fail too, and no rollback ends that. A running resource might have failed when a script tests its state after a change.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.handlers.start_failures.ask_whether_start_fails, failsim.driver.handlers.state_questions.ask_whether_resource_has_failed]
+        code: [failsim.driver.handlers.scripting.start_failures.ask_whether_start_fails, failsim.driver.handlers.scripting.state_questions.ask_whether_resource_has_failed]
         pins:
           - tests/runbook/test_start_failures.py::test_rollback_while_the_resource_is_failed_is_lost
           - tests/runbook/test_start_failures.py::test_starting_the_role_reports_the_failure
@@ -1352,7 +1352,7 @@ chapters:
         statement: 'A node is Up, Down, Paused or Joining.'
         source: ['fact 60', 'MSDN clusnode-state']
         strength: documented
-        code: [failsim.cluster.state.NodeStatus]
+        code: [failsim.cluster.records.NodeStatus]
         pins:
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - scenarios/graceful-stop.yaml
@@ -1492,7 +1492,7 @@ chapters:
         statement: 'A paused node is still paused after a restart.'
         source: ['MSDN clusnode-pause', 'MSDN pauseclusternode']
         strength: documented
-        code: [failsim.cluster.state.NodeRecord.as_member, failsim.cluster.node.StartService]
+        code: [failsim.cluster.records.NodeRecord.as_member, failsim.cluster.node.StartService]
         pins:
           - tests/driver/test_clauses.py::test_a_paused_node_is_still_paused_after_a_restart
       - id: heartbeat
@@ -2121,7 +2121,7 @@ chapters:
         statement: 'If nodes fail one at a time, the cluster keeps running down to the last node.'
         source: ['MSDN clusters-dynamicquorum', 'page exchange2k13.blogspot.com 2013-06-19']
         strength: documented
-        code: [failsim.cluster.state.with_votes]
+        code: [failsim.cluster.transitions.with_votes]
         pins:
           - scenarios/node-by-node.yaml
           - tests/cluster/test_generations.py::test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail
@@ -3016,7 +3016,7 @@ chapters:
         statement: 'A script runs each command 10 ms after the previous one returns.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.execution.scripts.RunScript]
+        code: [failsim.driver.execution.scripting.scripts.RunScript]
         pins:
           - tests/scripts/test_protocol.py::test_script_branches_on_the_state_that_it_reads
         set: 'scenario: pace'

@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property, partial
 from os import PathLike
 from pathlib import Path
-from textwrap import shorten
 from typing import TYPE_CHECKING, Any, Self
 
 from msgspec.structs import replace
@@ -19,13 +18,13 @@ from msgspec.structs import replace
 from failsim.driver.core.choices import PinnedSource, last_choice
 from failsim.explore import check, sweep
 from failsim.explore.causes import diagnose
-from failsim.explore.chance import Chance
-from failsim.explore.deciding import without_repeats
 from failsim.explore.maps import loss_map as lossmap
+from failsim.explore.reruns.chance import Chance
+from failsim.explore.reruns.deciding import without_repeats
+from failsim.explore.reruns.slow_end import needs_slow_end
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
-from failsim.explore.slow_end import needs_slow_end
 from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate, all_survive, join_fates
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
@@ -40,6 +39,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_example, format_count, name_result
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
+from failsim.syntax.reprs import make_result_repr
 from failsim.syntax.sequences import distinct
 
 if TYPE_CHECKING:
@@ -55,6 +55,8 @@ class Run(Verdict):
     find_deciding: Callable[[], tuple[ScenarioNote, ...]] = tuple
     diagnose: Callable[[Verdict], Diagnosis] | None = None
     unapplied_choice: str | None = None
+    """The pinned choice from which the run diverged, if any."""
+
     _estimate: Deferred[Estimate] | None = None
 
     def defer_estimate(self, scenario: Scenario, find: Callable[[], Estimate]) -> None:
@@ -97,7 +99,7 @@ class Run(Verdict):
 
     @property
     def passed(self) -> bool | None:
-        """True for a pass, False for a failure, and None if nothing failed but something is `undecided`."""
+        """True for a pass, False for a failure, and None if the run is inconclusive. `reasons` says why."""
         return decide(failures=self.failures, unresolved=self.unresolved, incomplete=bool(self.unapplied_choice))
 
     @property
@@ -136,7 +138,7 @@ class Run(Verdict):
 
 
 class Check(check.Check, kw_only=True):
-    """The result of exploring every schedule of a scenario. `left` lists what is undecided."""
+    """The result of exploring every schedule of a scenario."""
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw whether each labeled write always survives, each role always comes back, and quorum is always kept.
@@ -385,5 +387,5 @@ def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str)
     has_loss = result.passed and any(warning.code == UNCHECKED_LOSS for warning in result.all_warnings)
     word = name_result(result.passed, has_unexpected_loss=bool(has_loss))
     if result.passed is None:
-        details = (_first_few((shorten(each, 120, placeholder="...") for each in result.reasons), 1),)
-    return f"<{subject}: {'; '.join(filter(None, (word, *details)))}>"
+        details = (_first_few(result.reasons, 1),)
+    return make_result_repr(subject, word, *details)

@@ -18,10 +18,10 @@ from failsim.cluster.generation import SECOND
 from failsim.design.model import Design
 from failsim.design.parts import split_design
 from failsim.explore.maps.picture import draw_phases
+from failsim.explore.reruns.unmeasured import with_slow_durations
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import run_scenario
-from failsim.explore.unmeasured import with_slow_durations
 from failsim.history.events import ResourceState
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
@@ -35,6 +35,7 @@ from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario
 from failsim.scenario.suite.subjects import read_certain_plan
 from failsim.syntax.quoting import quote_powershell
+from failsim.syntax.reprs import make_repr
 from failsim.syntax.sequences import distinct, group_by
 from failsim.syntax.yaml_document import to_yaml_node
 
@@ -59,6 +60,11 @@ class KeyEdits(Frozen):
     resource: str
     keys: tuple[str, ...]
     fates: dict[str, Fate]
+
+    def __repr__(self) -> str:
+        return make_repr(
+            f"edits of {self.resource}: {', '.join(f'{when} {fate}' for when, fate in self.fates.items())}"
+        )
 
 
 def simulate_edits(design: Design) -> Iterator[KeyEdits]:

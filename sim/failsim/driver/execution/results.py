@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.components.calls import Call
 from failsim.cluster.conditions import AllHosted, Condition, NodeIs, NodeRestarted, NodeStarted
-from failsim.cluster.state import NodeStatus, State
+from failsim.cluster.records import NodeStatus, State
 from failsim.commands.requests import (
     FOREVER,
     Command,
@@ -33,7 +33,7 @@ from failsim.driver.execution.name_resolution import list_targets
 from failsim.driver.handlers.authors import take_reads
 from failsim.driver.handlers.failed_starts import ServiceRuns, note_failed_join
 from failsim.driver.handlers.global_updates import record_write
-from failsim.driver.handlers.start_failures import is_assumed_to_fail
+from failsim.driver.handlers.scripting.start_failures import is_assumed_to_fail
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.history.inquiry import shorten

@@ -8,8 +8,10 @@ from failsim.cluster.clocks import LOCAL_CLOCK_TIMERS
 from failsim.cluster.conditions import Stopped
 from failsim.cluster.group import MoveGroup
 from failsim.cluster.node import LeaveCluster
+from failsim.cluster.records import State
 from failsim.cluster.resource import TakeOffline
-from failsim.cluster.state import ClusterState, State, with_group, with_node, with_resources
+from failsim.cluster.state import ClusterState
+from failsim.cluster.transitions import with_group, with_node, with_resources
 from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_move, note_client_waits, note_situation
 from failsim.driver.core.copies import force_storage
@@ -21,8 +23,8 @@ from failsim.driver.handlers import isolation, nodes, polls
 from failsim.driver.handlers.forced_quorum import note_persistent_change
 from failsim.driver.handlers.membership import move_witness
 from failsim.driver.handlers.replicas import change_primary
+from failsim.driver.handlers.scripting.varied_times import track_open_destination
 from failsim.driver.handlers.timers import timer_span
-from failsim.driver.handlers.varied_times import track_open_destination
 from failsim.history import events
 from failsim.history.names import NodeNames
 

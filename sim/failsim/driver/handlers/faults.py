@@ -13,7 +13,8 @@ from failsim.cluster.network import WITNESS
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import StoragePlan
 from failsim.cluster.profile import Span, Window
-from failsim.cluster.state import Mode, NodeStatus, with_group, with_node
+from failsim.cluster.records import Mode, NodeStatus
+from failsim.cluster.transitions import with_group, with_node
 from failsim.cluster.votes import Model
 from failsim.declarations.faults import BLOCKING, FAULT_SPECS, Impact, kinds_with
 from failsim.declarations.properties import Situation
@@ -22,8 +23,8 @@ from failsim.driver.core.component_state import list_networks, update_components
 from failsim.driver.core.world import World
 from failsim.driver.handlers import forced_quorum, joining, membership, nodes, processes, replicas, stalls
 from failsim.driver.handlers.node_registries import Flush
+from failsim.driver.handlers.scripting.unnoticed_stops import vary_next_poll
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
-from failsim.driver.handlers.unnoticed_stops import vary_next_poll
 from failsim.history import events
 from failsim.history.events import EventIds
 from failsim.history.ledger import Ledger

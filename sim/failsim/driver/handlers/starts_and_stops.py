@@ -13,7 +13,7 @@ from failsim.cluster.components.critical_pause import find_pause_limits
 from failsim.cluster.components.volumes import find_lost_volumes
 from failsim.cluster.effects import LoseVolume, StartProcess, StopProcess, TerminateProcess
 from failsim.cluster.properties import pending_timeout
-from failsim.cluster.state import Process
+from failsim.cluster.records import Process
 from failsim.declarations.assumptions import NO_PROGRESS
 from failsim.driver.core.assumptions import add_notes, list_for_volumes
 from failsim.driver.core.changes import find_concerned, list_changed_parts
@@ -32,8 +32,8 @@ from failsim.driver.handlers.processes import (
     refuse_blocked_start,
     refuse_disabled,
 )
-from failsim.driver.handlers.start_failures import is_assumed_to_fail, stop_saving
-from failsim.driver.handlers.varied_times import draw_pending_time, extend_pending_time
+from failsim.driver.handlers.scripting.start_failures import is_assumed_to_fail, stop_saving
+from failsim.driver.handlers.scripting.varied_times import draw_pending_time, extend_pending_time
 from failsim.driver.handlers.virtual_machines import update_client_access, update_pause
 from failsim.history import events
 from failsim.history.events import EventIds

@@ -29,7 +29,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.requests import RemoveCheckpoints
 from failsim.declarations.service_values import UNDO_BLOCKING_WRITE, is_blocking_write
-from failsim.driver.core.tracing import RequestFilter, fail_request
+from failsim.driver.core.scripting.tracing import RequestFilter, fail_request
 from failsim.explore.repair.outdated_copies import list_outdating_lines, with_outdated_copies
 from failsim.explore.repair.trial import Baseline, Trial, place
 from failsim.explore.runs.deadline import require_time
@@ -46,8 +46,9 @@ from failsim.judge.nodes.key_owners import find_successor
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED, LOST_SETTING
 from failsim.judge.tracking.outdated_copies import MANUAL_START
 from failsim.judge.tracking.write_record import ONLINE
-from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges, join_with_and
+from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import KeyPath, overlap
 from failsim.registry.placeholders import PROGRAM_VALUE
 from failsim.scenario.cases import OWNER, without_holders

@@ -1,0 +1,210 @@
+"""Which assumed settings decide a result. `chance` asks the same about the choices within a run.
+
+Method:    runs are repeated with one of `assumed_settings` changed at a time. A large search repeats only examples.
+Invariant: every reported setting has a run with another result, or its note says that it was not tested.
+           Without expectations, the result is the fates of the writes, and whether roles and quorum come back.
+Limits:    other values, combinations of settings, and the other timings of a large search are not tried.
+"""
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import islice
+from math import inf
+
+from msgspec.structs import replace
+
+from failsim.cluster.plan import ClusterPlan
+from failsim.declarations.assumptions import ISOLATED_VM, LIVE_MIGRATION, WITH_ALTERNATIVES
+from failsim.driver.core.choices import ChoiceSource, PinnedSource
+from failsim.driver.run import RunError
+from failsim.explore.parts.own import find_exact_part
+from failsim.explore.reruns.assumed_settings import DURATION_KEYS, MIGRATION_TIME, AssumedSetting, list_assumed_settings
+from failsim.explore.reruns.chance import describe_outcome
+from failsim.explore.reruns.slow_end import EXTRA_TIME
+from failsim.explore.reruns.upgrade import explain_upgrade
+from failsim.explore.runs.deadline import OutOfTimeError, require_time
+from failsim.explore.runs.job import Job, Timing
+from failsim.explore.runs.rerun import RunResult
+from failsim.explore.runs.token import decode_token
+from failsim.history.notes import ScenarioNote, ScenarioNotes, make_assumption
+from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.stored_failures import name_failure
+from failsim.judge.outages.estimate import Estimate
+from failsim.judge.shown_failures import describe_failure
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import name_change
+from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct, without_keys
+
+MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
+"""A search repeats at most this many examples, and no more once they have this many events."""
+
+
+def find_deciding(
+    job: Job,
+    examples: Iterable[Timing],
+    *,
+    only_run: RunResult | None = None,
+    skipped: Collection[str] = (),
+    scope: str = "",
+    used: Iterable[ScenarioNote] = (),
+    compare_further: Callable[[Scenario, Sequence[Verdict]], str] = lambda *_: "",
+    check_again: Callable[[Scenario], str | None] = lambda _: None,
+) -> ScenarioNotes:
+    """Return a note for each assumed setting that changes the result of these runs, of which failing ones come first.
+
+    `only_run`: the run of the only example, if it is known. `skipped`: keys not to try. `scope`: follows the effect.
+    `used`: the assumptions of a search that passed. Those that its examples cannot test are returned too.
+    `compare_further` receives a changed scenario whose runs have the same result, and describes any other effect.
+    `check_again` describes a failure in any timing. It returns "" if every run passes, and None if it cannot tell.
+    """
+    scenario = job.scenario
+    sources, stated = _run_examples(job, examples, only_run)
+
+    def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
+        # A choice that only the changed scenario pins must reach these runs too.
+        added = without_keys(changed.choices, scenario.choices)
+        return [Job(changed, job.policy, until).rerun(PinnedSource(added, source)).verdict() for source in sources]
+
+    def compare(plan: ClusterPlan, until: int | None = job.until) -> str:
+        if scenario.applications:
+            raise RunError(scenario.recording_note)
+        require_time()
+        changed = replace(scenario, cluster=plan, until=until or scenario.until)
+        checked = check_again(changed)
+        has_passed = _all_pass(stated)
+        if has_passed and checked == "":
+            return ""
+        # The whole cluster is needed only to describe an effect.
+        part = find_exact_part(changed, job.policy) if has_passed else None
+        if part and _all_pass(others := repeat(part, until)):
+            return checked or compare_further(changed, others)
+        others = repeat(changed, until)
+        effect = _compare_verdicts(stated, others, scope)
+        if not (effect or scenario.expect.stated):
+            effect = _compare_endings(stated, others, scope)
+        return effect or checked or compare_further(changed, others)
+
+    def compare_slower(plan: ClusterPlan) -> str:
+        """An effect does not count if the run merely ends during a slow start."""
+        effect = compare(plan)
+        end = job.until or scenario.until
+        return compare(plan, end + EXTRA_TIME) if effect and end else effect
+
+    if only_run and all(note.key != LIVE_MIGRATION.key for note in stated[0].scenario_notes):
+        skipped = *skipped, MIGRATION_TIME  # none begins, so the run would only repeat itself
+
+    untested = _find_untested(scenario, stated)
+    notes = {note.key: note.with_parts(short=note.parts.statement) for note in used if note.key in untested}
+    for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
+        comparison = compare_slower if setting.key in DURATION_KEYS else compare
+        if setting.key not in skipped and (effect := _find_effect(setting, comparison)):
+            text = f"{setting.assumed}. {effect}. Set {setting.setting}."
+            notes[setting.key] = make_assumption(setting.key, text)
+
+    if note := _explain_new_failure(scenario, stated, repeat, scope):
+        notes[note.code] = note
+    return tuple(notes.values())
+
+
+def _all_pass(runs: Iterable[Verdict]) -> bool:
+    return all(run.passed for run in runs)
+
+
+def _explain_new_failure(
+    scenario: Scenario, stated: Sequence[Verdict], repeat: Callable[[Scenario], list[Verdict]], scope: str
+) -> ScenarioNote | None:
+    """Return a note if an upgrade of failsim explains a failure that the scenario does not expect."""
+
+    def fails(run: Verdict) -> bool:
+        return any(name_failure(line) not in scenario.known_failures for line in run.failure_lines)
+
+    def passes(changed: Scenario) -> bool:
+        return not any(run.passed is None or fails(run) for run in repeat(changed))
+
+    return explain_upgrade(scenario, passes, scope) if any(map(fails, stated)) else None
+
+
+def _run_examples(
+    job: Job, examples: Iterable[Timing], only_run: RunResult | None
+) -> tuple[list[ChoiceSource], list[Verdict]]:
+    """Return the choices and the verdicts of the first examples, as many as are cheap to repeat."""
+    sources = []
+    stated = []
+    for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
+        sources.append(source)
+        stated.append((only_run or job.rerun(source)).verdict())
+        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
+            break
+    return sources, stated
+
+
+def without_repeats(deciding: Iterable[ScenarioNote], estimate: Estimate) -> ScenarioNotes:
+    """Leave out the notes on durations if a warning already says that the result depends on them."""
+    return tuple(note for note in deciding if not (estimate.warnings and note.key in DURATION_KEYS))
+
+
+def _find_untested(scenario: Scenario, runs: Iterable[Verdict]) -> set[str]:
+    """Return the keys of the assumptions that may decide an expectation on availability in other runs than these."""
+    tested = {note.key for run in runs for note in run.scenario_notes}
+    if scenario.expect.roles and len(scenario.cluster.groups) > 1 and (scenario.may or scenario.failure_rates):
+        tested.discard(ISOLATED_VM.key)  # a role's isolation causes no downtime, so its worst run may lack it
+    return WITH_ALTERNATIVES - tested if scenario.expect.has_availability else set()
+
+
+def rank_roles(scenario: Scenario, roles: Iterable[str]) -> list[str]:
+    """Put the roles with the lowest limit on downtime first, because the sample may not have room for all."""
+    limits = {name: min(role.time_limits, default=0) or inf for name, role in scenario.expect.roles.items()}
+    return sorted(roles, key=lambda name: (name not in limits, limits.get(name, inf)))
+
+
+def read_examples(scenario: Scenario, tokens: Iterable[str]) -> Iterator[Mapping[str, int]]:
+    """Yield the choices of each distinct replay token."""
+    return (decode_token(token, scenario).choices for token in distinct(tokens) if token)
+
+
+def _find_effect(setting: AssumedSetting, compare: Callable[[ClusterPlan], str]) -> str:
+    for phrase, plan in setting.alternatives.items():
+        try:
+            effect = compare(plan)
+        except (RunError, OutOfTimeError) as error:
+            effect = f"the result is unknown: {error}"
+        if effect:
+            return f"{phrase}, {effect}"
+    return ""
+
+
+def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:
+    """Describe the worst verdict of the other runs, if it is not that of the stated ones."""
+    before, after = (min(runs, key=lambda run: (False, None, True).index(run.passed)) for runs in (stated, others))
+    if before.passed is after.passed:
+        return ""
+    if after.passed is None:
+        return f"the result is inconclusive{scope}"
+    if after.passed:
+        return describe_outcome(()) + scope
+    if (end := after.monitor.end) and end.unfinished:
+        return f"the run ends before {end.unfinished[0]} completes"
+    lines = [failure.general if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
+    return describe_outcome([describe_failure(after, line) for line in lines or after.failure_lines])
+
+
+def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:
+    """Describe the first way in which a run ends differently."""
+    for before, after in zip(map(_describe_ending, stated), map(_describe_ending, others), strict=True):
+        for subject in before | after:
+            if before.get(subject) != after.get(subject):
+                where = " in one of the timings tried" if "a sample" in scope else scope
+                return f"{subject} {after.get(subject, 'does not exist')}{where}"
+    return ""
+
+
+def _describe_ending(run: Verdict) -> dict[str, str]:
+    """Return what became of each role, of quorum, and of each step's writes."""
+    found = run.availability
+    ending = {name: "is online" if role.serves_clients else "stays down" for name, role in found.roles.items()}
+    ending["the cluster"] = "loses quorum" if any(loss.end is None for loss in found.quorum_losses) else "has quorum"
+
+    fates: dict[str, set[str]] = {}
+    for write in run.writes:
+        fates.setdefault(write.source or name_change(write.event), set()).add(write.fate)
+    return ending | {name: f"is {' and '.join(sorted(each))}" for name, each in fates.items()}
