@@ -1,6 +1,6 @@
 """Draw the manual's pictures: `python -m tests.maintenance.manual_pictures`. It needs matplotlib and Chromium.
 
-They come from simulated runs and from the layer contract. If a picture changes, check its alt text too.
+They come from simulated runs and from the source. If a picture changes, check its alt text too.
 They are narrow, so that a phone does not shrink their text, and opaque, so that a dark theme does not hide it.
 """
 
@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from textwrap import fill
@@ -23,6 +22,7 @@ from failsim.report.timeline import timeline
 from failsim.scenario.loader import loads
 from tests.library import ROOT
 from tests.maintenance.gallery import drawn_from
+from tests.quality.source_size import SOURCE, read_subsystems
 
 DOCS = ROOT / "sim" / "docs"
 PICTURES = DOCS / "pictures"
@@ -79,18 +79,19 @@ steps:
 """
 """The README's animation. On this version, as in KB Q174070, the checkpoint is on the shared quorum disk."""
 
-BANDS = {
-    "compat": "Interfaces",
-    "scripts": "Script checker",
-    "design": "Design review",
-    "results": "Reports",
-    "limits": "Search",
-    "simulated": "Running",
-    "scenario": "Input",
-    "cluster": "Core",
-    "syntax": "Base",
-}
-"""The name of each subsystem, by its first package."""
+OPTIONAL = {"scripts", "design", "harness", "playground", "live", "lab", "winreg"}
+"""The packages without which the README's example still runs, apart from a few small files."""
+
+PATH = (
+    ("restart.yaml", "the cluster, three steps and an expectation"),
+    ("Scenario", "scenario/, commands/"),
+    ("One run", "driver/ runs cluster/ and checkpoint/"),
+    ("Events", "offline, write, restored: history/"),
+    ("Fate: LOST (offline-edit)", "judge/"),
+    ("Table of phases and fates", "explore/maps/ repeats the run at other times"),
+    ("Picture", "report/"),
+)
+"""From the README's file to its picture: each result, and the code that produces it."""
 
 
 def read_example(page: str, name: str) -> str:
@@ -144,34 +145,59 @@ def draw_run(verdict: Verdict) -> bytes:
     return re.sub(rb'width="[\d.]+pt" height="[\d.]+pt"', b'width="500"', svg, count=1)  # enlarged where there is room
 
 
-def draw_layers() -> bytes:
-    """Return an SVG with one row for each layer that `lint-imports` enforces."""
-    settings = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
-    (contract,) = (each for each in settings["tool"]["importlinter"]["contracts"] if each["name"] == "Package layers")
-    shapes, y = [], 0
-    for layer in contract["layers"]:
-        packages = layer.split(" | ")
-        if heading := BANDS.get(packages[0]):
-            shapes.append(f'<path d="M12 {y + 4}H356" stroke="#bbb"/>')
-            y += 30
-            shapes.append(f'<text x="12" y="{y - 8}" font-weight="bold">{heading}</text>')
-        width = 348 // len(packages)
-        for column, package in enumerate(packages):
-            x = 12 + column * width
-            shapes.append(f'<rect x="{x}" y="{y}" width="{width - 4}" height="21" rx="4" fill="#cfe8f8"/>')
-            shapes.append(f'<text x="{x + width // 2 - 2}" y="{y + 15}" text-anchor="middle">{package}</text>')
-        y += 25
-    size = f'width="400" height="{y + 8}"'
+def to_svg(height: int, shapes: list[str]) -> bytes:
+    size = f'width="400" height="{height}"'
     lines = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" {size} viewBox="0 0 400 {y + 8}">',
+        f'<svg xmlns="http://www.w3.org/2000/svg" {size} viewBox="0 0 400 {height}">',
         f'<rect {size} fill="white"/>',
         '<g font-family="sans-serif" font-size="13">',
         *shapes,
-        f'<path d="M370 12V{y - 4}m-6 -10l6 10l6 -10" fill="none" stroke="#0072B2" stroke-width="2"/>',
-        f'<text transform="translate(380 {y // 2}) rotate(90)" text-anchor="middle">may import</text>',
         "</g></svg>\n",
     ]
     return "\n".join(lines).encode()
+
+
+def draw_path() -> bytes:
+    shapes = []
+    for row, (result, code) in enumerate(PATH):
+        y = 8 + 62 * row
+        shapes += [
+            f'<rect x="30" y="{y}" width="340" height="44" rx="6" fill="#cfe8f8"/>',
+            f'<text x="200" y="{y + 18}" text-anchor="middle" font-weight="bold">{result}</text>',
+            f'<text x="200" y="{y + 36}" text-anchor="middle">{code}</text>',
+        ]
+        if row:
+            shapes.append(f'<path d="M200 {y - 17}v15m-5 -7l5 7l5 -7" fill="none" stroke="#0072B2" stroke-width="2"/>')
+    return to_svg(62 * len(PATH), shapes)
+
+
+def count_lines() -> dict[str, dict[str, int]]:
+    """Return the thousands of lines of each package that has about a thousand or more, by subsystem."""
+    sizes = {}
+    for subsystem, packages in read_subsystems().items():
+        files = {package: [*(SOURCE / package).rglob("*.py"), *SOURCE.glob(f"{package}.py")] for package in packages}
+        lines = {package: sum(file.read_bytes().count(b"\n") for file in files[package]) for package in packages}
+        sizes[subsystem] = {package: round(count / 1000) for package, count in lines.items() if count >= 700}
+    return sizes
+
+
+def draw_sizes() -> bytes:
+    """Return an SVG with a bar for each package, in the order of the layers that `lint-imports` enforces."""
+    shapes = ['<text x="388" y="18" text-anchor="end">thousands of lines</text>']
+    y = 0
+    for subsystem, packages in count_lines().items():
+        y += 22
+        shapes.append(f'<text x="12" y="{y - 4}" font-weight="bold">{subsystem}</text>')
+        for package, size in packages.items():
+            color = "#cfe8f8" if package in OPTIONAL else "#0072B2"
+            remark = ", optional" if package in OPTIONAL else ""
+            shapes += [
+                f'<text x="116" y="{y + 12}" text-anchor="end">{package}</text>',
+                f'<rect x="122" y="{y + 1}" width="{3 * size}" height="13" fill="{color}"/>',
+                f'<text id="{package}" x="{126 + 3 * size}" y="{y + 12}">{size}{remark}</text>',
+            ]
+            y += 16
+    return to_svg(y + 8, shapes)
 
 
 def capture(arguments: list[str], files: dict[str, str], selector: str, width: int) -> bytes:
@@ -237,7 +263,8 @@ def capture_outage() -> bytes:
 def main() -> None:
     pictures = {name: draw_run(verdict) for name, verdict in run_scenarios().items()}
     pictures |= {
-        "layers.svg": draw_layers(),
+        "lost-edit-path.svg": draw_path(),
+        "sizes.svg": draw_sizes(),
         "design-review.png": capture_review(),
         "when-lost.png": draw_loss(map_lesson().picture),
         "restart.png": draw_loss(check_readme().picture),

@@ -1,6 +1,7 @@
 """The manual's drawings are current. `python -m tests.maintenance.manual_pictures` draws them again."""
 
 import io
+import re
 
 import pytest
 
@@ -10,8 +11,9 @@ from tests.maintenance.manual_pictures import (
     PICTURES,
     README,
     check_readme,
+    count_lines,
     draw_animation,
-    draw_layers,
+    draw_path,
     map_lesson,
     run_scenarios,
 )
@@ -45,5 +47,12 @@ def test_the_readmes_animation_is_current_and_small() -> None:
     assert list_durations(stored) == list_durations(draw_animation())
 
 
-def test_the_layers_show_the_current_contract() -> None:
-    assert (PICTURES / "layers.svg").read_bytes() == draw_layers(), "run 'python -m tests.maintenance.manual_pictures'"
+def test_the_path_is_current() -> None:
+    assert (PICTURES / "lost-edit-path.svg").read_bytes() == draw_path()
+
+
+def test_the_sizes_are_about_right() -> None:
+    drawn = dict(re.findall(r'id="(\w+)".*?>(\d+)', (PICTURES / "sizes.svg").read_text(encoding="utf-8")))
+    sizes = {package: size for packages in count_lines().values() for package, size in packages.items()}
+    for package in drawn.keys() | sizes.keys():
+        assert int(drawn.get(package, 0)) == pytest.approx(sizes.get(package, 0), abs=1, rel=0.1), package
