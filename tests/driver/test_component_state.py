@@ -154,7 +154,7 @@ def test_a_delay_outside_its_documented_range_is_refused(setting):
 @pytest.mark.parametrize("nodes", list(permutations("ABC")))
 def test_no_heartbeat_is_scheduled_while_a_spare_network_stays_down(nodes):
     world = world_at(60, fault("unavailable", "B", at="5s", network="Backup"), nodes=list(nodes), networks=NETWORKS)
-    assert [each.parked for each in world.clock.flights if isinstance(each.running.operation, HearNode)] == [True] * 3
+    assert [each.parked for each in world.clock.pending if isinstance(each.running.operation, HearNode)] == [True] * 3
 
 
 @pytest.mark.parametrize(

@@ -81,9 +81,9 @@ class Orders:
             clock = copy.clock
             while clock.ready:
                 due = {each.running.operation: each for each in clock.ready}
-                flight = due[choose(sorted(due, key=repr))]
-                clock.ready.remove(flight)
-                copy.land(flight)
+                pending = due[choose(sorted(due, key=repr))]
+                clock.ready.remove(pending)
+                copy.make_ready(pending)
                 clock.drain()
             run: Any = SimpleNamespace(world=copy, scenario=self.scenario, limit=TimeLimit.create(self.scenario, None))
             found = self.prints.of(run, path.region)

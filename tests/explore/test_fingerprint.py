@@ -55,7 +55,7 @@ def forgotten(monkeypatch) -> list[int]:
 
         return wait
 
-    for name in ("fly", "park"):
+    for name in ("suspend", "park"):
         monkeypatch.setattr(World, name, forgetting(getattr(World, name)))
     return found
 

@@ -165,11 +165,11 @@ def test_a_save_does_not_depend_on_the_saves_before_it(policy: str) -> None:
     run = PathSearch(of, policy=Policy(policy))._begin()
     dropped = 0
     while run.step():
-        for flight in run.world.clock.flights:
-            running = flight.running
+        for pending in run.world.clock.pending:
+            running = pending.running
             if type(running.operation) is SaveOnChange:
                 kept, replayed = write_runs.drop_finished_saves(running.answers), running.operation.run()
-                assert [replayed.send(each) for each in (*running.answers[:2], *kept)][-1] == flight.effect
+                assert [replayed.send(each) for each in (*running.answers[:2], *kept)][-1] == pending.effect
                 dropped = max(dropped, len(running.answers) - len(kept))
     assert dropped > 2
 

@@ -1,6 +1,6 @@
 """The effect interpreter: merges the handler tables of all modules.
 
-PERFORMERS handle an effect when it is yielded, LANDINGS answer a pending effect when it is due, and NOTICES listen to
+PERFORMERS handle an effect when it is yielded, COMPLETIONS answer a pending effect when it is due, and NOTICES listen to
 the event loop. No two modules handle the same type.
 """
 
@@ -43,7 +43,7 @@ def _joined(table_name: str) -> dict[type, Any]:
 
 
 PERFORMERS: EffectHandlers = _joined("PERFORMERS")
-LANDINGS: CompletionHandlers = _joined("LANDINGS")
+COMPLETIONS: CompletionHandlers = _joined("COMPLETIONS")
 NOTICES: Listeners = _joined("NOTICES")
 
-INTERPRETER = Interpreter(PERFORMERS, LANDINGS, NOTICES)
+INTERPRETER = Interpreter(PERFORMERS, COMPLETIONS, NOTICES)

@@ -71,7 +71,7 @@ def skip_harmless_heartbeats(world: World, until: int) -> None:
 
     # Find the failure detectors that only count random losses. Any other scheduled effect limits the horizon.
     detectors = []
-    for pending in world.clock.flights:
+    for pending in world.clock.pending:
         if pending.timer is None and not pending.on_disk:
             continue
         operation = pending.running.operation

@@ -21,8 +21,10 @@ from failsim.registry import physical
 
 def is_quiescent(world: World, ignored: type | None = None) -> bool:
     """Return whether all activity has finished. Steps that have not started do not count, nor do `ignored` effects."""
-    flights = world.clock.flights
-    return not world.clock.ready and not any(_is_active(world, f) and type(f.effect) is not ignored for f in flights)
+    all_pending = world.clock.pending
+    return not world.clock.ready and not any(
+        _is_active(world, f) and type(f.effect) is not ignored for f in all_pending
+    )
 
 
 def find_unnoticed_fault(cluster: ClusterState) -> str:

@@ -245,7 +245,7 @@ class ActiveRun:
     def missed(self) -> tuple[str, ...]:
         """The choice names for the times of the `may:` faults that have not been injected yet."""
         first = len(self.scenario.steps)
-        waiting = (pending.effect.index - first for pending in self.world.clock.flights.under(AwaitStep))
+        waiting = (pending.effect.index - first for pending in self.world.clock.pending.under(AwaitStep))
         return tuple(self.fault_choices[index] for index in sorted(waiting) if index >= 0)
 
 

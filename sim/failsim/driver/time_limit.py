@@ -118,7 +118,7 @@ class TimeLimit(Mutable):
 
 def _list_scripts(world: World, *, parked: bool) -> list[RunningScript]:
     """Return the scripts that wait for a command to end; without `parked`, those that sleep or are between commands."""
-    operations = (pending.running.operation for pending in world.clock.flights if pending.parked == parked)
+    operations = (pending.running.operation for pending in world.clock.pending if pending.parked == parked)
     return [world.scripts[operation.index] for operation in operations if isinstance(operation, RunScript)]
 
 

@@ -370,12 +370,12 @@ class CrashSimulation(Simulation):
     def _suspend_child(self, step: int) -> Iterator[None]:
         """Extend the gap before the next command of a child process. An export cannot express this."""
         world = self._world
-        gaps = [each for each in world.clock.flights.under(Lapse) if each.running.operation == RunScript(None, step)]
+        gaps = [each for each in world.clock.pending.under(Lapse) if each.running.operation == RunScript(None, step)]
         for gap in gaps:
             world.clock.cancel(gap.running.number)
         yield
         for gap in gaps:
-            world.land(gap)
+            world.complete(gap)
 
 
 def _list_findings(result: Run) -> list[str]:

@@ -216,7 +216,7 @@ class Session:
         waiting = world.find_pending(operation)
         assert waiting is not None, "a step begins by waiting for its time"
         world.clock.cancel(waiting.running.number)
-        world.land(waiting)
+        world.complete(waiting)
 
         for event in world.recorder.after(before):
             if location is not None and isinstance(event, events.Command):

@@ -351,7 +351,7 @@ class Ledger:
         return replace(event, writes=writes) if writes else event
 
     def _saved(self, event: events.Saved) -> AnyEvent:
-        # The version is the one under which it landed: another save of the key may have come between.
+        # The version is the one under which it was stored: another save of the key may have come between.
         image = replace(self._finish_save(event.save), version=event.version)
         checkpoint = event.checkpoint
         before = self.newest.get(checkpoint)

@@ -34,7 +34,7 @@ class LiveClock:
         self.speed = speed
         self.now = 0
         self.lag = 0.0
-        self.flights = PendingEffects()
+        self.pending = PendingEffects()
         self.ready: list[PendingEffect] = []
         self._timers: list[Timer] = []
         self._timer_numbers = count(1)
@@ -43,32 +43,32 @@ class LiveClock:
         self._orders = count(1)
         self._began = time.monotonic()
 
-    def launch(self, flight: PendingEffect) -> None:
+    def launch(self, pending: PendingEffect) -> None:
         """Schedule an effect. The quorum disk serves one transfer at a time."""
-        flight.order = next(self._orders)
-        self.flights.add(flight)
-        if flight.on_disk:
-            self._disk_queue.append(flight)
+        pending.order = next(self._orders)
+        self.pending.add(pending)
+        if pending.on_disk:
+            self._disk_queue.append(pending)
             self._start_transfer()
-        elif not flight.parked:
-            self._start_timer(flight)
+        elif not pending.parked:
+            self._start_timer(pending)
 
-    def wake(self, flight: PendingEffect, answer: object) -> None:
-        flight.order = next(self._orders)
-        flight.answer = answer
-        self.land(flight)
+    def wake(self, pending: PendingEffect, answer: object) -> None:
+        pending.order = next(self._orders)
+        pending.answer = answer
+        self.make_ready(pending)
 
-    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
-        flight.timer, flight.order, flight.parked = None, order, length is None
+    def reschedule(self, pending: PendingEffect, length: int | None, order: int) -> None:
+        pending.timer, pending.order, pending.parked = None, order, length is None
         if length is not None:
-            flight.length = length
-            self._start_timer(flight)
+            pending.length = length
+            self._start_timer(pending)
 
-    def abort(self, flight: PendingEffect) -> None:
-        self.wake(flight, None)
+    def abort(self, pending: PendingEffect) -> None:
+        self.wake(pending, None)
 
     def cancel(self, number: int) -> None:
-        effect = self.flights.of(number)
+        effect = self.pending.of(number)
         if effect is not None:
             self._forget(effect)
         self.ready = [other for other in self.ready if other.running.number != number]
@@ -106,18 +106,18 @@ class LiveClock:
         if timer.is_cancelled:
             return
         if effect.matters:
-            self.land(effect)
+            self.make_ready(effect)
         else:
             self.reschedule(effect, effect.again, effect.order)
 
-    def land(self, flight: PendingEffect) -> None:
-        """Complete an effect: move it from the pending effects (`flights`) to `ready`."""
-        self._forget(flight)
-        self.ready.append(flight)
+    def make_ready(self, pending: PendingEffect) -> None:
+        """Complete an effect: move it from the pending effects (`pending`) to `ready`."""
+        self._forget(pending)
+        self.ready.append(pending)
 
     def _forget(self, effect: PendingEffect) -> None:
         effect.timer = None
-        self.flights.remove(effect.running.number)
+        self.pending.remove(effect.running.number)
         if effect in self._disk_queue:
             self._disk_queue.remove(effect)
         if self._transfer is effect:

@@ -31,7 +31,7 @@ class LiveDisk(QuorumStore):
     def look_up(self, operation: Callable[..., Op[T]], *arguments: object) -> T:
         return self._files.carry_out(operation(*arguments))
 
-    def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
+    def was_stored(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
         """Return whether an unacknowledged save became the newest image."""
         image = self._looked_up(checkpoint)
         return isinstance(image, Image) and image.version >= version and image.tree == tree

@@ -20,23 +20,23 @@ from failsim.driver.core.pending_effects import PendingEffect
 class BeatTimer:
     """The queue of effects that wait for beats of one interval. The queue has pairs of due time and effect.
 
-    `land` is the clock's method that makes an effect ready. It is called for a beat that matters.
+    `make_ready` is the clock's method that makes an effect ready. It is called for a beat that matters.
     """
 
     __slots__ = ("_beats", "_callbacks", "_env", "_interval", "_make_ready", "_timer")
 
-    def __init__(self, env: Environment, interval: int, land: Callable[[PendingEffect], None]) -> None:
+    def __init__(self, env: Environment, interval: int, make_ready: Callable[[PendingEffect], None]) -> None:
         self._env = env
         self._interval = interval
-        self._make_ready = land
+        self._make_ready = make_ready
         self._beats: deque[tuple[int, PendingEffect]] = deque()
         self._timer: Event | None = None
         self._callbacks: list[Callable[[Event], None]] = [self._on_timeout]
 
-    def join(self, flight: PendingEffect, now: int) -> None:
+    def join(self, pending: PendingEffect, now: int) -> None:
         """Queue an effect whose beat has just passed for the next beat."""
-        flight.due = due = now + self._interval
-        flight.timer = beat = due, flight
+        pending.due = due = now + self._interval
+        pending.timer = beat = due, pending
         self._beats.append(beat)
         if len(self._beats) == 1:
             self._await_next(self._interval)

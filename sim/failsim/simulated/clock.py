@@ -4,9 +4,8 @@ Transfers queue for the disk, and only the first has a timer. A `PendingEffect` 
 of the world can re-create the timers. Due effects are processed one by one outside SimPy, so ties are an explicit
 choice and do not depend on SimPy's order.
 
-An effect goes through these stages: `launch` adds it to `flights`, the effects that are waiting, and starts its timer.
-When the timer fires, `land` moves it to `ready`. The world takes it from there and resumes its operation. The released
-methods call a pending effect a `flight`.
+An effect goes through these stages: `launch` adds it to `pending`, the effects that are waiting, and starts its timer.
+When the timer fires, `make_ready` moves it to `ready`. The world takes it from there and resumes its operation.
 
 Units: microseconds (SimPy's time is an integer here).
 """
@@ -30,13 +29,13 @@ MAX_EVENTS_PER_INSTANT = 20_000
 class SimulatedClock:
     """The SimPy implementation of the `Clock` protocol, which documents the methods."""
 
-    __slots__ = ("_beat_timers", "_order", "_steps_at_instant", "_transfers", "env", "flights", "now", "ready")
+    __slots__ = ("_beat_timers", "_order", "_steps_at_instant", "_transfers", "env", "pending", "now", "ready")
 
     def __init__(self, now: int = 0) -> None:
         self.now = now
         self.env = Environment(initial_time=now)
         self._transfers: list[PendingEffect] = []
-        self.flights = PendingEffects()
+        self.pending = PendingEffects()
         self.ready: list[PendingEffect] = []
         self._order = 0  # the last `PendingEffect.order` that was given out
         self._steps_at_instant = 0  # the consecutive calls of `advance` in which no time has passed
@@ -47,9 +46,9 @@ class SimulatedClock:
         other = SimulatedClock(self.now)
         other._order = self._order
         # The transfer that has the disk comes first; the others queue in their original order.
-        for original in sorted(self.flights, key=lambda effect: (effect.due is None, effect.order)):
+        for original in sorted(self.pending, key=lambda effect: (effect.due is None, effect.order)):
             pending = original.copy(running[original.running.number])
-            other.flights.add(pending)
+            other.pending.add(pending)
             if pending.on_disk:
                 other._transfers.append(pending)
             if pending.due is not None and not pending.parked:
@@ -58,13 +57,13 @@ class SimulatedClock:
         other.drain()
         return other
 
-    def launch(self, flight: PendingEffect) -> None:
-        flight.order = self._order = self._order + 1
-        self.flights.add(flight)
-        if flight.on_disk:
-            self._transfers.append(flight)
-        elif not flight.parked:
-            self._start_timer(flight, flight.length)
+    def launch(self, pending: PendingEffect) -> None:
+        pending.order = self._order = self._order + 1
+        self.pending.add(pending)
+        if pending.on_disk:
+            self._transfers.append(pending)
+        elif not pending.parked:
+            self._start_timer(pending, pending.length)
 
     def _start_timer(self, pending: PendingEffect, length: int) -> None:
         pending.due = self.now + length
@@ -77,7 +76,7 @@ class SimulatedClock:
         if pending.timer is not timer:  # SimPy cannot cancel a timer, so a replaced or dropped one still fires
             return
         if pending.matters:
-            self.land(pending)
+            self.make_ready(pending)
         elif pending.again is None:
             self.reschedule(pending, None, 0)
         else:
@@ -86,34 +85,34 @@ class SimulatedClock:
     def _get_beat_timer(self, interval: int) -> BeatTimer:
         timer = self._beat_timers.get(interval)
         if timer is None:
-            timer = self._beat_timers[interval] = BeatTimer(self.env, interval, self.land)
+            timer = self._beat_timers[interval] = BeatTimer(self.env, interval, self.make_ready)
         return timer
 
-    def land(self, flight: PendingEffect) -> None:
+    def make_ready(self, pending: PendingEffect) -> None:
         """End the effect's wait: drop its timer, free the disk if it has it, and move it to `ready`."""
-        flight.timer = None
-        self.flights.remove(flight.running.number)
-        if flight.on_disk:
-            self._transfers.remove(flight)
-        self.ready.append(flight)
+        pending.timer = None
+        self.pending.remove(pending.running.number)
+        if pending.on_disk:
+            self._transfers.remove(pending)
+        self.ready.append(pending)
 
-    def wake(self, flight: PendingEffect, answer: object) -> None:
+    def wake(self, pending: PendingEffect, answer: object) -> None:
         self._order += 1
-        flight.order = self._order
-        flight.answer = answer
-        self.land(flight)
+        pending.order = self._order
+        pending.answer = answer
+        self.make_ready(pending)
 
-    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
-        flight.timer, flight.order, flight.parked = None, order, length is None
+    def reschedule(self, pending: PendingEffect, length: int | None, order: int) -> None:
+        pending.timer, pending.order, pending.parked = None, order, length is None
         if length is not None:
-            self._start_timer(flight, length)
+            self._start_timer(pending, length)
 
-    def abort(self, flight: PendingEffect) -> None:
-        self.wake(flight, None)
+    def abort(self, pending: PendingEffect) -> None:
+        self.wake(pending, None)
 
     def cancel(self, number: int) -> None:
         """Drop the operation's pending effect, and free the disk if it has it."""
-        pending = self.flights.remove(number)
+        pending = self.pending.remove(number)
         if pending is None:
             self.ready = [effect for effect in self.ready if effect.running.number != number]
             return

@@ -135,7 +135,7 @@ class QuorumDisk(QuorumStore):
     def look_up(self, operation: Callable[..., Op[object]], *arguments: object) -> Any:
         return self._run(operation, arguments)
 
-    def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
+    def was_stored(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
         """Return False: simulated saves are atomic, so an unacknowledged one was never stored."""
         return False
 

@@ -86,14 +86,14 @@ class TooMuchWorkError(Exception):
 @contextmanager
 def limit_work():
     """Interrupt a simulation that does not end. Counting its work gives the same result on any machine."""
-    land, landed = World.land, count()
+    complete, completed = World.complete, count()
 
-    def land_within_limit(*arguments):
-        if next(landed) > MAX_EFFECTS:
+    def complete_within_limit(*arguments):
+        if next(completed) > MAX_EFFECTS:
             raise TooMuchWorkError
-        return land(*arguments)
+        return complete(*arguments)
 
-    with patch.object(World, "land", land_within_limit):
+    with patch.object(World, "complete", complete_within_limit):
         yield
 
 

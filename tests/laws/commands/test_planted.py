@@ -27,8 +27,8 @@ def refuse_after_stopping(world, name, request, shell):
     return cluster_commands.ClusterResponse(Win32.INVALID_STATE)
 
 
-def wait_forever(world, running, effect, length, fly=World.fly):
-    return world.park(running, effect) if running.operation.host == "TGT" else fly(world, running, effect, length)
+def wait_forever(world, running, effect, length, suspend=World.suspend):
+    return world.park(running, effect) if running.operation.host == "TGT" else suspend(world, running, effect, length)
 
 
 def move_without_stopping(move):
@@ -37,8 +37,8 @@ def move_without_stopping(move):
     yield effects.SetState("Svc", State.ONLINE)
 
 
-def slow_down_with_time(world, running, effect, length, fly=World.fly):
-    return fly(world, running, effect, length + world.now // SECOND)
+def slow_down_with_time(world, running, effect, length, suspend=World.suspend):
+    return suspend(world, running, effect, length + world.now // SECOND)
 
 
 def move_last_group(world, request, name, move=cluster_commands._move):
@@ -67,11 +67,11 @@ BUGS = [
     ("success: changes of", "remote copy", {"crash of OWN": 0.5}, completion, "fail_command", do_nothing),
     ("refusal", "stop node", {}, cluster_commands, "_cluster_service", refuse_after_stopping),
     ("wanted", "stop group", {"crash of OWN": 20.5}, cluster_commands, "_set_wanted", do_nothing),
-    ("ends", "move", {}, World, "fly", wait_forever),
+    ("ends", "move", {}, World, "suspend", wait_forever),
     ("single", "move", {}, group.MoveGroup, "run", move_without_stopping),
     ("recovery: a node", "query", {"partition of OWN": 1.5}, node.RestartService, "run", end_at_once),
     ("recovery: the role", "query", {"crash of OWN": 1.5}, group.OnlineGroup, "run", end_at_once),
-    ("shift", "move", {}, World, "fly", slow_down_with_time),
+    ("shift", "move", {}, World, "suspend", slow_down_with_time),
     ("bystander", "move", {}, cluster_commands, "_move", move_last_group),
     ("check", "local write", {"crash of OWN": 0}, SymbolicChoices, "between", take_earliest),
 ]

@@ -29,32 +29,32 @@ class UnreachableError(Exception):
 
 
 class Clock(Protocol):
-    """Time in microseconds, and the pending effects ("flights") that wait for it."""
+    """Time in microseconds, and the pending effects that wait for it."""
 
     @property
     def now(self) -> int: ...
 
     @property
-    def flights(self) -> PendingEffects:
+    def pending(self) -> PendingEffects:
         """The effects that are still waiting."""
 
     @property
     def ready(self) -> list[PendingEffect]:
         """The effects that are due but not yet processed."""
 
-    def launch(self, flight: PendingEffect) -> None:
+    def launch(self, pending: PendingEffect) -> None:
         """Schedule an effect. An operation has at most one at a time."""
 
-    def land(self, flight: PendingEffect) -> None:
+    def make_ready(self, pending: PendingEffect) -> None:
         """Move a due effect to `ready`."""
 
-    def wake(self, flight: PendingEffect, answer: object) -> None:
+    def wake(self, pending: PendingEffect, answer: object) -> None:
         """End an effect's wait now, with this answer."""
 
-    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
+    def reschedule(self, pending: PendingEffect, length: int | None, order: int) -> None:
         """Make an effect due after `length`, with tie-break `order`. A length of None parks it."""
 
-    def abort(self, flight: PendingEffect) -> None:
+    def abort(self, pending: PendingEffect) -> None:
         """End a queued or active transfer now, because the disk went offline."""
 
     def cancel(self, number: int) -> None:
@@ -174,7 +174,7 @@ class Disk(Protocol):
     def newest(self, checkpoint: Checkpoint) -> KeyTree | None:
         """Return the tree of the newest image, or None if it is missing or unreadable."""
 
-    def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
+    def was_stored(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
         """Return whether a save became the newest image although its node died before the acknowledgement."""
 
     def quarantine(self, checkpoint: Checkpoint, undo: RegFile, host: str) -> str | Win32:

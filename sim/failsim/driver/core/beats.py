@@ -47,7 +47,7 @@ class Beats(Mutable):
         """Start or restart the named series now."""
         self._ranked += 1
         self._series[name] = BeatSeries(self.clock.now, interval, BEAT_ORDER_BASE + self._ranked)
-        for pending in self.clock.flights.under(name):
+        for pending in self.clock.pending.under(name):
             if not pending.parked:
                 self._await_next(pending, pending.counting)
 
@@ -61,47 +61,47 @@ class Beats(Mutable):
     def interval_of(self, name: tuple[str, str]) -> int:
         return self._series[name].interval
 
-    def launch(self, flight: PendingEffect, cluster: ClusterState) -> None:
-        """Make an effect wait for a beat at which its condition is true. `flight.matters` says if it is true now."""
-        assert flight.condition is not None
-        flight.parked = True
-        self.clock.launch(flight)
-        if flight.matters or self.naive:
-            self._await_next(flight, flight.condition.only_count(cluster))
+    def launch(self, pending: PendingEffect, cluster: ClusterState) -> None:
+        """Make an effect wait for a beat at which its condition is true. `pending.matters` says if it is true now."""
+        assert pending.condition is not None
+        pending.parked = True
+        self.clock.launch(pending)
+        if pending.matters or self.naive:
+            self._await_next(pending, pending.condition.only_count(cluster))
 
-    def passed(self, flight: PendingEffect, before: ClusterState, cluster: ClusterState) -> int:
+    def passed(self, pending: PendingEffect, before: ClusterState, cluster: ClusterState) -> int:
         """Return the number of batched beats that have elapsed, or 0 if the change does not affect the counting."""
-        assert flight.condition is not None
-        return self.passed_by_now(flight, flight.condition.count_now(before, cluster, flight.counting))
+        assert pending.condition is not None
+        return self.passed_by_now(pending, pending.condition.count_now(before, cluster, pending.counting))
 
-    def passed_by_now(self, flight: PendingEffect, most: int | None = None) -> int:
+    def passed_by_now(self, pending: PendingEffect, most: int | None = None) -> int:
         """Return the number of batched beats that have elapsed, up to `most`. A search forks for each number."""
-        assert flight.series is not None
-        if flight.parked:
+        assert pending.series is not None
+        if pending.parked:
             return 0
-        interval = self._series[flight.series].interval
+        interval = self._series[pending.series].interval
         number = 0
-        most = flight.counting if most is None else most
-        while number < most and flight.first + number * interval <= self.clock.now:
+        most = pending.counting if most is None else most
+        while number < most and pending.first + number * interval <= self.clock.now:
             number += 1
         return number
 
-    def find(self, flight: PendingEffect, cluster: ClusterState, because: EventIds) -> None:
+    def find(self, pending: PendingEffect, cluster: ClusterState, because: EventIds) -> None:
         """Reschedule a wait after the cluster has changed. None of its counted beats may have elapsed."""
-        assert flight.condition is not None
-        holds = flight.condition.holds(cluster)
-        if holds and not flight.matters and because:
-            flight.running.because = because
-        flight.matters = holds
+        assert pending.condition is not None
+        holds = pending.condition.holds(cluster)
+        if holds and not pending.matters and because:
+            pending.running.because = because
+        pending.matters = holds
         if self.naive:
             return
         if holds:
-            counting = flight.condition.only_count(cluster)
-            if flight.parked or counting != flight.counting:
-                self._await_next(flight, counting)
-        elif flight.counting:
-            flight.counting = 0
-            self.clock.reschedule(flight, None, 0)
+            counting = pending.condition.only_count(cluster)
+            if pending.parked or counting != pending.counting:
+                self._await_next(pending, counting)
+        elif pending.counting:
+            pending.counting = 0
+            self.clock.reschedule(pending, None, 0)
 
     def _await_next(self, pending: PendingEffect, counting: int) -> None:
         """Schedule the effect for the next beat, after skipping a batch of `counting` beats."""

@@ -41,7 +41,7 @@ def update_components(world: World, because: EventIds = ()) -> None:
         world.disk.refuses = FaultKind.QUORUM_WRITE_ERROR in kinds
         world.disk.slower = max((active.by for active in world.faults.active), default=0)
         if world.disk.offline and not world.cluster.disk_gone:
-            for pending in world.clock.flights:
+            for pending in world.clock.pending:
                 if pending.on_disk:
                     world.clock.abort(pending)
 

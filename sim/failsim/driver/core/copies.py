@@ -235,7 +235,7 @@ def _expire(world: World, running: RunningOperation, pending: PendingEffect) -> 
 
 
 PERFORMERS: EffectHandlers = {
-    AwaitCopy: lambda world, running, effect: world.fly(running, effect, SESSION_TIMEOUT),
+    AwaitCopy: lambda world, running, effect: world.suspend(running, effect, SESSION_TIMEOUT),
     SetSynchronized: lambda world, _, effect: mark(world, effect.copy, is_synchronized=effect.is_synchronized),
 }
-LANDINGS: CompletionHandlers = {AwaitCopy: _expire}
+COMPLETIONS: CompletionHandlers = {AwaitCopy: _expire}

@@ -1,4 +1,4 @@
-"""Running operations and their pending effects ("flights").
+"""Running operations and their pending effects.
 
 A `PendingEffect` holds the complete state of a wait, so no run state lives in a clock's stack frames.
 
@@ -21,7 +21,7 @@ from failsim.cluster.effects import Operation
 from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 
-IN_FLIGHT = object()
+SUSPENDED = object()
 """Returned by an effect handler when the effect completes later."""
 
 
@@ -152,20 +152,20 @@ class PendingEffects:
         found = list(map(self._all.__getitem__, numbers))
         return sorted(found, key=due_order) if len(found) > 1 else found
 
-    def add(self, flight: PendingEffect) -> None:
-        number = flight.running.number
-        assert number not in self._all, f"two effects of operation {number} are in flight"
-        self._all[number] = flight
-        condition = flight.condition
-        keys: tuple[object, ...] | None = (type(flight.effect),) if condition is None else condition.reads
+    def add(self, pending: PendingEffect) -> None:
+        number = pending.running.number
+        assert number not in self._all, f"two effects of operation {number} are pending"
+        self._all[number] = pending
+        condition = pending.condition
+        keys: tuple[object, ...] | None = (type(pending.effect),) if condition is None else condition.reads
         if keys is None:
             name = condition and condition.concerns
             keys = (ROLE, (ROLE, name), PROGRESS) if name else (ANY_CHANGE, PROGRESS)
         elif condition is not None and MEMBERSHIP in keys and condition.reads_progress:
             keys += (PROGRESS,)
-        if flight.series is not None:
-            keys += (flight.series,)
-        flight.keys = keys
+        if pending.series is not None:
+            keys += (pending.series,)
+        pending.keys = keys
         for key in keys:
             self._under[key][number] = None
 

@@ -1,7 +1,7 @@
 """The state of a run, and the loop that drives its operations. The package's docstring defines the terms.
 
 `World.start` and `proceed` run an operation until it has to wait. `step` takes the next due effect from the clock, and
-`land` resumes its operation. `changed` replaces the cluster state, and wakes the operations that wait for the change.
+`complete` resumes its operation. `changed` replaces the cluster state, and wakes the operations that wait for the change.
 
 Invariant: a run is a function of its scenario and its choices, and a copy of a world behaves like the original.
 Units:     microseconds of simulated time.
@@ -41,9 +41,9 @@ from failsim.driver.core.databases import AwaitListing, AwaitUpdate, Databases
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import (
     ANY_CHANGE,
-    IN_FLIGHT,
     PROGRESS,
     ROLE,
+    SUSPENDED,
     PendingEffect,
     RunningOperation,
     due_order,
@@ -111,7 +111,7 @@ class DiskReported(Frozen):
 Handler = Callable[["World", RunningOperation, Any], object]
 
 EffectHandlers = dict[type, Handler]
-"""Handlers by effect type. Each returns the effect's answer, or IN_FLIGHT."""
+"""Handlers by effect type. Each returns the effect's answer, or SUSPENDED."""
 
 CompletionHandlers = dict[type, Callable[["World", RunningOperation, PendingEffect], object]]
 """Handlers that answer a pending effect when it is due. Types without one get `PendingEffect.answer`."""
@@ -125,7 +125,7 @@ class Interpreter:
     """The handler tables of a world, assembled in `failsim.driver.interpreter`."""
 
     performers: EffectHandlers  # called when an operation yields an effect
-    landings: CompletionHandlers  # called when a pending effect is due
+    completions: CompletionHandlers  # called when a pending effect is due
     notices: Listeners  # called for a notification
 
 
@@ -201,7 +201,7 @@ class World(Mutable, kw_only=True):
         can_interfere = self.operations.keeps_answers or self.settings.is_recorded
         if can_interfere or self.processes.idle_polls is None or self.clock.ready:
             return 0
-        timed = (pending for pending in self.clock.flights if pending.timer is not None or pending.on_disk)
+        timed = (pending for pending in self.clock.pending if pending.timer is not None or pending.on_disk)
         return min(((pending.due or self.now) - self.now for pending in timed), default=END_OF_TIME)
 
     def list_remaining_steps(self) -> list[Step]:
@@ -210,7 +210,7 @@ class World(Mutable, kw_only=True):
 
     def find_pending(self, operation: Operation) -> PendingEffect | None:
         """Return the effect that an operation waits for; None if it is not running, or its effect is already due."""
-        return self.clock.flights.of(self.operations.numbers.get(operation, 0))
+        return self.clock.pending.of(self.operations.numbers.get(operation, 0))
 
     def list_checkpoints(self, resource: str) -> tuple[Checkpoint, ...]:
         """Return the resource's checkpoints from the cluster database, by file number."""
@@ -296,19 +296,19 @@ class World(Mutable, kw_only=True):
         if host is not None and self.cluster.nodes[host].frozen:
             self.operations.held.append((pending.running, pending, None))
         else:
-            self.land(pending)
+            self.complete(pending)
         clock.drain()
         if self.recorder.begin.expect.in_steps and not clock.ready:
             self._notice(InstantEnded())
         return True
 
-    def land(self, flight: PendingEffect) -> None:
+    def complete(self, pending: PendingEffect) -> None:
         """Complete a due effect and resume its operation."""
-        running = flight.running
+        running = pending.running
         before = self.cluster
-        handler = self.interpreter.landings.get(type(flight.effect))
-        answer = flight.answer if handler is None else self._call_handler(running, handler, flight)
-        if answer is not IN_FLIGHT and running.number in self.operations.by_number:
+        handler = self.interpreter.completions.get(type(pending.effect))
+        answer = pending.answer if handler is None else self._call_handler(running, handler, pending)
+        if answer is not SUSPENDED and running.number in self.operations.by_number:
             self.proceed(running, answer)
         if self.cluster is not before and (self.plan.availability_groups or self.plan.has_local_storage):
             self._notice(CopiesAffected())
@@ -331,7 +331,7 @@ class World(Mutable, kw_only=True):
         operations = self.operations
         token = RUNNING_CASE.set(self) if self.progress.has_scripts else None
         try:
-            while answer is not IN_FLIGHT and running.number in operations.by_number:
+            while answer is not SUSPENDED and running.number in operations.by_number:
                 if operations.keeps_answers:
                     running.answers.append(answer)
                 try:
@@ -367,7 +367,7 @@ class World(Mutable, kw_only=True):
         """Process the crash that a handler has found, and call it again unless the operation died."""
         self._notice(gone)
         has_survived = running.number in self.operations.by_number
-        return self._call_handler(running, handler, effect) if has_survived else IN_FLIGHT
+        return self._call_handler(running, handler, effect) if has_survived else SUSPENDED
 
     def end(self, running: RunningOperation) -> None:
         """Remove a finished operation and notify the listeners."""
@@ -407,7 +407,7 @@ class World(Mutable, kw_only=True):
     def reply(self, command: int, error: Win32 | None) -> None:
         """Store the result of an operation started by a command, and wake the operations that wait for it."""
         self.progress.replies[command] = error
-        waiting = (self.clock.flights.under(kind) for kind in (AwaitReply, AwaitUpdate, AwaitListing))
+        waiting = (self.clock.pending.under(kind) for kind in (AwaitReply, AwaitUpdate, AwaitListing))
         for pending in chain.from_iterable(waiting):
             if pending.effect.command == command:
                 self.clock.wake(pending, error)
@@ -481,7 +481,7 @@ class World(Mutable, kw_only=True):
     def change_progress(self, nodes: Iterable[str], because: EventIds = (), **fields: object) -> None:
         """Like `changed` for the fields of nodes that few conditions read (see `Condition.reads_progress`)."""
         cluster = transitions.with_nodes(self.cluster, nodes, **fields)
-        waiters = self.clock.flights.under(PROGRESS)
+        waiters = self.clock.pending.under(PROGRESS)
         self._wake(cluster, sorted(waiters, key=due_order) if len(waiters) > 1 else waiters, because)
 
     def _set_cluster(self, cluster: ClusterState, parts: Sequence[str], because: EventIds) -> None:
@@ -493,17 +493,17 @@ class World(Mutable, kw_only=True):
         if cluster.plan.witness_network_name:  # the witness comes and goes with a role
             parts = (*parts, conditions.MEMBERSHIP)
         keys = [ANY_CHANGE, *parts]
-        if self.clock.flights.has(ROLE):
+        if self.clock.pending.has(ROLE):
             names = None if self.beats.naive else find_concerned(self.cluster, cluster, parts)
             keys += [ROLE] if names is None else [(ROLE, name) for name in names]
-        self._wake(cluster, self.clock.flights.under_any(keys), because)
+        self._wake(cluster, self.clock.pending.under_any(keys), because)
 
     def _wake(self, cluster: ClusterState, waiters: Iterable[PendingEffect], because: EventIds) -> None:
         """Set the cluster state, and check the waiters' conditions. One that waits for a beat is only rescheduled."""
         before = self.cluster
         self.cluster = cluster
         self.plan = cluster.plan
-        flights = self.clock.flights
+        all_pending = self.clock.pending
         for pending in waiters:
             assert pending.condition is not None
             if pending.series is None:
@@ -512,7 +512,7 @@ class World(Mutable, kw_only=True):
                 continue
             if pending.counting:
                 self._deliver_beats(pending, before, self.beats.passed(pending, before, cluster))
-            if pending is flights.of(pending.running.number):  # no beats were delivered, so it still waits
+            if pending is all_pending.of(pending.running.number):  # no beats were delivered, so it still waits
                 self.beats.find(pending, cluster, because)
 
     def with_lots_drawn(self, cluster: ClusterState) -> ClusterState:
@@ -540,23 +540,25 @@ class World(Mutable, kw_only=True):
     def begin_beats(self, timer: str, subject: str, node: str | None, stated: int | None = None) -> None:
         """Start a beat series on the node. The interval is `stated` microseconds, or taken from the plan."""
         interval = self.draw(f"{timer}/{subject}", self.plan.timing.spans[timer]) if stated is None else stated
-        for pending in self.clock.flights.under((timer, subject)):
+        for pending in self.clock.pending.under((timer, subject)):
             self._deliver_beats(pending, self.cluster, self.beats.passed_by_now(pending))
         self.beats.begin((timer, subject), self.counted(node, interval))
 
-    def fly(self, running: RunningOperation, effect: object, length: int, condition: Condition | None = None) -> object:
+    def suspend(
+        self, running: RunningOperation, effect: object, length: int, condition: Condition | None = None
+    ) -> object:
         """Make an effect pending until `length` has passed, or until the condition is true if that comes first."""
         self.clock.launch(PendingEffect(running, effect, length=length, condition=condition))
-        return IN_FLIGHT
+        return SUSPENDED
 
     def park(self, running: RunningOperation, effect: object, condition: Condition | None = None) -> object:
         """Make an effect pending without a time limit, until it is woken or the condition is true."""
         self.clock.launch(PendingEffect(running, effect, parked=True, condition=condition))
-        return IN_FLIGHT
+        return SUSPENDED
 
 
 def perform_again(handler: Handler) -> Handler:
-    """Return the landing for an effect that is simply performed again when it is woken."""
+    """Return the completion handler for an effect that is simply performed again when it is woken."""
     return lambda world, running, pending: handler(world, running, pending.effect)
 
 

@@ -123,10 +123,10 @@ def _await_until(world: World, running: RunningOperation, effect: AwaitUntil) ->
         if not is_stalled(world, stalls):
             return world.park(running, effect, stalls)
         patience = world.draw(f"join_timeout/step {running.subject}", world.plan.timing["join_timeout"])
-        return world.fly(running, effect, patience, effect.condition)
+        return world.suspend(running, effect, patience, effect.condition)
     if effect.time >= FOREVER:
         return world.park(running, effect, effect.condition)
-    return world.fly(running, effect, effect.time - world.now, effect.condition)
+    return world.suspend(running, effect, effect.time - world.now, effect.condition)
 
 
 def _watch_join(effect: AwaitUntil) -> JoinStalls | None:
@@ -157,7 +157,7 @@ def _await_route(world: World, running: RunningOperation, effect: AwaitRoute) ->
     if call is None or call.holds(world.cluster):
         return None
     patience = world.draw(f"call_timeout/step {running.subject}", world.plan.timing["call_timeout"])
-    return world.fly(running, effect, patience, call)
+    return world.suspend(running, effect, patience, call)
 
 
 def _conclude(world: World, running: RunningOperation, effect: ConcludeCommand) -> None:
@@ -172,4 +172,4 @@ PERFORMERS: EffectHandlers = {
     ConcludeCommand: _conclude,
 }
 
-LANDINGS: CompletionHandlers = {AwaitUpdate: perform_again(_await_update), AwaitUntil: _waited_until}
+COMPLETIONS: CompletionHandlers = {AwaitUpdate: perform_again(_await_update), AwaitUntil: _waited_until}

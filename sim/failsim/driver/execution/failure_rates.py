@@ -63,13 +63,13 @@ def _await_failure(world: World, running: RunningOperation, effect: AwaitFailure
     quantile = world.choices.pick(f"mtbf/{effect.name}", QUANTILES)
     if quantile == 0:
         return world.park(running, effect)
-    return world.fly(running, effect, time_at_quantile(effect.time, quantile))
+    return world.suspend(running, effect, time_at_quantile(effect.time, quantile))
 
 
 def _await_repair(world: World, running: RunningOperation, effect: AwaitRepair) -> object:
     quantile = world.choices.pick(f"repair/{effect.name}", QUANTILES)
-    return world.fly(running, effect, time_at_quantile(effect.time, quantile))
+    return world.suspend(running, effect, time_at_quantile(effect.time, quantile))
 
 
 PERFORMERS: EffectHandlers = {AwaitFailure: _await_failure, AwaitRepair: _await_repair}
-LANDINGS: CompletionHandlers = {AwaitFailure: start_step}
+COMPLETIONS: CompletionHandlers = {AwaitFailure: start_step}

@@ -23,7 +23,7 @@ from failsim.cluster.transitions import with_group
 from failsim.commands.requests import ALLOW_DATA_LOSS, Command, GroupVerb, NodeVerb, OnGroup, OnNode, Shell
 from failsim.declarations.replica_modes import Failover
 from failsim.declarations.service_values import read_start_type
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
+from failsim.driver.core.pending_effects import SUSPENDED, PendingEffect, RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.execution.cluster_commands import compute_response, switch_storage
 from failsim.driver.handlers.failed_starts import refuse_start
@@ -232,7 +232,7 @@ def _issue(world: World, node: str, text: str, request: OnGroup | OnNode) -> Non
 def _await_operator(world: World, running: RunningOperation, effect: AwaitOperator) -> object:
     length = world.draw(f"responds_in/{effect.duty.name}", effect.time)
     world.clock.launch(PendingEffect(running, effect, answer=True, length=length, condition=Solved(effect.duty)))
-    return IN_FLIGHT
+    return SUSPENDED
 
 
 def _intervene(world: World, _: RunningOperation, effect: Intervene) -> None:

@@ -68,9 +68,9 @@ def _check_state(world: World, _: RunningOperation, effect: CheckState) -> bool:
 
 def _wake_next(world: World, _: InstantEnded) -> None:
     """Resume the first step that can continue. The others wait for whatever that one starts."""
-    flights = world.clock.flights
-    met = (pending for pending in flights.under(AwaitExpected) if not _list_unmet(world, pending.effect.index))
-    if ready := [*flights.under(AwaitInstantEnd), *met]:
+    all_pending = world.clock.pending
+    met = (pending for pending in all_pending.under(AwaitExpected) if not _list_unmet(world, pending.effect.index))
+    if ready := [*all_pending.under(AwaitInstantEnd), *met]:
         world.clock.wake(min(ready, key=lambda pending: pending.effect.index), None)
 
 
@@ -78,6 +78,6 @@ PERFORMERS: EffectHandlers = {
     GetDeadline: lambda world, _, effect: world.now + world.steps[effect.index].within,
     AwaitInstantEnd: World.park,
     CheckState: _check_state,
-    AwaitExpected: lambda world, running, effect: world.fly(running, effect, effect.deadline - world.now),
+    AwaitExpected: lambda world, running, effect: world.suspend(running, effect, effect.deadline - world.now),
 }
 NOTICES: Listeners = {InstantEnded: _wake_next}

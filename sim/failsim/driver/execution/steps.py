@@ -190,7 +190,7 @@ def find_period(world: World) -> Period:
     """
     count = world.ledger.run_setup.step_count or 0
     left = [index for index in range(count) if index not in world.progress.done]
-    pending = *world.clock.flights.under(AwaitStep), *world.clock.ready
+    pending = *world.clock.pending.under(AwaitStep), *world.clock.ready
     scheduled = [each.running.operation for each in pending if isinstance(each.effect, AwaitStep)]
     for index in left:
         step = world.steps[index]
@@ -206,11 +206,11 @@ def find_period(world: World) -> Period:
 def _await_step(world: World, running: RunningOperation, effect: AwaitStep) -> object:
     if effect.index in world.progress.repetitions:
         _, starts_at = world.progress.repetitions[effect.index]  # the next repetition
-        return world.fly(running, effect, max(0, starts_at - world.now))
+        return world.suspend(running, effect, max(0, starts_at - world.now))
     when = world.steps[effect.index].when
     subject = f"step/{effect.index + 1}"
     length = world.draw(subject, when.time) - world.now if isinstance(when, At) else world.draw(subject, when.delay)
-    return world.fly(running, effect, max(0, length))
+    return world.suspend(running, effect, max(0, length))
 
 
 def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Step:
@@ -351,7 +351,7 @@ def _await_fault_end(world: World, running: RunningOperation, effect: AwaitFault
     fault = world.steps[effect.index].act
     assert isinstance(fault, Fault)
     assert fault.lasts is not None
-    return world.fly(running, effect, world.draw(f"for/step {effect.index + 1}", fault.lasts))
+    return world.suspend(running, effect, world.draw(f"for/step {effect.index + 1}", fault.lasts))
 
 
 def _end_fault(world: World, _: RunningOperation, effect: EndFault) -> None:
@@ -390,4 +390,4 @@ PERFORMERS: EffectHandlers = {
     EndFault: _end_fault,
     FinishStep: _finish_step,
 }
-LANDINGS: CompletionHandlers = {AwaitStep: start_step}
+COMPLETIONS: CompletionHandlers = {AwaitStep: start_step}

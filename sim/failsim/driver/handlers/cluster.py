@@ -16,7 +16,7 @@ from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_move, note_client_waits, note_situation
 from failsim.driver.core.copies import force_storage
 from failsim.driver.core.moves import note_move
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
+from failsim.driver.core.pending_effects import SUSPENDED, PendingEffect, RunningOperation
 from failsim.driver.core.witness_holder import CORE_GROUP, choose_next_holder
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import isolation, nodes, polls
@@ -49,7 +49,7 @@ def _sleep(world: World, running: RunningOperation, effect: effects.Sleep) -> ob
         length = world.counted(running.operation.host or effect.subject, length)
     if effect.is_futile and length and isinstance(span, int):
         length *= max(1, (world.quiet_time - 1) // length)  # every attempt fails silently until something else happens
-    return world.fly(running, effect, length) if length else None
+    return world.suspend(running, effect, length) if length else None
 
 
 def _await_beat(world: World, running: RunningOperation, effect: effects.AwaitBeat) -> object:
@@ -58,7 +58,7 @@ def _await_beat(world: World, running: RunningOperation, effect: effects.AwaitBe
     matters = effect.condition.holds(world.cluster)
     pending = PendingEffect(running, effect, series=series, condition=effect.condition, matters=matters)
     world.beats.launch(pending, world.cluster)
-    return IN_FLIGHT
+    return SUSPENDED
 
 
 def _beat(world: World, _: RunningOperation, pending: PendingEffect) -> effects.ElapsedBeats:
@@ -67,7 +67,7 @@ def _beat(world: World, _: RunningOperation, pending: PendingEffect) -> effects.
 
 def _lapse(world: World, running: RunningOperation, effect: effects.Lapse) -> object:
     length = world.counted(running.operation.host, effect.micros)
-    return world.fly(running, effect, length) if length else None
+    return world.suspend(running, effect, length) if length else None
 
 
 def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHour) -> object:
@@ -77,7 +77,7 @@ def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHo
     opened = (local - start) % DAY
     if opened < ((end - start) % DAY or DAY):  # a window from an hour to the same hour is the whole day (assumed)
         return None
-    return world.fly(running, effect, world.counted(effect.node, DAY - opened))
+    return world.suspend(running, effect, world.counted(effect.node, DAY - opened))
 
 
 _SITUATIONS = {
@@ -120,7 +120,7 @@ def _cancel_obsolete_stop(world: World, stop: TakeOffline) -> None:
         return resource is None or (resource.wanted and resource.state is not State.OFFLINE_PENDING)
 
     if stop in world.operations and is_obsolete(stop):
-        for wait in (*world.clock.flights.under(stop.resource), *world.clock.ready):
+        for wait in (*world.clock.pending.under(stop.resource), *world.clock.ready):
             awaits_stop = isinstance(wait.condition, Stopped) and stop.resource in wait.condition.resources
             if awaits_stop and not is_obsolete(wait.running.operation):
                 return
@@ -270,4 +270,4 @@ PERFORMERS: EffectHandlers = {
     effects.SetLeaving: _set_leaving,
     effects.StopService: _stop_service,
 }
-LANDINGS: CompletionHandlers = {effects.Await: _look, effects.AwaitBeat: _beat}
+COMPLETIONS: CompletionHandlers = {effects.Await: _look, effects.AwaitBeat: _beat}

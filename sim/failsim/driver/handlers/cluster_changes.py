@@ -80,7 +80,7 @@ def finish_config_change(world: World, change: object, because: EventIds) -> Non
     """Act on a change once every member has it: an evicted node that is up or joining leaves gracefully (fact 165)."""
     if isinstance(change, reconfiguration.EvictNode) and world.cluster.nodes[change.node].state is not NodeStatus.DOWN:
         world.start(LeaveCluster(change.node, change.node), because)
-    for pending in tuple(world.clock.flights.under(AwaitHour)):  # a failback that is waiting follows its new window
+    for pending in tuple(world.clock.pending.under(AwaitHour)):  # a failback that is waiting follows its new window
         failback = pending.running.operation
         window = (pending.effect.start, pending.effect.end)
         if failback.subject in world.plan.groups and failback_window(world.plan, failback.subject) != window:

@@ -110,7 +110,7 @@ class TakeCheckpoints(Operation):
 
 
 def _await_interval(world: World, running: RunningOperation, effect: AwaitInterval) -> object:
-    return world.fly(running, effect, world.beats.next_of(INTERVAL) - world.now)
+    return world.suspend(running, effect, world.beats.next_of(INTERVAL) - world.now)
 
 
 def _take_checkpoint(world: World, running: RunningOperation, _: TakeCheckpoint) -> bool:

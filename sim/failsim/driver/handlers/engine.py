@@ -23,7 +23,7 @@ def _list(world: World, running: RunningOperation, effect: engine.ListCheckpoint
 
 def _claim(world: World, _: RunningOperation, effect: engine.Claim) -> Checkpoint | Win32:
     # A claim ends when the update of the list begins, so the updates in progress count too.
-    in_progress = (pending.effect.effect.checkpoint for pending in world.clock.flights.under(AwaitListing))
+    in_progress = (pending.effect.effect.checkpoint for pending in world.clock.pending.under(AwaitListing))
     listed = (*world.list_checkpoints(effect.resource), *in_progress)
     taken = {each.number: each.key for each in listed if each.resource == effect.resource}
     taken |= {
@@ -113,7 +113,7 @@ def _rearm(world: World, running: RunningOperation, effect: engine.Rearm) -> Non
 
 def _unwatch(world: World, running: RunningOperation, effect: engine.Unwatch) -> None:
     node = require_host(running)
-    waiting = (pending.effect.checkpoint for pending in world.clock.flights.under(engine.AwaitRetry))
+    waiting = (pending.effect.checkpoint for pending in world.clock.pending.under(engine.AwaitRetry))
     for checkpoint in distinct((*world.machines[node].watches, *waiting)):
         if checkpoint.resource == effect.resource and effect.checkpoint in (None, checkpoint):
             node_registries.unwatch(world, node, checkpoint)
@@ -133,7 +133,7 @@ def _await_retry(world: World, running: RunningOperation, effect: engine.AwaitRe
         return Woken.CHANGED
     subject = f"checkpoint_retry/{effect.checkpoint.resource}/{database.format_file_number(effect.checkpoint)}"
     length = world.draw(subject, world.plan.timing["checkpoint_retry"])
-    return world.fly(running, effect, world.counted(running.operation.host, length))
+    return world.suspend(running, effect, world.counted(running.operation.host, length))
 
 
 def _retry_due(world: World, running: RunningOperation, pending: PendingEffect) -> Woken:
@@ -161,4 +161,4 @@ PERFORMERS: EffectHandlers = {
     engine.AwaitRetry: _await_retry,
     engine.LogEvent: _log_event,
 }
-LANDINGS: CompletionHandlers = {engine.AwaitRetry: _retry_due}
+COMPLETIONS: CompletionHandlers = {engine.AwaitRetry: _retry_due}

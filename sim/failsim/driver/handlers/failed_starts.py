@@ -74,7 +74,7 @@ def is_stalled(world: World, stalls: JoinStalls) -> bool:
 
 def wake_start_steps(world: World, node: str) -> None:
     """Let the `boot` and `start-service` steps of this node notice that its start has ended."""
-    for pending in tuple(world.clock.flights.under(MEMBERSHIP)):
+    for pending in tuple(world.clock.pending.under(MEMBERSHIP)):
         if pending.condition == JoinStalls(node, NodeStarted(node)):
             world.clock.wake(pending, None)
 

@@ -273,12 +273,12 @@ def _wake_next(world: World) -> None:
     """If the lock is free, pass it to the longest waiter, and wake joining nodes."""
     if world.database.underway is not None:
         return
-    waiting = world.clock.flights.under(global_update.Ask)
+    waiting = world.clock.pending.under(global_update.Ask)
     for pending in sorted(waiting, key=due_order):
         world.clock.wake(pending, None)
         if not world.cluster.nodes[pending.effect.sender].frozen:  # a frozen one asks again when it resumes
             break
-    for pending in world.clock.flights.under(effects.JoinDatabase):
+    for pending in world.clock.pending.under(effects.JoinDatabase):
         world.clock.wake(pending, None)
 
 
@@ -380,4 +380,4 @@ PERFORMERS: EffectHandlers = {
     engine.EnterList: _change_list,
     engine.LeaveList: _change_list,
 }
-LANDINGS: CompletionHandlers = {global_update.Ask: perform_again(_ask), AwaitListing: _list_changed}
+COMPLETIONS: CompletionHandlers = {global_update.Ask: perform_again(_ask), AwaitListing: _list_changed}

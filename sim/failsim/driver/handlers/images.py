@@ -18,7 +18,7 @@ from failsim.cluster.quorum import QuorumStatus, in_majority, quorum_status
 from failsim.cluster.records import State
 from failsim.cluster.state import ClusterState
 from failsim.commands.requests import QUORUM
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, require_host
+from failsim.driver.core.pending_effects import SUSPENDED, PendingEffect, RunningOperation, require_host
 from failsim.driver.core.quorum_disk import DiskReport
 from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import (
@@ -60,7 +60,7 @@ class SaveOnChange(Operation):
 
     def sets_off(self, world: World) -> frozenset[str]:
         """Include waiters for this save and, except with `overwrite`, the registry that keeps the base."""
-        waiters = world.clock.flights.under(engine.AwaitSaves)
+        waiters = world.clock.pending.under(engine.AwaitSaves)
         if any(each.effect.resource == self.checkpoint.resource for each in waiters):
             return world.everything()
         return frozenset() if world.plan.policy is Policy.OVERWRITE else frozenset({f"registry {self.host}"})
@@ -96,7 +96,7 @@ def _abandon_saves(world: World, killed: OperationKilled) -> None:
     saving = world.ledger.saving
     known = checkpoint in world.list_checkpoints(checkpoint.resource)
     claimed = world.checkpoints.claims.get((checkpoint.resource, checkpoint.number)) == checkpoint.key
-    if (known or claimed) and world.disk.landed(checkpoint, saving[save.event].tree, save.version):
+    if (known or claimed) and world.disk.was_stored(checkpoint, saving[save.event].tree, save.version):
         world.emit(events.Saved, save.node, (save.event,), **_save_fields(save, save.version))
     else:
         saving.pop(save.event)
@@ -112,7 +112,7 @@ def _save_fields(save: PendingSave, version: int) -> dict[str, object]:
 
 def _wake_save_waiters(world: World, _: OperationEnded) -> None:
     """Wake the operations that were waiting for this save before they save themselves."""
-    for pending in world.clock.flights.under(engine.AwaitSaves):
+    for pending in world.clock.pending.under(engine.AwaitSaves):
         if not _is_saving(world, pending.effect.resource, pending.running.operation.host):
             world.clock.wake(pending, None)
 
@@ -132,7 +132,7 @@ def _transfer(world: World, running: RunningOperation, effect: object, timer: st
         pending.length = world.draw(subject, timer_span(world, running, timer)) + world.disk.slower
         pending.on_disk = True
     world.clock.launch(pending)
-    return IN_FLIGHT
+    return SUSPENDED
 
 
 def _cut_off(world: World, running: RunningOperation, *, is_save: bool = False) -> Win32 | None:
@@ -262,7 +262,7 @@ PERFORMERS: EffectHandlers = {
     engine.AwaitSaves: _await_saves,
     engine.AbandonSaves: _cancel_saves,
 }
-LANDINGS: CompletionHandlers = {
+COMPLETIONS: CompletionHandlers = {
     engine.SaveImage: _image_saved,
     engine.LoadImage: _image_loaded,
     engine.Quarantine: _quarantined,

@@ -107,4 +107,4 @@ def _log_unusable(world: World, running: RunningOperation, node: str, unusable: 
 
 
 PERFORMERS: EffectHandlers = {effects.JoinDatabase: _join, effects.FormDatabase: _form}
-LANDINGS: CompletionHandlers = {effects.JoinDatabase: perform_again(_join)}
+COMPLETIONS: CompletionHandlers = {effects.JoinDatabase: perform_again(_join)}

@@ -8,7 +8,7 @@ from failsim.cluster import effects
 from failsim.cluster.migration import rests_on_assumed_threshold
 from failsim.declarations import assumptions
 from failsim.driver.core.assumptions import add_notes
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, require_host
+from failsim.driver.core.pending_effects import SUSPENDED, PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import polls
 from failsim.driver.handlers.cluster import set_owner
@@ -25,7 +25,7 @@ def _copy_memory(world: World, running: RunningOperation, effect: effects.CopyMe
     length = world.draw(f"live_migration/{effect.group}", world.plan.timing["live_migration"])
     # The condition wakes it with the answer None, so even a fault that ends in the same instant fails the migration.
     world.clock.launch(PendingEffect(running, effect, length=length, condition=effect.unless, answer=True))
-    return IN_FLIGHT
+    return SUSPENDED
 
 
 def _switch_host(world: World, running: RunningOperation, effect: effects.SwitchHost) -> bool:

@@ -131,7 +131,7 @@ def unwatch(world: World, node: str, checkpoint: Checkpoint) -> None:
     machine = world.machines[node]
     if checkpoint in machine.watches:
         machine.registry.unwatch(machine.watches.pop(checkpoint))
-    for pending in world.clock.flights.under(engine.AwaitRetry):
+    for pending in world.clock.pending.under(engine.AwaitRetry):
         if pending.running.operation.host == node and pending.effect.checkpoint == checkpoint:
             world.clock.wake(pending, Woken.CLOSED)
 

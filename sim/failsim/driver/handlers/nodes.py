@@ -103,7 +103,7 @@ def stop_service(world: World, node: str, because: EventIds, *, known: bool, has
     if seen.frozen and (former := world.checkpoints.former_owners.get(node)):
         # A frozen owner has already sent these saves. `thaw` delivers them under its old tenure.
         world.checkpoints.former_owners[node] = FormerOwner(
-            former.tenure, (*former.saves, *_saves_in_flight(world, node))
+            former.tenure, (*former.saves, *_saves_in_progress(world, node))
         )
 
     # 2. End the service's work. The lazy flush belongs to the operating system, so it continues. The claims go after
@@ -166,7 +166,7 @@ def stop_and_restart(world: World, node: str, because: EventIds, *, known: bool)
     # Its wait is already due if another of those nodes has failed in this instant.
     attempted = {
         index
-        for pending in (*world.clock.flights, *world.clock.ready)
+        for pending in (*world.clock.pending, *world.clock.ready)
         if isinstance(awaited := getattr(pending.effect, "condition", None), NodeStarted)
         and (index := getattr(pending.running.operation, "index", None)) is not None
         and (awaited.node == node or isinstance(world.steps[index].act, Fault))
@@ -295,7 +295,7 @@ def thaw(world: World, node: str, because: EventIds) -> None:
         # If no node has taken over, the service was killed, and its saves ended with it.
         if former and former.tenure != world.disk.tenure:
             for checkpoint, tree in former.saves:
-                _land_late(world, node, former.tenure, checkpoint, tree, because)
+                _fail_late_save(world, node, former.tenure, checkpoint, tree, because)
         _log_removal(world, node, because, owned_quorum=former is not None)
 
     # Resume the node's operations that became due while it was frozen, and keep those of other nodes.
@@ -310,7 +310,7 @@ def thaw(world: World, node: str, because: EventIds) -> None:
             elif isinstance(pending.condition, MayStart) and not pending.condition.holds(world.cluster):
                 world.park(running, pending.effect, pending.condition)  # it has missed that chance to join
             else:
-                world.land(pending)
+                world.complete(pending)
     for name in world.plan.resources:
         stalls.stop_timeouts(world, node, name)
     if is_still_up:
@@ -327,19 +327,19 @@ def _log_removal(world: World, node: str, because: EventIds, *, owned_quorum: bo
         world.log_event(node, because, SOURCE, QUORUM_LOST, QUORUM_LOST_TEXT)
 
 
-def _saves_in_flight(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree]]:
+def _saves_in_progress(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree]]:
     """Yield the images that the node had already sent when it froze."""
     held = (
         pending
         for _, pending, _ in world.operations.held
         if pending is not None and isinstance(pending.effect, engine.SaveImage)
     )
-    for pending in (*world.clock.flights.under(engine.SaveImage), *held):
+    for pending in (*world.clock.pending.under(engine.SaveImage), *held):
         if pending.running.operation.host == node:
             yield pending.effect.checkpoint, pending.effect.tree
 
 
-def _land_late(
+def _fail_late_save(
     world: World, node: str, tenure: Tenure, checkpoint: Checkpoint, tree: KeyTree, because: EventIds
 ) -> None:
     """Fail a save that was sent before the node froze and reaches a disk with a new owner."""
@@ -431,7 +431,7 @@ def _await_reboot(world: World, running: RunningOperation, effect: AwaitReboot) 
     span = world.plan.timing.stated.get("node_boot", RESTART_TIME)
     if world.cluster.nodes[effect.node].boots_slowest:
         span = longest(span)
-    return world.fly(running, effect, world.draw(f"node_boot/{effect.node}", span) + POWER_CYCLE)
+    return world.suspend(running, effect, world.draw(f"node_boot/{effect.node}", span) + POWER_CYCLE)
 
 
 def _power_up(world: World, running: RunningOperation, effect: PowerUp) -> None:

@@ -36,7 +36,7 @@ class PendingStop(Frozen):
 
     def finish(self, world: World, length: int) -> None:
         """Let the stop complete as if it had been known from the beginning to take this long."""
-        pending = world.clock.flights.of(self.running.number)
+        pending = world.clock.pending.of(self.running.number)
         length = max(length, self.usual)
         if pending is not None and isinstance(pending.effect, Overdue) and length <= self.patience:
             pending.effect = self.effect
@@ -82,7 +82,7 @@ def resume_process(world: World, node: str, resource: str) -> None:
         return
     world.machines[node].hang_process(resource, is_hung=False)
     world.change_resource(resource, hung=False)
-    for pending in world.clock.flights.under_any((Overdue,)):
+    for pending in world.clock.pending.under_any((Overdue,)):
         if pending.effect.resource == resource and pending.effect.interrupted:
             world.clock.wake(pending, None)
 
@@ -152,7 +152,7 @@ def end_process(
     if seen is not None and seen.process and world.cluster.owner(resource) == node:
         world.change_resource(resource, (ended,), process=False, hung=False)
         # A start or stop no longer waits for a hung process.
-        for pending in world.clock.flights.under_any((Overdue, StopProcess)):
+        for pending in world.clock.pending.under_any((Overdue, StopProcess)):
             if seen.hung and pending.effect.resource == resource:
                 world.clock.wake(pending, None)
     return ended

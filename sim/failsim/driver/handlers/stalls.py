@@ -171,7 +171,7 @@ def stop_timeouts(world: World, node: str, name: str) -> None:
 def _await_timeout(world: World, running: RunningOperation, effect: AwaitTimeout) -> object:
     subject = f"{effect.setting}/{effect.resource}"
     span = effect.window if world.choices.pick(f"timeout-varies/{subject}", 2) else effect.usual
-    return world.fly(running, effect, world.draw(subject, span))
+    return world.suspend(running, effect, world.draw(subject, span))
 
 
 def _expire(world: World, running: RunningOperation, pending: PendingEffect) -> None:
@@ -196,6 +196,6 @@ def _lose_session(world: World, _: RunningOperation, pending: PendingEffect) -> 
 
 PERFORMERS: EffectHandlers = {
     AwaitTimeout: _await_timeout,
-    LoseSession: lambda world, running, effect: world.fly(running, effect, SESSION_TIMEOUT),
+    LoseSession: lambda world, running, effect: world.suspend(running, effect, SESSION_TIMEOUT),
 }
-LANDINGS: CompletionHandlers = {AwaitTimeout: _expire, LoseSession: _lose_session}
+COMPLETIONS: CompletionHandlers = {AwaitTimeout: _expire, LoseSession: _lose_session}

@@ -102,11 +102,11 @@ def _while_pending(world: World, running: RunningOperation, effect: StartProcess
         if world.settings.on_stop is not None and world.settings.on_stop(
             PendingStop(running, effect, world.now, length, patience)
         ):
-            return world.fly(running, Overdue(effect.resource), patience)
+            return world.suspend(running, Overdue(effect.resource), patience)
     if length > patience:
         add_notes(world, NO_PROGRESS.note(effect.resource))
-        return world.fly(running, Overdue(effect.resource), patience)
-    return world.fly(running, effect, length)
+        return world.suspend(running, Overdue(effect.resource), patience)
+    return world.suspend(running, effect, length)
 
 
 def _pending_timeout(world: World, resource: str) -> int:
@@ -116,13 +116,13 @@ def _pending_timeout(world: World, resource: str) -> int:
 def _await_overdue(world: World, running: RunningOperation, pending: PendingEffect) -> object:
     """Wait out the rest of a hung process's PendingTimeout."""
     name = pending.effect.resource
-    return world.fly(running, Overdue(name, pending.effect), max(0, _pending_timeout(world, name) - pending.length))
+    return world.suspend(running, Overdue(name, pending.effect), max(0, _pending_timeout(world, name) - pending.length))
 
 
 def _overdue(world: World, running: RunningOperation, pending: PendingEffect) -> object:
     seen = world.cluster.resources[pending.effect.resource]
     if pending.effect.interrupted and seen.process and not seen.hung:
-        return world.fly(running, pending.effect.interrupted, 0)
+        return world.suspend(running, pending.effect.interrupted, 0)
     return Process.SILENT if seen.process else Process.GONE
 
 
@@ -136,7 +136,7 @@ def _finish_pending(world: World, running: RunningOperation, pending: PendingEff
     if seen.hung:
         return _await_overdue(world, running, pending)
     if seen.process and extend_pending_time(world, pending):
-        return world.fly(running, pending.effect, pending.length)
+        return world.suspend(running, pending.effect, pending.length)
     if isinstance(pending.effect, StartProcess):
         return Process.READY if seen.process else Process.GONE
     if seen.process:
@@ -158,7 +158,7 @@ PERFORMERS: EffectHandlers = {
     LoseVolume: _lose_volume,
 }
 NOTICES: Listeners = {BlockersPossible: lambda world, _: end_blocked_processes(world)}
-LANDINGS: CompletionHandlers = {
+COMPLETIONS: CompletionHandlers = {
     StartProcess: _finish_pending,
     StopProcess: _finish_pending,
     Overdue: _overdue,

@@ -105,7 +105,9 @@ def _is_paused_by(world: World, name: str, blocker: events.Blocker, *, was_pause
 
 
 def _await_storage(world: World, running: RunningOperation, effect: AwaitStorage) -> object:
-    return world.fly(running, effect, effect.minutes * 60 * SECOND) if effect.minutes else world.park(running, effect)
+    return (
+        world.suspend(running, effect, effect.minutes * 60 * SECOND) if effect.minutes else world.park(running, effect)
+    )
 
 
 def _turn_off(world: World, running: RunningOperation, pending: PendingEffect) -> None:
@@ -117,4 +119,4 @@ def _turn_off(world: World, running: RunningOperation, pending: PendingEffect) -
 
 
 PERFORMERS: EffectHandlers = {AwaitStorage: _await_storage}
-LANDINGS: CompletionHandlers = {AwaitStorage: _turn_off}
+COMPLETIONS: CompletionHandlers = {AwaitStorage: _turn_off}

@@ -8,7 +8,7 @@ Path:       the runs that take the same branch at every fork. A finished path is
             of integers is the list of branches that leads to a path.
 Zone:       a set of times, given by bounds on their differences. A *region* is a zone plus the discrete choices.
 Instant:    a time as (zone variable, offset). Variable 0 is time zero.
-Flight:     a pending effect, such as a wait or a disk transfer. It *lands* when it completes.
+Pending:    an effect that has not completed yet, such as a wait or a disk transfer.
 Tie:        several operations that are ready at the same instant. Their order is a choice.
 Beat:       one firing of a periodic timer. The times at which it can fire are its *grid*.
 Deviation:  a choice that differs from the default run; also called a *departure*.

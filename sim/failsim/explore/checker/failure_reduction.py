@@ -169,9 +169,9 @@ def _may_fail(world: World) -> bool:
 
 def _may_be_overdue(world: World) -> bool:
     """Whether a process may take longer to start or stop than PendingTimeout, or its time is being measured."""
-    under_way = (*world.clock.flights.under(StartProcess), *world.clock.flights.under(StopProcess))
-    for flight in under_way:
-        resource = world.cluster.resources.get(flight.effect.resource)
+    under_way = (*world.clock.pending.under(StartProcess), *world.clock.pending.under(StopProcess))
+    for pending in under_way:
+        resource = world.cluster.resources.get(pending.effect.resource)
         if resource and not resource.process:
             return True
 

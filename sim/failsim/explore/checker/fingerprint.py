@@ -4,7 +4,7 @@ Runs with equal fingerprints and equal times behave identically. A set of runs c
 with the same fingerprint includes all of its times.
 
 Start with `Fingerprints.of`. It walks the world, and turns it into a nested tuple that is only compared and hashed.
-A new field of `World`, of one of its parts or of any struct is included by itself. Only `_flight` and `_machine`
+A new field of `World`, of one of its parts or of any struct is included by itself. Only `_pending_effect` and `_machine`
 pick fields by hand, and must be extended when their type gets one.
 
 Included: every field reachable from the world, except `IGNORED_FIELDS`. Omitting a relevant field is unsound; including
@@ -228,7 +228,7 @@ class Fingerprints:
             self._world(world),
             self._list([world.steps[index].act for index in optional if index not in world.progress.done]),
             tuple([self._running(clock, task) for task in running if task not in harmless_flushes]),
-            tuple([self._operation(flight.running) for flight in clock.queue]),
+            tuple([self._operation(pending.running) for pending in clock.queue]),
             # Without `until`, the run ends a fixed time after its last step.
             None if run.limit.until is not None or not step_ends else self._timer(*step_ends[-1]),
             run.limit.is_overtime,
@@ -259,7 +259,7 @@ class Fingerprints:
         return len(self._times)
 
     def _timer(self, owner: object, time: int) -> object:
-        """Return the key of the time of a flight, of the clock, or of the end of the step with this index."""
+        """Return the key of the time of a pending effect, of the clock, or of the end of the step with this index."""
         return self._walk(time)
 
     def _list_running(self, world: World) -> Collection[RunningOperation]:
@@ -344,7 +344,7 @@ class Fingerprints:
 
         A generator cannot be compared, so the results of its earlier effects (`answers`) stand for its state.
         """
-        flight = clock.flights.of(running.number)
+        pending = clock.pending.of(running.number)
         answers = running.answers
         kind = type(running.operation)
         if kind in RESET_BY_WAIT:
@@ -357,7 +357,7 @@ class Fingerprints:
             )
         elif kind is RunStep:  # the start time of a step that has started is not read again
             answers = [answer.act if type(answer) is Step else answer for answer in answers]
-        elif kind is LeaveCluster and flight is not None and type(flight.effect) is AwaitOthers:
+        elif kind is LeaveCluster and pending is not None and type(pending.effect) is AwaitOthers:
             answers = []  # all that remains is to stop
         elif kind is LeaveCluster:  # it waits for the groups that it had at first, and its current wait tells for which
             first = next((answer for answer in answers if type(answer) is ClusterState), None)
@@ -371,38 +371,38 @@ class Fingerprints:
             answers = [_describe_side(each, side.nodes) if type(each) is ClusterState else each for each in answers]
         elif kind is Resynchronize:  # its current wait tells how far it is
             answers = []
-        elif flight is not None and issubclass(kind, RESET_BY_BEAT) and type(flight.effect) is AwaitBeat:
-            return self._flight(flight)
+        elif pending is not None and issubclass(kind, RESET_BY_BEAT) and type(pending.effect) is AwaitBeat:
+            return self._pending_effect(pending)
 
-        if flight is not None:
-            return self._flight(flight), self._list(answers)
-        due = [landed for landed in clock.ready if landed.running is running]
+        if pending is not None:
+            return self._pending_effect(pending), self._list(answers)
+        due = [each for each in clock.ready if each.running is running]
         return self._operation(running), self._list(due), self._list(answers)
 
     def _running_script(self, script: RunningScript) -> object:
         shadow_files = script.shadow and script.shadow.machine.disks.files
         return self._object(script), self._list((script.machine.key(), shadow_files)), script.inquiry.key()
 
-    def _flight(self, flight: PendingEffect) -> object:
+    def _pending_effect(self, pending: PendingEffect) -> object:
         """Return the key of a pending effect. See `PendingEffect` for the fields."""
-        due = flight.due
-        is_periodic = flight.series is not None
+        due = pending.due
+        is_periodic = pending.series is not None
         may_be_times = (
-            flight.effect,
-            flight.answer,
+            pending.effect,
+            pending.answer,
             # Once the timer has started, the due time replaces the length, unless the length is read later.
             # A wait for a beat has no length of its own.
-            flight.length if (due is None and not is_periodic) or type(flight.effect) in MEASURED else None,
-            flight.again if is_periodic else None,
+            pending.length if (due is None and not is_periodic) or type(pending.effect) in MEASURED else None,
+            pending.again if is_periodic else None,
         )
         return (
-            self._operation(flight.running),
+            self._operation(pending.running),
             self._list(may_be_times),
-            None if flight.parked or due is None else self._timer(flight, due),
-            flight.condition,
-            (flight.series, flight.matters, flight.counting) if is_periodic else None,
-            flight.on_disk,
-            flight.parked,
+            None if pending.parked or due is None else self._timer(pending, due),
+            pending.condition,
+            (pending.series, pending.matters, pending.counting) if is_periodic else None,
+            pending.on_disk,
+            pending.parked,
         )
 
     def _beats(self, beats: Beats) -> object:
@@ -536,7 +536,7 @@ _WALKS: dict[type, Walk] = {
     list: Fingerprints._list,
     RunningScript: Fingerprints._running_script,
     RunningOperation: Fingerprints._operation,
-    PendingEffect: Fingerprints._flight,
+    PendingEffect: Fingerprints._pending_effect,
     Beats: Fingerprints._beats,
     Databases: lambda self, databases: self._databases(databases),  # a subclass overrides it
     SimulatedMachine: Fingerprints._machine,

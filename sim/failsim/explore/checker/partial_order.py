@@ -91,7 +91,7 @@ def to_be_first(world: World, ready: Sequence[PendingEffect]) -> list[int]:
         return everything
 
     # Start from the first operation alone. If that fails, it is usually because its role has more to do.
-    roles = [group_of(world.plan, flight.running.operation) for flight in ready]
+    roles = [group_of(world.plan, pending.running.operation) for pending in ready]
     for alone in ([0], [index for index in everything if roles[index] == roles[0]]):
         # Collect the operations that conflict with these, directly or through others.
         for member in alone:  # the list grows during the loop
@@ -115,30 +115,30 @@ def find_independent(world: World, ready: Sequence[PendingEffect], taken: int, o
     return [index for index, footprint in footprints.items() if footprint and not footprint.meets(own)]
 
 
-def may_conflict(world: World, flight: PendingEffect, ready: Iterable[PendingEffect]) -> bool:
-    """Return whether it may matter that `flight` completes before all ready operations have run."""
-    footprints = _list_footprints(world, (flight, *ready))
+def may_conflict(world: World, pending: PendingEffect, ready: Iterable[PendingEffect]) -> bool:
+    """Return whether it may matter that `pending` completes before all ready operations have run."""
+    footprints = _list_footprints(world, (pending, *ready))
     if footprints is None:
         return True
     own, *others = footprints
     return any(map(own.meets, others)) or _wakes_conflict(world, others, [own])
 
 
-def _list_footprints(world: World, flights: Iterable[PendingEffect]) -> list[Footprint] | None:
+def _list_footprints(world: World, pending_effects: Iterable[PendingEffect]) -> list[Footprint] | None:
     """Return the footprint after each effect; None if one is unknown, or the reduction does not apply."""
     if _has_frozen_node(world) or not _all_take_time(world):
         return None
     footprints = []
-    for flight in flights:
-        footprint = _footprint_after(world, flight)
+    for pending in pending_effects:
+        footprint = _footprint_after(world, pending)
         if footprint is None:
             return None
         footprints.append(footprint)
     return footprints
 
 
-def _footprint_after(world: World, flight: PendingEffect) -> Footprint | None:
-    return compute_footprint(world, flight.running.operation, flight.effect)
+def _footprint_after(world: World, pending: PendingEffect) -> Footprint | None:
+    return compute_footprint(world, pending.running.operation, pending.effect)
 
 
 def _has_frozen_node(world: World) -> bool:
@@ -157,16 +157,16 @@ def _wakes_conflict(world: World, alone: Iterable[Footprint], others: list[Footp
     moved = {touched.moved for touched in others}
 
     # A woken operation may wake others in turn.
-    waiting = [flight for flight in world.clock.flights if flight.condition is not None and flight.series is None]
-    if any(type(flight.condition) is Solvable for flight in waiting):
+    waiting = [pending for pending in world.clock.pending if pending.condition is not None and pending.series is None]
+    if any(type(pending.condition) is Solvable for pending in waiting):
         return True  # an operator who has arrived waits for a resource to fail
     while True:
-        woken = [flight for flight in waiting if flight.condition and _may_hold(flight.condition, cluster, moved)]
+        woken = [pending for pending in waiting if pending.condition and _may_hold(pending.condition, cluster, moved)]
         if not woken:
             return False
-        waiting = [flight for flight in waiting if flight not in woken]
-        for flight in woken:
-            footprint = _footprint_after(world, flight)
+        waiting = [pending for pending in waiting if pending not in woken]
+        for pending in woken:
+            footprint = _footprint_after(world, pending)
             if footprint is None or any(map(footprint.meets, alone)):
                 return True
             cluster = _assume_settled(cluster, footprint)
@@ -380,7 +380,7 @@ def _is_any_holder_alike(world: World) -> bool:
 
 
 def _saves_plainly(world: World) -> bool:
-    return world.plan.policy is Policy.OVERWRITE and not world.clock.flights.under(engine.AwaitRetry)
+    return world.plan.policy is Policy.OVERWRITE and not world.clock.pending.under(engine.AwaitRetry)
 
 
 def _only_stops(world: World, name: str) -> bool:

@@ -347,7 +347,7 @@ def check_step(world: World, before: ClusterState | None = None) -> None:
     cluster = world.cluster
     if not isinstance(sliced, SliceState):
         return
-    if world.clock.flights.under(AwaitHour):
+    if world.clock.pending.under(AwaitHour):
         _require_groups(sliced.unknown)  # the run's exact end would matter
     if sliced.adrift and has_running_script(world):
         sliced.check_varied_times(world)  # a script that waits makes no request

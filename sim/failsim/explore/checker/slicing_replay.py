@@ -57,7 +57,7 @@ class _ReplayingChoices(Choices):
         return max(low, min(high, self._pinned.get(name, low)))  # the full cluster may have a narrower range
 
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
-        operations = [flight.running.operation for flight in tied]
+        operations = [pending.running.operation for pending in tied]
         kept = [operation for operation in operations if group_of(world.plan, operation) not in self._removed]
 
         # If a kept operation is first by default and ties with other kept ones, the slice's winner goes first instead.

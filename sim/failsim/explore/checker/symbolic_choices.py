@@ -95,7 +95,7 @@ class SymbolicChoices(Choices):
             return self._pick_among(subject, len(tied))
 
         if isinstance(clock := world.clock, SymbolicClock) and clock.is_open:
-            forced = [index for index, flight in enumerate(tied) if flight is clock.interrupting]
+            forced = [index for index, pending in enumerate(tied) if pending is clock.interrupting]
             return self._pick_awake(subject, tied, forced or range(len(tied)), world)
 
         if self.path.write_runs is not None and not self.path.follows:
@@ -119,7 +119,7 @@ class SymbolicChoices(Choices):
 
     def _pick_awake(self, subject: str, tied: Sequence[PendingEffect], possible: Sequence[int], world: World) -> int:
         """Pick an operation outside the sleep set. Raises PathPruned if there is none."""
-        names = [(flight.running.number, len(flight.running.answers)) for flight in tied]
+        names = [(pending.running.number, len(pending.running.answers)) for pending in tied]
         asleep = {number for number, name in enumerate(names) if name in (self.path.asleep or ())}
         awake = [number for number in possible if number not in asleep]
         if not awake:

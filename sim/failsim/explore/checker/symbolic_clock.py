@@ -29,17 +29,17 @@ from failsim.explore.checker.symbolic_time import Instant, SymbolicTime, instant
 class SymbolicClock:
     """The current time and the pending effects of one path.
 
-    An effect is added by `launch`, and gets a due time. `advance` finds the effects that are due first, and `land`
+    An effect is added by `launch`, and gets a due time. `advance` finds the effects that are due first, and `make_ready`
     moves them to `ready`. The world resumes their operations one at a time, and calls `drain` after each.
 
-    A *flight* is the driver's name for a pending effect. A *parked* one is not scheduled: it waits to be woken.
+    A *parked* effect is not scheduled: it waits to be woken.
     """
 
     __slots__ = (
         "_has_run",
         "_maybe_due",
         "_order",
-        "flights",
+        "pending",
         "instant",
         "interrupting",
         "is_open",
@@ -51,7 +51,7 @@ class SymbolicClock:
     def __init__(self, path: SymbolicPath) -> None:
         self.path = path
         self.instant: int | SymbolicTime = 0  # the current time; `path.now` has a copy
-        self.flights = PendingEffects()  # the effects that have not completed
+        self.pending = PendingEffects()  # the effects that have not completed
         self.ready: list[PendingEffect] = []  # completed effects, whose operations resume at this instant
         self.queue: list[PendingEffect] = []  # the transfers that need the quorum disk; the first one is using it
         self._maybe_due: list[PendingEffect] = []  # just scheduled with a length that is zero or symbolic
@@ -79,58 +79,58 @@ class SymbolicClock:
         other.instant = self.instant
         other._order = self._order
         other._has_run = self._has_run
-        other.flights = self.flights.copy(running)
-        other.ready = [flight.copy(running[flight.running.number]) for flight in self.ready]
+        other.pending = self.pending.copy(running)
+        other.ready = [pending.copy(running[pending.running.number]) for pending in self.ready]
         for waiting in self.queue:
-            copied = other.flights.of(waiting.running.number)
-            assert copied is not None, f"{waiting.running.operation} waits for the disk and is not in flight"
+            copied = other.pending.of(waiting.running.number)
+            assert copied is not None, f"{waiting.running.operation} waits for the disk and is not pending"
             other.queue.append(copied)
         return other
 
-    def launch(self, flight: PendingEffect) -> None:
+    def launch(self, pending: PendingEffect) -> None:
         """Add a pending effect. A disk transfer gets its due time only when it is first in the queue."""
-        flight.order = self.next_order()
-        self.flights.add(flight)
-        if flight.on_disk:
-            self.queue.append(flight)
-        elif not flight.parked:
-            self._schedule(flight, flight.length)
+        pending.order = self.next_order()
+        self.pending.add(pending)
+        if pending.on_disk:
+            self.queue.append(pending)
+        elif not pending.parked:
+            self._schedule(pending, pending.length)
 
-    def _schedule(self, flight: PendingEffect, length: int) -> None:
-        flight.due = self.path.ends(length)  # type: ignore[assignment]
+    def _schedule(self, pending: PendingEffect, length: int) -> None:
+        pending.due = self.path.ends(length)  # type: ignore[assignment]
         if not isinstance(length, int) or not length:
-            self._maybe_due.append(flight)
+            self._maybe_due.append(pending)
 
-    def land(self, flight: PendingEffect) -> None:
+    def make_ready(self, pending: PendingEffect) -> None:
         """Move a due effect to the ready list."""
-        self.flights.remove(flight.running.number)
-        if flight.on_disk:
-            self.queue.remove(flight)
-        self.ready.append(flight)
+        self.pending.remove(pending.running.number)
+        if pending.on_disk:
+            self.queue.remove(pending)
+        self.ready.append(pending)
 
-    def wake(self, flight: PendingEffect, answer: object) -> None:
+    def wake(self, pending: PendingEffect, answer: object) -> None:
         """End an effect's wait now, with this result."""
-        flight.order = self.next_order()
-        flight.answer = answer
-        self.land(flight)
+        pending.order = self.next_order()
+        pending.answer = answer
+        self.make_ready(pending)
 
-    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
+    def reschedule(self, pending: PendingEffect, length: int | None, order: int) -> None:
         """Make an effect due after `length`, with this order among ties. A `length` of None parks it."""
-        flight.order, flight.parked = order, length is None
+        pending.order, pending.parked = order, length is None
         if length is not None:
-            self._schedule(flight, length)
+            self._schedule(pending, length)
 
-    def abort(self, flight: PendingEffect) -> None:
+    def abort(self, pending: PendingEffect) -> None:
         """End a queued or active transfer now, because the disk is gone."""
-        self.wake(flight, None)
+        self.wake(pending, None)
 
     def cancel(self, number: int) -> None:
         """Drop the pending effect of an operation that has ended."""
-        flight = self.flights.remove(number)
-        if flight is None:
-            self.ready = [landed for landed in self.ready if landed.running.number != number]
-        elif flight.on_disk:
-            self.queue.remove(flight)
+        pending = self.pending.remove(number)
+        if pending is None:
+            self.ready = [each for each in self.ready if each.running.number != number]
+        elif pending.on_disk:
+            self.queue.remove(pending)
 
     def advance(self, until: int) -> bool:
         """Fill `ready`, moving to the next due time if it is empty. Return False if nothing is due by `until`.
@@ -143,8 +143,8 @@ class SymbolicClock:
             if not due:
                 return False
             self._set_time(due[0])
-            for flight in due:
-                self._fire_now(flight)
+            for pending in due:
+                self._fire_now(pending)
             self.drain()
 
         if self.path.asleep is not None:  # state merging, the only search that has a sleep set
@@ -165,25 +165,25 @@ class SymbolicClock:
     def _choose_interruption(self, candidates: list[PendingEffect]) -> PendingEffect | None:
         """Fork on which candidate, if any, completes now, before the ready operations resume. Return that one."""
         now, offset = instant(self.instant)
-        dues = (instant(_due_time(flight)) for flight in candidates)
+        dues = (instant(_due_time(pending)) for pending in candidates)
         self.path.before_fork()
         # Branch 0 has no interruption and no constraint. Branch n requires that candidate n is due by now.
         number = self.path.decide([(), *([(due, now, offset - due_offset)] for due, due_offset in dues)])
         if not number:
             return None
-        flight = candidates[number - 1]
+        pending = candidates[number - 1]
         # Complete it with all effects that are always due at the same time. Separating them would only add states.
         for other in self._list_scheduled():
-            if self._always_equal(instant(_due_time(other)), instant(_due_time(flight))):
+            if self._always_equal(instant(_due_time(other)), instant(_due_time(pending))):
                 self._fire_now(other)
         self.drain()
-        return flight
+        return pending
 
     def _fork_on_ties(self) -> None:
         """For each effect that may interleave with the ready ones, fork on whether it is due now. If so, fire it."""
         scheduled = self._list_scheduled()
         while scheduled:
-            candidate = next((flight for flight in scheduled if self._may_interleave(flight)), None)
+            candidate = next((pending for pending in scheduled if self._may_interleave(pending)), None)
             if candidate is None:
                 break
             scheduled.remove(candidate)
@@ -194,24 +194,24 @@ class SymbolicClock:
                 self._fire_now(candidate)
         self.drain()
 
-    def _set_time(self, flight: PendingEffect) -> None:
-        self.instant = _due_time(flight)
+    def _set_time(self, pending: PendingEffect) -> None:
+        self.instant = _due_time(pending)
         self.path.now = self.instant
 
-    def _fire_now(self, flight: PendingEffect) -> None:
+    def _fire_now(self, pending: PendingEffect) -> None:
         """Fire an effect whose due time equals the current time on this path.
 
         If the current time is a number, prefer the effect's form of it, because only symbolic times can be merged.
         """
         if self.path.is_mergeable and isinstance(self.instant, int):
-            self._set_time(flight)
-        self._fire(flight)
+            self._set_time(pending)
+        self._fire(pending)
 
-    def _may_interleave(self, flight: PendingEffect) -> bool:
+    def _may_interleave(self, pending: PendingEffect) -> bool:
         """Return whether the effect may be due now and may conflict with a ready operation."""
         world = self.path.world
-        may_be_due = self.path.may(instant(_due_time(flight)), instant(self.instant))
-        return may_be_due and (world is None or may_conflict(world, flight, self.ready))
+        may_be_due = self.path.may(instant(_due_time(pending)), instant(self.instant))
+        return may_be_due and (world is None or may_conflict(world, pending, self.ready))
 
     def drain(self) -> None:
         """Give the disk to the next transfer, and complete the effects that take no time."""
@@ -219,8 +219,8 @@ class SymbolicClock:
         if self.path.is_maintenance or self.path.is_mergeable:
             # A beat (a tick of a periodic timer) that would find nothing wrong is parked when it is due.
             # Parking it now avoids the forks on its time.
-            for flight in self.flights:
-                flight.parked |= not flight.matters
+            for pending in self.pending:
+                pending.parked |= not pending.matters
         while True:
             if self.queue and self.queue[0].due is None:
                 self._schedule(self.queue[0], self.queue[0].length)
@@ -229,23 +229,23 @@ class SymbolicClock:
                 return
             candidates = self._maybe_due
             self._maybe_due = []
-            for flight in candidates:
-                is_pending = self.flights.of(flight.running.number) is flight and not flight.parked
-                if is_pending and flight.due == self.instant:
-                    self._fire(flight)
+            for pending in candidates:
+                is_pending = self.pending.of(pending.running.number) is pending and not pending.parked
+                if is_pending and pending.due == self.instant:
+                    self._fire(pending)
 
-    def _fire(self, flight: PendingEffect) -> None:
+    def _fire(self, pending: PendingEffect) -> None:
         """Complete a due effect. A beat that would find nothing wrong is rescheduled or parked instead."""
-        if flight.matters:
-            self.land(flight)
+        if pending.matters:
+            self.make_ready(pending)
         else:
-            self.reschedule(flight, flight.again, flight.order)
+            self.reschedule(pending, pending.again, pending.order)
 
     # --- choosing the next effect -------------------------------------------------------------------------
 
     def _list_scheduled(self) -> list[PendingEffect]:
         """Return the effects that have a due time and are not parked, in their default order for ties."""
-        timed = [flight for flight in self.flights if not flight.parked and flight.due is not None]
+        timed = [pending for pending in self.pending if not pending.parked and pending.due is not None]
         timed.sort(key=due_order)
         return timed
 
@@ -304,7 +304,7 @@ class SymbolicClock:
         """Return the effects that are due first, all at one instant; empty if none is due by `until`."""
         scheduled = _list_earliest(self._list_scheduled())
         end = instant(until)
-        dues = [instant(_due_time(flight)) for flight in scheduled]
+        dues = [instant(_due_time(pending)) for pending in scheduled]
         certain = self._find_certain_first([*dues, end])
         if certain is not None:
             self.path.region.tighten()
@@ -338,11 +338,11 @@ def _list_earliest(scheduled: list[PendingEffect]) -> list[PendingEffect]:
     For example, of `x + 5`, `x + 60` and `y`, this keeps `x + 5` and `y`. It saves time, because the remaining effects
     are compared in pairs, and a role that keeps failing has hundreds of timers.
     """
-    dues = [instant(_due_time(flight)) for flight in scheduled]
+    dues = [instant(_due_time(pending)) for pending in scheduled]
     least = dict(sorted(dues, reverse=True))  # the smallest offset of each variable
-    return [flight for flight, (variable, offset) in zip(scheduled, dues, strict=True) if offset == least[variable]]
+    return [pending for pending, (variable, offset) in zip(scheduled, dues, strict=True) if offset == least[variable]]
 
 
-def _due_time(flight: PendingEffect) -> int:
-    assert flight.due is not None
-    return flight.due
+def _due_time(pending: PendingEffect) -> int:
+    assert pending.due is not None
+    return pending.due

@@ -132,7 +132,7 @@ class WriteRuns:
 
     def note_tie(self, world: World, tied: Sequence[PendingEffect]) -> None:
         """Take note of a fork between these operations, before either has run."""
-        by_type = {type(flight.running.operation): flight for flight in tied}
+        by_type = {type(pending.running.operation): pending for pending in tied}
         if len(world.clock.ready) != 2 or by_type.keys() != {SaveOnChange, RunScript}:
             return
         save = by_type[SaveOnChange]

@@ -87,7 +87,7 @@ class AimedChoices(Choices):
 
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
         count = world.ledger.run_setup.step_count
-        is_fault = [isinstance(flight.effect, AwaitStep) and flight.effect.index == count for flight in tied]
+        is_fault = [isinstance(pending.effect, AwaitStep) and pending.effect.index == count for pending in tied]
         if self.aim is not None and any(is_fault) and len(tied) > 1:
             name = f"{subject}/{self._counts.get(subject, 0) + 1}"
             self.source = PinnedSource({name: is_fault.index(find_period(world) == self.aim)}, self.source)

@@ -144,7 +144,7 @@ class _WhatIfReplay:
         after = self.ledger.nodes[node].tree
         for span in self.listed:
             place = span.checkpoint
-            self._land(place)
+            self._finish_saves(place)
             if span.resource in instead.added and any(span.physical.covers(event.key) for event in self.writes):
                 self.read(CheckpointRemoved(id=0, at=0, resource=span.resource, key=span.key, number=0))
                 self._save(node, place)
@@ -162,16 +162,16 @@ class _WhatIfReplay:
         resource, key = place
         save = SaveStarted(id=0, at=0, node=node, resource=resource, key=key, version=0, trigger=Trigger.OFFLINE)
         self.read(save)
-        self._landed(save)
+        self._finish_save(save)
 
-    def _land(self, place: Place) -> None:
-        """A save in flight has landed before the next one starts."""
+    def _finish_saves(self, place: Place) -> None:
+        """Finish the saves in progress, which are stored before the next one starts."""
         for save in list(self.ledger.saving):
             started = self.reading.history[save - 1]
             if isinstance(started, SaveStarted) and started.checkpoint == place:
-                self._landed(started)
+                self._finish_save(started)
 
-    def _landed(self, save: SaveStarted) -> None:
+    def _finish_save(self, save: SaveStarted) -> None:
         shared = {name: getattr(save, name) for name in ("node", "resource", "key", "version", "trigger")}
         self.read(Saved(id=0, at=0, save=save.id, **shared))
 

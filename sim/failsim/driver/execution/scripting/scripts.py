@@ -459,7 +459,7 @@ def _rest(world: World, running: RunningOperation, effect: AwaitPace) -> object:
         script.unpaced_lines = lines
         return None
     length = world.draw(f"pace/step {effect.index + 1}", act.pace)
-    return world.fly(running, effect, length) if act.pace else None
+    return world.suspend(running, effect, length) if act.pace else None
 
 
 def _find_compound_line(text: str, number: int) -> tuple[int, ...]:
@@ -480,13 +480,13 @@ def _delay(world: World, running: RunningOperation, effect: AwaitDelay) -> objec
     pace = _get_script(world, effect.index).pace
     if script.unpaced_lines and script.machine.reached not in script.unpaced_lines:
         script.unpaced_lines = ()
-        return world.fly(running, effect, world.draw(f"pace/step {effect.index + 1}", pace)) if pace else None
+        return world.suspend(running, effect, world.draw(f"pace/step {effect.index + 1}", pace)) if pace else None
     span = 0 if pace else take_command_delay(world, script)
     if not span:
         return None
     length = world.draw(f"pace/step {effect.index + 1}", span)
     allow_for_delay(world, script, span, length)
-    return world.fly(running, effect, length)
+    return world.suspend(running, effect, length)
 
 
 PERFORMERS: EffectHandlers = {

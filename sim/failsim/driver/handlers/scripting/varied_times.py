@@ -261,7 +261,7 @@ def track_polling(world: World, script: RunningScript, asked: ShellRequest) -> N
     The script polls endlessly if two pauses in a row find it in the same state. The comparison starts again if it
     changes something, or reads the clock, which could end the loop.
     """
-    is_slow = any(_is_slow(world, pending) for pending in world.clock.flights.under_any(_TIMERS))
+    is_slow = any(_is_slow(world, pending) for pending in world.clock.pending.under_any(_TIMERS))
     if is_slow:
         script.requests_while_slow += 1
 

@@ -50,41 +50,41 @@ def drop_equivalent(world: World, tied: Sequence[PendingEffect], possible: Seque
 
 def _are_all_booting(world: World) -> bool:
     """Return whether nodes only launch their Cluster services at this instant, which wakes no other operation."""
-    for flight in world.clock.ready:
-        if not isinstance(flight.running.operation, Boot) or flight.effect != Sleep(
-            "node_boot", flight.running.subject
+    for pending in world.clock.ready:
+        if not isinstance(pending.running.operation, Boot) or pending.effect != Sleep(
+            "node_boot", pending.running.subject
         ):
             return False
-    is_watched = any(isinstance(flight.condition, MayRestart) for flight in world.clock.flights)
+    is_watched = any(isinstance(pending.condition, MayRestart) for pending in world.clock.pending)
     return (
         not (is_watched or world.scripts or world.plan.witness_host)
         and shortest(world.plan.timing["service_start"]) > 0
     )
 
 
-def _describe_effect(cluster: ClusterState, flight: PendingEffect) -> object:
+def _describe_effect(cluster: ClusterState, pending: PendingEffect) -> object:
     """Return a value that is equal for operations that can swap, and false for one that is independent of all."""
-    match flight.running.operation:
+    match pending.running.operation:
         case HearNode(node=node, missed=missed):
-            missed = count_missed(missed, cluster.silent(node), most_missed(cluster.plan), flight.counting + 1)
+            missed = count_missed(missed, cluster.silent(node), most_missed(cluster.plan), pending.counting + 1)
             return tuple(other for other in cluster.listeners(node) if may_regroup(cluster, other, node, missed))
         case LetDepartureLapse(node=node) if node not in cluster.view.members and not cluster.runs(node):
             return None
-    return flight
+    return pending
 
 
 def _is_undisturbed(world: World) -> bool:
     """Return whether no step, update or lost heartbeat can single out a node at this instant, and joins take time."""
-    if not all(isinstance(flight.running.operation, BY_SIDE) for flight in world.clock.ready):
+    if not all(isinstance(pending.running.operation, BY_SIDE) for pending in world.clock.ready):
         return False
     cluster = world.cluster
     timing = world.plan.timing
     if not cluster.counts_votes or cluster.losses or world.plan.clocks or world.scripts or world.database.underway:
         return False
     return shortest(timing["service_start"]) > longest(timing["heartbeat"]) and all(
-        isinstance(flight.effect, AwaitStep | AwaitFaultEnd)
-        for flight in world.clock.flights
-        if isinstance(flight.running.operation, RunStep | Regroup)
+        isinstance(pending.effect, AwaitStep | AwaitFaultEnd)
+        for pending in world.clock.pending
+        if isinstance(pending.running.operation, RunStep | Regroup)
     )
 
 

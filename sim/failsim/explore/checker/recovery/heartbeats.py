@@ -64,7 +64,7 @@ def skip_counting(world: World, path: SymbolicPath | None = None) -> None:
     # The waits of the failure detectors, except ordinary ones that are idle.
     waiting = [
         pending
-        for pending in world.clock.flights
+        for pending in world.clock.pending
         if isinstance(pending.condition, HeartbeatMatters)
         and (not pending.parked or isinstance(pending.running.operation, Detection))
     ]
@@ -161,7 +161,7 @@ def _replace_detector(
     running = pending.running
     old_condition = pending.condition
     assert isinstance(old_condition, HeartbeatMatters)
-    world.clock.flights.remove(running.number)
+    world.clock.pending.remove(running.number)
     del world.operations.numbers[running.operation]
 
     running.operation = kind(None, old_condition.node, missed)
@@ -169,4 +169,4 @@ def _replace_detector(
     pending.condition = condition(old_condition.node, missed, old_condition.most)
     pending.effect = replace(pending.effect, condition=pending.condition)
     world.operations.numbers[running.operation] = running.number
-    world.clock.flights.add(pending)
+    world.clock.pending.add(pending)

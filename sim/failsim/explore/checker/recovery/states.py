@@ -82,20 +82,20 @@ class RecoveryFingerprints(AvailabilityFingerprints):
             return ANY_DEPARTURE
         return super()._operation(running)
 
-    def _flight(self, flight: PendingEffect) -> object:
-        if self._is_settled and flight.due is not None and self._operation(flight.running) == ANY_DEPARTURE:
-            return self._timer(flight, flight.due)
-        return super()._flight(flight)
+    def _pending_effect(self, pending: PendingEffect) -> object:
+        if self._is_settled and pending.due is not None and self._operation(pending.running) == ANY_DEPARTURE:
+            return self._timer(pending, pending.due)
+        return super()._pending_effect(pending)
 
     def _list_running(self, world: World) -> list[RunningOperation]:
         """Leave out the idle watches. Each node has one for heartbeats, and the holder has two for the witness."""
         idle = [
-            flight.running
-            for flight in world.clock.flights
-            if flight.parked
-            and flight.series
-            and flight.series[0] not in POLLS
-            and not getattr(flight.condition, "missed", ())
+            pending.running
+            for pending in world.clock.pending
+            if pending.parked
+            and pending.series
+            and pending.series[0] not in POLLS
+            and not getattr(pending.condition, "missed", ())
         ]
         return [task for task in world.operations.by_number.values() if task not in idle]
 

@@ -30,7 +30,7 @@ from failsim.cluster.quorum import MayStart
 from failsim.cluster.records import Mode
 from failsim.cluster.state import ClusterState
 from failsim.commands.requests import FOREVER, NodeVerb, OnNode
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
+from failsim.driver.core.pending_effects import SUSPENDED, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, World
 from failsim.driver.execution.completion import AwaitRoute, AwaitUntil, ConcludeCommand
 from failsim.driver.execution.results import get_step_index
@@ -181,13 +181,13 @@ class OtherRoles(Frozen):
             AwaitOthers: World.park,
             ConcludeCommand: _conclude_command,
         }
-        landings: CompletionHandlers = {
+        completions: CompletionHandlers = {
             AwaitUntil: self._after_own_roles,
             AwaitOthers: self._after_others,
             Await: self._after_await,
         }
         world.interpreter = Interpreter(
-            {**INTERPRETER.performers, **performers}, {**INTERPRETER.landings, **landings}, INTERPRETER.notices
+            {**INTERPRETER.performers, **performers}, {**INTERPRETER.completions, **completions}, INTERPRETER.notices
         )
         if world.progress.has_scripts:
             world.bystanders = NodeScripts(
@@ -207,7 +207,7 @@ class OtherRoles(Frozen):
         pending = PendingEffect(running, AwaitOthers(effect), parked=True)
         world.clock.launch(pending)
         self._restart_wait(world, pending)
-        return IN_FLIGHT
+        return SUSPENDED
 
     def _restart_wait(self, world: World, pending: PendingEffect) -> None:
         """Choose for how long the other roles are busy from now on. On a frozen node, they make no progress."""
@@ -227,14 +227,14 @@ class OtherRoles(Frozen):
     def _after_own_roles(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
         if isinstance(pending.condition, AllHosted):
             return self._perform(world, running, pending.effect)
-        return INTERPRETER.landings[AwaitUntil](world, running, pending)
+        return INTERPRETER.completions[AwaitUntil](world, running, pending)
 
     def _after_others(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
         return _perform_as_usual(world, running, pending.effect.effect)
 
     def _await(self, world: World, running: RunningOperation, effect: Await) -> object:
         answer = _perform_as_usual(world, running, effect)
-        return answer if answer is IN_FLIGHT else self._end_wait(world, running, effect.condition)
+        return answer if answer is SUSPENDED else self._end_wait(world, running, effect.condition)
 
     def _after_await(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
         return self._end_wait(world, running, pending.effect.condition)
@@ -293,7 +293,7 @@ class OtherRoles(Frozen):
         if not self.first_owners or find_machine(world.plan, self.watched[0]):
             self._watch_leaves(world)
         if self.first_owners:
-            for pending in world.clock.flights:
+            for pending in world.clock.pending:
                 self._list_hosts(world.cluster, pending.condition)
 
         # Roles can react to a change until its instant ends.
@@ -312,7 +312,7 @@ class OtherRoles(Frozen):
 
     def _restart_waits(self, world: World) -> None:
         """Any change can make the other roles busy again. Only a freeze delays them in leaving a node."""
-        for pending in world.clock.flights.under(AwaitOthers):
+        for pending in world.clock.pending.under(AwaitOthers):
             host = pending.running.operation.host
             is_affected = host is None or world.cluster.nodes[host].frozen != pending.parked
             if pending.effect.effect is not None and is_affected:
@@ -333,7 +333,7 @@ class OtherRoles(Frozen):
         """Return whether a watched group is moving or pending, or has a timer. Polls and failbacks do not count."""
         timed = (
             each.running.operation
-            for each in world.clock.flights
+            for each in world.clock.pending
             if not (each.parked or each.series or isinstance(each.effect, AwaitHour))
         )
         has_timer = any(group_of(world.plan, operation) in self.watched for operation in timed)
@@ -364,10 +364,10 @@ def _has_failed_member(cluster: ClusterState) -> bool:
 
 def _only_awaits_faults(world: World) -> bool:
     """Return whether the run could end now, although a `may:` fault or a failback has not occurred yet."""
-    flights = world.clock.flights
+    all_pending = world.clock.pending
     steps = world.ledger.run_setup.step_count or 0
-    waiting = [pending.effect.index for pending in flights.under(AwaitStep)]
-    return min(waiting, default=steps if flights.under(AwaitHour) else -1) >= steps and is_quiescent(world)
+    waiting = [pending.effect.index for pending in all_pending.under(AwaitStep)]
+    return min(waiting, default=steps if all_pending.under(AwaitHour) else -1) >= steps and is_quiescent(world)
 
 
 def _has_other_effects(world: World) -> bool:
@@ -379,7 +379,7 @@ def _has_other_effects(world: World) -> bool:
     if any(node.mode is Mode.SPLIT or (node.drained and not node.paused) for node in cluster.nodes.values()):
         return True
     # The loss of another role's owner node would end the wait for a reply.
-    is_awaiting_reply = any(isinstance(flight.effect, AwaitRoute) for flight in world.clock.flights)
+    is_awaiting_reply = any(isinstance(pending.effect, AwaitRoute) for pending in world.clock.pending)
     if is_awaiting_reply and _has_failed_member(cluster):
         return True
     # A role that has stayed on a removed node also keeps a node from joining, but may move before the regroup.
