@@ -777,7 +777,7 @@ chapters:
         code: [failsim.cluster.resource.PollResource]
         pins:
           - scenarios/restart-after-failure.yaml
-          - tests/simulated/test_beats.py::test_skipping_heartbeats_preserves_library_histories
+          - tests/simulated/test_ticks.py::test_skipping_heartbeats_preserves_library_histories
       - id: poll-at-any-moment
         statement: 'A procedure starts at any phase of the health poll, so the cluster can notice a stopped service before the next change.'
         source: ['fact 63']
@@ -1501,7 +1501,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.HearNode, failsim.cluster.profile.TIMERS]
         pins:
-          - tests/simulated/test_beats.py::test_node_is_lost_after_six_missed_heartbeats
+          - tests/simulated/test_ticks.py::test_node_is_lost_after_six_missed_heartbeats
           - tests/laws/test_membership.py::test_two_missed_heartbeats_on_one_network_are_only_logged
       - id: network-roles
         statement: 'Nodes communicate over internal and mixed networks. A client-only network is only monitored.'
@@ -1540,7 +1540,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.conditions.may_regroup, failsim.cluster.profile.COUNTS]
         pins:
-          - tests/simulated/test_beats.py::test_node_is_lost_after_six_missed_heartbeats
+          - tests/simulated/test_ticks.py::test_node_is_lost_after_six_missed_heartbeats
           - tests/laws/test_membership.py::test_node_is_lost_only_when_all_internal_networks_fail
           - scenarios/change-while-online.yaml
       - id: heartbeats-from-2019
@@ -1682,7 +1682,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.RenewReservation]
         pins:
-          - tests/simulated/test_beats.py::test_fault_repaired_before_reservation_renewal_is_not_detected
+          - tests/simulated/test_ticks.py::test_fault_repaired_before_reservation_renewal_is_not_detected
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/quorum-disk-gone.yaml
       - id: reservation-lost
@@ -1692,7 +1692,7 @@ chapters:
         code: [failsim.cluster.membership.renew]
         pins:
           - scenarios/quorum-disk-gone.yaml
-          - tests/simulated/test_beats.py::test_fault_repaired_before_reservation_renewal_is_not_detected
+          - tests/simulated/test_ticks.py::test_fault_repaired_before_reservation_renewal_is_not_detected
       - id: slow-owner-loses
         statement: 'A frozen node loses the quorum disk, and its Cluster service stops when the node resumes.'
         source: ['fact 79', 'TechNet cc962262']

@@ -9,7 +9,7 @@ from tests.laws import membership
 from tests.laws.test_majority import broken_laws, drawn
 from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml, with_policies
-from tests.simulated.test_beats import same_in_both
+from tests.simulated.test_ticks import same_in_both
 
 
 def check_majority(seed: int) -> None:

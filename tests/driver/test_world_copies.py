@@ -14,7 +14,7 @@ SHOP = nodes("A", "B").checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 FROZEN_OWNER = SHOP.steps(fault("hang", "A", resource="Till", at="1s"), fault("freeze", "A", at="2s", for_="20s"))
 SCRIPT = SHOP.steps(EDIT)
 
-PARTS = ["database", "beats", "operations", "progress", "checkpoints", "faults", "processes"]
+PARTS = ["database", "ticks", "operations", "progress", "checkpoints", "faults", "processes"]
 
 
 def add_field(part, monkeypatch):

@@ -1,4 +1,4 @@
-"""Small scenarios with variable times that interact through queues, ties, timeouts, beats or faults."""
+"""Small scenarios with variable times that interact through queues, ties, timeouts, ticks or faults."""
 
 from __future__ import annotations
 

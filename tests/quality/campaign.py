@@ -2,7 +2,7 @@
 
 Every run is a timeline of `tests.laws.membership`, its history judged by all the oracles there, the model's own
 assertions on. An event is what happens in a run: one that is recorded in the history, or an effect that takes time and
-comes due (a transfer, a timer, a beat that matters).
+comes due (a transfer, a timer, a tick that matters).
 """
 
 from __future__ import annotations

@@ -80,10 +80,10 @@ def one_way_is_enough(cluster: ClusterState, nodes: tuple[str, ...]) -> regroup.
 
 
 def one_too_many(
-    missed: network.Missed, silent: tuple[network.NetworkLink, ...], most: int, beats: int = 1
+    missed: network.Missed, silent: tuple[network.NetworkLink, ...], most: int, ticks: int = 1
 ) -> network.Missed:
     before = dict(missed)
-    return tuple((link, min(before.get(link, 1) + beats, most)) for link in silent)
+    return tuple((link, min(before.get(link, 1) + ticks, most)) for link in silent)
 
 
 def same_epoch(cluster: ClusterState, members: tuple[str, ...]) -> ClusterState:

@@ -242,7 +242,7 @@ class HeartbeatMatters(MembershipCondition):
     most: int
 
     UNBATCHED: ClassVar[int] = 2
-    """The beats that a batch leaves out: the one that reaches the threshold, and the last one that only counts."""
+    """The ticks that a batch leaves out: the one that reaches the threshold, and the last one that only counts."""
 
     @property
     def reads_progress(self) -> bool:
@@ -269,7 +269,7 @@ class HeartbeatMatters(MembershipCondition):
         if silent != was_silent and not all(stays_unwatched(after, link) for link in {*was_silent} ^ {*silent}):
             return batch
         if not silent:
-            return 1  # the next beat clears any count
+            return 1  # the next tick clears any count
         return 0 if self.only_count(after) == batch else batch
 
     def only_count(self, cluster: ClusterState) -> int:
@@ -283,7 +283,7 @@ class HeartbeatMatters(MembershipCondition):
 
 
 def stays_unwatched(cluster: ClusterState, link: NetworkLink) -> bool:
-    """Return whether one end must start and join before the link is watched again, which takes longer than a beat."""
+    """Return whether one end must start and join before the link is watched again, which takes longer than a tick."""
     plan = cluster.plan
     if plan.clocks or shortest(plan.timing["service_start"]) <= longest(plan.timing["heartbeat"]):
         return False

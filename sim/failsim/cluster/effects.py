@@ -73,19 +73,19 @@ class Sleep(Frozen):
     """Whether the operation only waits again until something else happens, so that repetitions can be skipped."""
 
 
-class ElapsedBeats(Frozen):
+class ElapsedTicks(Frozen):
     """A number of timer ticks that elapsed while the cluster was in this state.
 
     `due`: the last tick is now; otherwise the cluster changed after it.
     """
 
     cluster: ClusterState
-    beats: int
+    ticks: int
     due: bool
 
 
-class AwaitBeat(Frozen):
-    """Wait for the first tick of a periodic timer at which the condition holds. Result: `ElapsedBeats`.
+class AwaitTick(Frozen):
+    """Wait for the first tick of a periodic timer at which the condition holds. Result: `ElapsedTicks`.
 
     Ticks that only count are batched, unless what they count changes. `subject` owns the timer: a node (heartbeats,
     quorum disk renewals) or a resource (polls).
@@ -418,14 +418,14 @@ def sleep(timer: str, subject: str) -> Op[None]:
     yield Sleep(timer, subject)
 
 
-def await_beat(timer: str, subject: str, condition: Condition) -> Op[ClusterState]:
-    passed = yield AwaitBeat(timer, subject, condition)
-    assert isinstance(passed, ElapsedBeats)
+def await_tick(timer: str, subject: str, condition: Condition) -> Op[ClusterState]:
+    passed = yield AwaitTick(timer, subject, condition)
+    assert isinstance(passed, ElapsedTicks)
     return passed.cluster
 
 
-def await_beats(timer: str, subject: str, condition: Condition) -> Op[ElapsedBeats]:
-    return _ask(AwaitBeat(timer, subject, condition), ElapsedBeats)
+def await_ticks(timer: str, subject: str, condition: Condition) -> Op[ElapsedTicks]:
+    return _ask(AwaitTick(timer, subject, condition), ElapsedTicks)
 
 
 def count_failure(resource: str) -> Op[ClusterState]:

@@ -57,7 +57,7 @@ class HearNode(Operation):
     event 1123. After six "over all network interfaces that are enabled for internal cluster communications", the node
     is presumed dead and a regroup starts (KB 892422).
 
-    A link with a longer delay has its own heartbeats, whose times are not simulated. So each beat at which it can
+    A link with a longer delay has its own heartbeats, whose times are not simulated. So each tick at which it can
     reach its threshold is a choice, and by default it does so at the last of them.
     """
 
@@ -67,13 +67,13 @@ class HearNode(Operation):
     def run(self) -> Op[None]:
         cluster = yield from look()
         most = most_missed(cluster.plan)
-        passed = yield from effects.await_beats("heartbeat", self.node, HeartbeatMatters(self.node, self.missed, most))
+        passed = yield from effects.await_ticks("heartbeat", self.node, HeartbeatMatters(self.node, self.missed, most))
         most = most_missed(passed.cluster.plan)  # a command may have changed a threshold
-        if not passed.due:  # interrupted between two beats: count those so far, and wait again
-            missed = count_missed(self.missed, passed.cluster.silent(self.node), most, passed.beats)
+        if not passed.due:  # interrupted between two ticks: count those so far, and wait again
+            missed = count_missed(self.missed, passed.cluster.silent(self.node), most, passed.ticks)
             yield from effects.hand_over(HearNode(None, self.node, missed))  # this does not return
         silent = yield from effects.listen(self.node)
-        missed = count_missed(self.missed, silent, most, passed.beats)
+        missed = count_missed(self.missed, silent, most, passed.ticks)
         yield from self.report(missed)
         cluster = yield from look()
         for outcast in cluster.outcasts(self.node):
@@ -364,7 +364,7 @@ class RenewReservation(Operation):
     def run(self) -> Op[None]:
         cluster = yield from look()
         while cluster.owns_quorum(self.node):
-            yield from effects.await_beat("reservation_renewal", self.node, ReservationAtRisk(self.node))
+            yield from effects.await_tick("reservation_renewal", self.node, ReservationAtRisk(self.node))
             yield from renew(self.node)
             cluster = yield from look()
 
@@ -408,7 +408,7 @@ class WatchWitness(Operation):
 
     def run(self) -> Op[None]:
         while True:
-            cluster = yield from effects.await_beat("witness_check", self.node, WitnessMissed(self.node))
+            cluster = yield from effects.await_tick("witness_check", self.node, WitnessMissed(self.node))
             if not cluster.owns_quorum(self.node):
                 return
             if cluster.quorum_owner not in (None, self.node):

@@ -122,7 +122,7 @@ Missed = tuple[tuple[NetworkLink, int], ...]
 """Consecutive missed heartbeats per link, in link order. Links with none are omitted."""
 
 
-def count_missed(missed: Missed, silent: tuple[NetworkLink, ...], most: int, beats: int = 1) -> Missed:
-    """Return the counts after `beats` more heartbeats were missed on the `silent` links, capped at `most`."""
+def count_missed(missed: Missed, silent: tuple[NetworkLink, ...], most: int, ticks: int = 1) -> Missed:
+    """Return the counts after `ticks` more heartbeats were missed on the `silent` links, capped at `most`."""
     before = dict(missed)
-    return tuple((link, min(before.get(link, 0) + beats, most)) for link in silent)
+    return tuple((link, min(before.get(link, 0) + ticks, most)) for link in silent)

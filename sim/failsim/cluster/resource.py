@@ -125,8 +125,8 @@ class WatchProcess(PollResource):
 
 def poll(timer: str, host: str | None, resource: str, failed: Condition) -> Op[None]:
     """Wait for the poll that finds the resource failed."""
-    passed = yield effects.AwaitBeat(timer, resource, failed)
-    assert isinstance(passed, effects.ElapsedBeats)
+    passed = yield effects.AwaitTick(timer, resource, failed)
+    assert isinstance(passed, effects.ElapsedTicks)
     if failed.holds(passed.cluster):
         yield effects.Spawn(HandleFailure(host, resource))
 

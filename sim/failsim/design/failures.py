@@ -22,7 +22,7 @@ from failsim.json_types import Frozen, JsonObject
 from failsim.scenario.times import format_time
 from failsim.syntax.sequences import distinct
 
-MEMBERSHIP_BEATS = ("heartbeat", "reservation_renewal", "witness_check")
+MEMBERSHIP_TICKS = ("heartbeat", "reservation_renewal", "witness_check")
 POLLS = ("looks_alive", "is_alive")
 POLL_INTERVALS = ("LooksAlivePollInterval", "IsAlivePollInterval")
 RESOURCE_TIMERS = ("resource_offline", "checkpoint_save", "checkpoint_restore", "resource_online")
@@ -102,7 +102,7 @@ class Failure(Frozen):
     def detection_period(self, plan: ClusterPlan) -> int:
         """Return the longest interval of the heartbeats or polls that can detect it."""
         polled = self.list_resources(plan)
-        timers = (() if self.kind is Kind.RESOURCE else MEMBERSHIP_BEATS) + (POLLS if polled else ())
+        timers = (() if self.kind is Kind.RESOURCE else MEMBERSHIP_TICKS) + (POLLS if polled else ())
         stated = (resource_property(plan, name, interval) for name in polled for interval in POLL_INTERVALS)
         typical = (longest(span) for name, span in plan.timing.spans.items() if name in timers)
         return max(0, *typical, *(interval * MILLISECOND for interval in stated if interval != NEVER))

@@ -57,10 +57,10 @@ class _UpcomingHeartbeats:
             missed = self.count_missed(last)
         return max(0, last - 1)
 
-    def skip(self, beats: int) -> int:
+    def skip(self, ticks: int) -> int:
         """Skip heartbeats, and return how many were lost in a row at the end. A replay needs those, so record them."""
-        missed = self.count_missed(beats)
-        self.choices.skip(self.link.loss_choice, self.loss.of, beats, picked=min(missed, beats))
+        missed = self.count_missed(ticks)
+        self.choices.skip(self.link.loss_choice, self.loss.of, ticks, picked=min(missed, ticks))
         return missed
 
 
@@ -85,23 +85,23 @@ def skip_harmless_heartbeats(world: World, until: int) -> None:
                 continue
         horizon = min(horizon, due)
 
-    def list_beats(node: str, due: int) -> range:
-        return range(due, horizon, world.beats.interval_of(("heartbeat", node)))
+    def list_ticks(node: str, due: int) -> range:
+        return range(due, horizon, world.ticks.interval_of(("heartbeat", node)))
 
     # The first streak on any link also limits the horizon.
     for _, node, due, upcoming in detectors:
         for heartbeats in upcoming:
-            beats = list_beats(node, due)
-            horizon = min(horizon, due + beats.step * heartbeats.count_harmless(len(beats)))
+            ticks = list_ticks(node, due)
+            horizon = min(horizon, due + ticks.step * heartbeats.count_harmless(len(ticks)))
 
     # Replace each detector by one that has the counts at the horizon, and waits for the next heartbeat from there.
     for pending, node, due, upcoming in detectors:
-        if beats := list_beats(node, due):
-            missed = tuple((each.link, count) for each in upcoming if (count := each.skip(len(beats))))
+        if ticks := list_ticks(node, due):
+            missed = tuple((each.link, count) for each in upcoming if (count := each.skip(len(ticks))))
             successor = HearNode(None, node, missed)
             world.clock.cancel(pending.running.number)
             world.end(pending.running)
             world.start(successor, pending.running.because)
             waiting = world.find_pending(successor)
             assert waiting is not None
-            world.clock.reschedule(waiting, beats[-1] + beats.step - world.now, waiting.order)
+            world.clock.reschedule(waiting, ticks[-1] + ticks.step - world.now, waiting.order)

@@ -1,6 +1,6 @@
 """Quiescence detection: whether anything in progress can still change the cluster.
 
-Parked effects and beats that would find nothing wrong do not count. Nor do endless or very long timers that change
+Parked effects and ticks that would find nothing wrong do not count. Nor do endless or very long timers that change
 nothing by themselves: the expiry of a failure count, a registry flush, or the retry of a save that cannot succeed.
 """
 

@@ -22,12 +22,12 @@ from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.profile import Window
 from failsim.driver.core.assumptions import add_notes, list_for_end
 from failsim.driver.core.backend import Backend
-from failsim.driver.core.beats import Beats
 from failsim.driver.core.budget import COPY_COST, spend
 from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, SeededSource, default_choice
 from failsim.driver.core.databases import Databases
 from failsim.driver.core.recorder import Recorder
 from failsim.driver.core.scripting.running_script import RunningScript
+from failsim.driver.core.ticks import Ticks
 from failsim.driver.core.witness_holder import choose_holder, place_core_group, with_first_holder
 from failsim.driver.core.world import END_OF_TIME, World
 from failsim.driver.core.world_parts import Processes, StepProgress, WorldSettings
@@ -92,7 +92,7 @@ class ActiveRun:
 
     `source`: decides all choices. By default the seed does, which the history records. A search passes its `Choices`.
     `drawn_until`: the latest time that a seed can draw for a `may:` fault. A stored choice can be any time in the run.
-    `naive`: simulate every heartbeat and poll, even those that find nothing (`failsim.driver.core.beats`).
+    `naive`: simulate every heartbeat and poll, even those that find nothing (`failsim.driver.core.ticks`).
     `defers_polls`: start the polls of a resource only when it becomes unhealthy (`failsim.driver.handlers.polls`).
     `ledger`: makes the recorder's ledger. One that also judges saves a second pass over the history.
     """
@@ -145,7 +145,7 @@ class ActiveRun:
             clock=backend.clock,
             disk=backend.disk,
             machines=backend.machines,
-            beats=Beats(backend.clock, naive),
+            ticks=Ticks(backend.clock, naive),
             # A recorded run may not look at later steps.
             progress=StepProgress(
                 files=scenario.written_files, has_scripts=scenario.scripted and not scenario.recorded
@@ -316,7 +316,7 @@ def _form(world: World) -> None:
 
     database_disk.begin(world, images)
     for node in plan.nodes:
-        world.begin_beats("heartbeat", node, node)
+        world.begin_ticks("heartbeat", node, node)
         world.start(HearNode(None, node), ())
     membership.begin(world)
     for resource, planned in plan.resources.items():

@@ -20,7 +20,7 @@ from simpy.events import Event, Timeout
 from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation
 from failsim.driver.run import RunError
 from failsim.scenario.times import format_time
-from failsim.simulated.beat_timer import BeatTimer
+from failsim.simulated.tick_timer import TickTimer
 
 MAX_EVENTS_PER_INSTANT = 20_000
 """More effects than this at one instant indicate an endless loop that takes no time."""
@@ -29,7 +29,7 @@ MAX_EVENTS_PER_INSTANT = 20_000
 class SimulatedClock:
     """The SimPy implementation of the `Clock` protocol, which documents the methods."""
 
-    __slots__ = ("_beat_timers", "_order", "_steps_at_instant", "_transfers", "env", "pending", "now", "ready")
+    __slots__ = ("_tick_timers", "_order", "_steps_at_instant", "_transfers", "env", "pending", "now", "ready")
 
     def __init__(self, now: int = 0) -> None:
         self.now = now
@@ -39,7 +39,7 @@ class SimulatedClock:
         self.ready: list[PendingEffect] = []
         self._order = 0  # the last `PendingEffect.order` that was given out
         self._steps_at_instant = 0  # the consecutive calls of `advance` in which no time has passed
-        self._beat_timers: dict[int, BeatTimer] = {}  # by interval
+        self._tick_timers: dict[int, TickTimer] = {}  # by interval
 
     def copy(self, running: dict[int, RunningOperation]) -> SimulatedClock:
         """Return a copy whose timers are re-created in the same order."""
@@ -71,7 +71,7 @@ class SimulatedClock:
         timer.callbacks.append(self._on_timeout)
 
     def _on_timeout(self, timer: Event) -> None:
-        """SimPy's callback. The effect is ready, unless it is a beat that found nothing wrong and waits again."""
+        """SimPy's callback. The effect is ready, unless it is a tick that found nothing wrong and waits again."""
         pending: Any = timer.value
         if pending.timer is not timer:  # SimPy cannot cancel a timer, so a replaced or dropped one still fires
             return
@@ -80,12 +80,12 @@ class SimulatedClock:
         elif pending.again is None:
             self.reschedule(pending, None, 0)
         else:
-            self._get_beat_timer(pending.again).join(pending, self.now)
+            self._get_tick_timer(pending.again).join(pending, self.now)
 
-    def _get_beat_timer(self, interval: int) -> BeatTimer:
-        timer = self._beat_timers.get(interval)
+    def _get_tick_timer(self, interval: int) -> TickTimer:
+        timer = self._tick_timers.get(interval)
         if timer is None:
-            timer = self._beat_timers[interval] = BeatTimer(self.env, interval, self.make_ready)
+            timer = self._tick_timers[interval] = TickTimer(self.env, interval, self.make_ready)
         return timer
 
     def make_ready(self, pending: PendingEffect) -> None:

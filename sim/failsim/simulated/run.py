@@ -26,7 +26,7 @@ def start_run(
     naive: bool = False,
     ledger: Callable[[Begin], Ledger] = Ledger,
 ) -> ActiveRun:
-    """Return a run at its first instant. `naive` simulates every beat (see `failsim.driver.core.beats`)."""
+    """Return a run at its first instant. `naive` simulates every tick (see `failsim.driver.core.ticks`)."""
     return ActiveRun(
         scenario,
         seed=seed,

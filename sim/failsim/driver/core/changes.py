@@ -1,6 +1,6 @@
 """The difference between two cluster states, so that an event takes no time for the roles that it does not concern.
 
-Invariant: a naive run (`failsim.driver.core.beats`), which looks at every role after each event, has the same history.
+Invariant: a naive run (`failsim.driver.core.ticks`), which looks at every role after each event, has the same history.
 """
 
 from collections.abc import Iterable, Mapping

@@ -85,12 +85,12 @@ class PendingEffect(Struct, eq=False):
     timer: Any = None  # the clock's current timer for it; a replaced timer is ignored when it fires
     keys: tuple[object, ...] = ()  # its index keys in `PendingEffects`
 
-    # Only for an effect that waits for a beat (see `beats`):
-    series: tuple[str, str] | None = None  # the timer and subject of the beats
-    matters: bool = True  # it completes when it is due; False for a beat that would find nothing wrong
-    again: int | None = None  # the time after which such a beat recurs; None: not until it matters
-    first: int = 0  # the time of the next beat
-    counting: int = 0  # the number of beats, from `first` on, that are only counted before it is due
+    # Only for an effect that waits for a tick (see `ticks`):
+    series: tuple[str, str] | None = None  # the timer and subject of the ticks
+    matters: bool = True  # it completes when it is due; False for a tick that would find nothing wrong
+    again: int | None = None  # the time after which such a tick recurs; None: not until it matters
+    first: int = 0  # the time of the next tick
+    counting: int = 0  # the number of ticks, from `first` on, that are only counted before it is due
 
     def copy(self, running: RunningOperation) -> PendingEffect:
         """Return a copy for the copied operation, without a timer."""
@@ -113,7 +113,7 @@ PROGRESS = object()
 class PendingEffects:
     """The pending effects, at most one per operation, in launch order.
 
-    Indexed by operation number, beat series, and the state that a condition reads or else the effect type.
+    Indexed by operation number, tick series, and the state that a condition reads or else the effect type.
     """
 
     __slots__ = ("_all", "_under")
@@ -139,7 +139,7 @@ class PendingEffects:
         return bool(self._under.get(key))
 
     def under(self, key: object) -> tuple[PendingEffect, ...]:
-        """Return the effects indexed by `key`: an effect type, a beat series, or state that a condition reads."""
+        """Return the effects indexed by `key`: an effect type, a tick series, or state that a condition reads."""
         found = self._under.get(key)
         return tuple(map(self._all.__getitem__, found)) if found else ()
 

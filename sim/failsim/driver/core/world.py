@@ -32,7 +32,6 @@ from failsim.cluster.records import NodeStatus
 from failsim.cluster.state import ClusterState
 from failsim.driver.core import ties
 from failsim.driver.core.backend import Backend, Clock, Disk, Machine, UnreachableError
-from failsim.driver.core.beats import Beats
 from failsim.driver.core.budget import spend
 from failsim.driver.core.bystanders import Bystanders
 from failsim.driver.core.changes import find_concerned, list_changed_parts
@@ -50,6 +49,7 @@ from failsim.driver.core.pending_effects import (
 )
 from failsim.driver.core.recorder import Recorder
 from failsim.driver.core.scripting.running_script import RunningScript
+from failsim.driver.core.ticks import Ticks
 from failsim.driver.core.world_parts import Checkpoints, Faults, Operations, Processes, StepProgress, WorldSettings
 from failsim.history import events
 from failsim.history.account import UNKNOWN_VALUE, Entry, Status
@@ -156,7 +156,7 @@ class World(Mutable, kw_only=True):
     clock: Clock  # the time, and the effects that wait for it
     disk: Disk  # the quorum disk, with the checkpoint images
     machines: dict[str, Machine]  # each computer's registry and processes
-    beats: Beats  # the periodic timers: heartbeats, polls and renewals
+    ticks: Ticks  # the periodic timers: heartbeats, polls and renewals
 
     operations: Operations = field(default_factory=Operations)  # everything that is running
     progress: StepProgress  # how far the steps have come
@@ -171,7 +171,7 @@ class World(Mutable, kw_only=True):
         other = super().copy()
         # The clock's pending effects must refer to the copied operations.
         backend = other.backend = self.backend.copy(other.operations.by_number)
-        other.clock = other.beats.clock = backend.clock
+        other.clock = other.ticks.clock = backend.clock
         other.disk = backend.disk
         other.machines = backend.machines
         return other
@@ -466,7 +466,7 @@ class World(Mutable, kw_only=True):
     # --- changing the cluster -----------------------------------------------------------------------------
 
     def changed(self, cluster: ClusterState, because: EventIds = ()) -> None:
-        """Set the cluster state, and wake the operations that wait for it. A beat that detects it cites `because`."""
+        """Set the cluster state, and wake the operations that wait for it. A tick that detects it cites `because`."""
         if cluster.view is not self.cluster.view and cluster.view.votes.lots != self.cluster.view.votes.lots:
             cluster = self.with_lots_drawn(cluster)
         self._set_cluster(cluster, list_changed_parts(self.cluster, cluster), because)
@@ -494,12 +494,12 @@ class World(Mutable, kw_only=True):
             parts = (*parts, conditions.MEMBERSHIP)
         keys = [ANY_CHANGE, *parts]
         if self.clock.pending.has(ROLE):
-            names = None if self.beats.naive else find_concerned(self.cluster, cluster, parts)
+            names = None if self.ticks.naive else find_concerned(self.cluster, cluster, parts)
             keys += [ROLE] if names is None else [(ROLE, name) for name in names]
         self._wake(cluster, self.clock.pending.under_any(keys), because)
 
     def _wake(self, cluster: ClusterState, waiters: Iterable[PendingEffect], because: EventIds) -> None:
-        """Set the cluster state, and check the waiters' conditions. One that waits for a beat is only rescheduled."""
+        """Set the cluster state, and check the waiters' conditions. One that waits for a tick is only rescheduled."""
         before = self.cluster
         self.cluster = cluster
         self.plan = cluster.plan
@@ -511,9 +511,9 @@ class World(Mutable, kw_only=True):
                     self.clock.wake(pending, None)
                 continue
             if pending.counting:
-                self._deliver_beats(pending, before, self.beats.passed(pending, before, cluster))
-            if pending is all_pending.of(pending.running.number):  # no beats were delivered, so it still waits
-                self.beats.find(pending, cluster, because)
+                self._deliver_ticks(pending, before, self.ticks.passed(pending, before, cluster))
+            if pending is all_pending.of(pending.running.number):  # no ticks were delivered, so it still waits
+                self.ticks.find(pending, cluster, because)
 
     def with_lots_drawn(self, cluster: ClusterState) -> ClusterState:
         """Return the cluster after choosing which of several candidate nodes has no vote."""
@@ -521,11 +521,11 @@ class World(Mutable, kw_only=True):
         drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
         return transitions.without_vote(cluster, lots[drawn]) if drawn else cluster
 
-    def _deliver_beats(self, pending: PendingEffect, cluster: ClusterState, beats: int) -> None:
-        """Deliver a batch of beats that elapsed in state `cluster`, before the counted state changes."""
-        if beats:
+    def _deliver_ticks(self, pending: PendingEffect, cluster: ClusterState, ticks: int) -> None:
+        """Deliver a batch of ticks that elapsed in state `cluster`, before the counted state changes."""
+        if ticks:
             self.clock.cancel(pending.running.number)
-            self.proceed(pending.running, effects.ElapsedBeats(cluster, beats, due=False))
+            self.proceed(pending.running, effects.ElapsedTicks(cluster, ticks, due=False))
 
     # --- waiting ------------------------------------------------------------------------------------------
 
@@ -537,12 +537,12 @@ class World(Mutable, kw_only=True):
         """Convert a duration on the node's clock to true time."""
         return self.plan.clock(node).takes(length) if self.plan.clocks else length
 
-    def begin_beats(self, timer: str, subject: str, node: str | None, stated: int | None = None) -> None:
-        """Start a beat series on the node. The interval is `stated` microseconds, or taken from the plan."""
+    def begin_ticks(self, timer: str, subject: str, node: str | None, stated: int | None = None) -> None:
+        """Start a tick series on the node. The interval is `stated` microseconds, or taken from the plan."""
         interval = self.draw(f"{timer}/{subject}", self.plan.timing.spans[timer]) if stated is None else stated
         for pending in self.clock.pending.under((timer, subject)):
-            self._deliver_beats(pending, self.cluster, self.beats.passed_by_now(pending))
-        self.beats.begin((timer, subject), self.counted(node, interval))
+            self._deliver_ticks(pending, self.cluster, self.ticks.passed_by_now(pending))
+        self.ticks.begin((timer, subject), self.counted(node, interval))
 
     def suspend(
         self, running: RunningOperation, effect: object, length: int, condition: Condition | None = None

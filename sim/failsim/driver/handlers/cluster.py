@@ -52,17 +52,17 @@ def _sleep(world: World, running: RunningOperation, effect: effects.Sleep) -> ob
     return world.suspend(running, effect, length) if length else None
 
 
-def _await_beat(world: World, running: RunningOperation, effect: effects.AwaitBeat) -> object:
-    """Wait for the first beat at which the condition holds."""
+def _await_tick(world: World, running: RunningOperation, effect: effects.AwaitTick) -> object:
+    """Wait for the first tick at which the condition holds."""
     series = (effect.timer, effect.subject)
     matters = effect.condition.holds(world.cluster)
     pending = PendingEffect(running, effect, series=series, condition=effect.condition, matters=matters)
-    world.beats.launch(pending, world.cluster)
+    world.ticks.launch(pending, world.cluster)
     return SUSPENDED
 
 
-def _beat(world: World, _: RunningOperation, pending: PendingEffect) -> effects.ElapsedBeats:
-    return effects.ElapsedBeats(world.cluster, pending.counting + 1, due=True)
+def _tick(world: World, _: RunningOperation, pending: PendingEffect) -> effects.ElapsedTicks:
+    return effects.ElapsedTicks(world.cluster, pending.counting + 1, due=True)
 
 
 def _lapse(world: World, running: RunningOperation, effect: effects.Lapse) -> object:
@@ -251,7 +251,7 @@ PERFORMERS: EffectHandlers = {
     effects.Look: _look,
     effects.Await: _await,
     effects.Sleep: _sleep,
-    effects.AwaitBeat: _await_beat,
+    effects.AwaitTick: _await_tick,
     effects.Lapse: _lapse,
     effects.AwaitHour: _await_hour,
     effects.SetState: _set_state,
@@ -270,4 +270,4 @@ PERFORMERS: EffectHandlers = {
     effects.SetLeaving: _set_leaving,
     effects.StopService: _stop_service,
 }
-COMPLETIONS: CompletionHandlers = {effects.Await: _look, effects.AwaitBeat: _beat}
+COMPLETIONS: CompletionHandlers = {effects.Await: _look, effects.AwaitTick: _tick}

@@ -66,7 +66,7 @@ def apply_change(world: World, change: ConfigChange, here: str, because: EventId
             _delete(world, name, because)
     if after.plan.timing["heartbeat"] != before.plan.timing["heartbeat"]:
         for node in after.plan.nodes:
-            world.begin_beats("heartbeat", node, node, longest(after.plan.timing["heartbeat"]))
+            world.begin_ticks("heartbeat", node, node, longest(after.plan.timing["heartbeat"]))
     world.changed(after)
     update_components(world, because)
     if after.votes.held != before.votes.held:

@@ -22,7 +22,7 @@ from failsim.json_types import Frozen
 from failsim.registry import Win32
 
 INTERVAL = ("database_checkpoint", "quorum")
-"""Name of the beat series for periodic checkpoints."""
+"""Name of the tick series for periodic checkpoints."""
 
 
 def begin(world: World, images: InitialImages) -> None:
@@ -34,7 +34,7 @@ def begin(world: World, images: InitialImages) -> None:
         world.disk.form(owner, None, images)
     else:
         world.disk.form(owner, world.database.copies[owner], images)
-        world.begin_beats(*INTERVAL, owner)
+        world.begin_ticks(*INTERVAL, owner)
 
 
 def is_logging(world: World) -> bool:
@@ -110,7 +110,7 @@ class TakeCheckpoints(Operation):
 
 
 def _await_interval(world: World, running: RunningOperation, effect: AwaitInterval) -> object:
-    return world.suspend(running, effect, world.beats.next_of(INTERVAL) - world.now)
+    return world.suspend(running, effect, world.ticks.next_of(INTERVAL) - world.now)
 
 
 def _take_checkpoint(world: World, running: RunningOperation, _: TakeCheckpoint) -> bool:

@@ -60,7 +60,7 @@ def _form(world: World, running: RunningOperation, effect: effects.FormDatabase)
     cluster_changes.adopt_database(world, node, running.because)
     if not world.cluster.counts_votes:
         database_disk.checkpoint(world, "formed", running.because)
-        world.begin_beats(*database_disk.INTERVAL, node)
+        world.begin_ticks(*database_disk.INTERVAL, node)
 
 
 def _list_witness_sources(world: World, forming: NodeNames) -> list[str]:

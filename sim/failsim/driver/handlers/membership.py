@@ -165,10 +165,10 @@ def _with_witness(cluster: ClusterState, node: str) -> ClusterState:
 
 
 def _renew(world: World, node: str, because: EventIds) -> None:
-    world.begin_beats("reservation_renewal", node, node)
+    world.begin_ticks("reservation_renewal", node, node)
     world.start(RenewReservation(None, node), because)
     if world.cluster.counts_votes:
-        world.begin_beats("witness_check", node, node)
+        world.begin_ticks("witness_check", node, node)
         world.start(WatchWitness(None, node), because)
 
 
@@ -357,7 +357,7 @@ def _set_node(world: World, running: RunningOperation, effect: effects.SetNode) 
     world.changed(with_node(world.cluster, node, state=effect.state, waits=False))
     if joined:
         world.change_progress((node,), quarantine=0)  # it has formed a cluster with others
-        world.begin_beats("heartbeat", node, node)
+        world.begin_ticks("heartbeat", node, node)
 
 
 PERFORMERS: EffectHandlers = {

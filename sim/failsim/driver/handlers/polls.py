@@ -1,7 +1,7 @@
-"""The Resource Monitor's polls of a resource that is online: LooksAlive and IsAlive, as series of beats.
+"""The Resource Monitor's polls of a resource that is online: LooksAlive and IsAlive, as series of ticks.
 
 A poll of a healthy resource only waits, so its operation need not start until the resource becomes unhealthy or a node
-freezes (`Processes.idle_polls`). Its beats begin at once, so it then finds the failure at the same time.
+freezes (`Processes.idle_polls`). Its ticks begin at once, so it then finds the failure at the same time.
 
 Facts:   fact 63 (the intervals of a resource and of its type).
 Units:   microseconds; the cluster's own properties are in milliseconds.
@@ -57,7 +57,7 @@ def _start_or_defer(world: World, poll: PollResource | PollClosely, because: Eve
 
 
 def _begin_polls(world: World, timer: str, resource: str, property_name: str) -> bool:
-    """Start one poll's beats, at the interval of the resource or its type. 0 disables the poll (assumed).
+    """Start one poll's ticks, at the interval of the resource or its type. 0 disables the poll (assumed).
 
     Return whether the poll is enabled.
     """
@@ -66,7 +66,7 @@ def _begin_polls(world: World, timer: str, resource: str, property_name: str) ->
     # Despite its name, `NEVER` (0xFFFFFFFF) does not disable a poll: it selects the interval of the resource's type.
     interval = interval_of_type if milliseconds == NEVER else milliseconds * 1000
     if interval:
-        world.begin_beats(timer, resource, world.cluster.owner(resource), interval)
+        world.begin_ticks(timer, resource, world.cluster.owner(resource), interval)
     return bool(interval)
 
 
@@ -74,7 +74,7 @@ def stop_all_polls(world: World) -> None:
     """Stop all polls and start no new ones."""
     world.processes.are_polled = False
     world.kill(lambda operation: isinstance(operation, POLLS))
-    world.beats.drop("looks_alive", "is_alive")
+    world.ticks.drop("looks_alive", "is_alive")
 
 
 def stop_polls(world: World, resource: str) -> None:

@@ -10,7 +10,7 @@ Zone:       a set of times, given by bounds on their differences. A *region* is 
 Instant:    a time as (zone variable, offset). Variable 0 is time zero.
 Pending:    an effect that has not completed yet, such as a wait or a disk transfer.
 Tie:        several operations that are ready at the same instant. Their order is a choice.
-Beat:       one firing of a periodic timer. The times at which it can fire are its *grid*.
+Tick:       one firing of a periodic timer. The times at which it can fire are its *grid*.
 Deviation:  a choice that differs from the default run; also called a *departure*.
 Witness:    the example schedule of an outcome (not the quorum witness).
 Aspect:     one reported part of an outcome, such as the fate of one write.

@@ -249,7 +249,7 @@ class AvailabilitySearch:
             return
         self.add_run(self.work.run(leaf.choices(region.roundest())))
 
-        # A zone also has times that are off the grids of the timers. With all beats in place, its bounds are exact.
+        # A zone also has times that are off the grids of the timers. With all ticks in place, its bounds are exact.
         # The worst runs go first, because they rule out the most.
         parts = [_near_longest(region, monitor.edges.get(role, ())) for role in self._sought]
         for zone in chain.from_iterable(part.placings(skip=is_known) for part in (*parts, region)):

@@ -28,7 +28,7 @@ from typing import Any
 import msgspec
 
 from failsim.cluster.components.copies import Resynchronize
-from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
+from failsim.cluster.effects import Await, AwaitTick, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import FailBack, LiveMigration, MoveGroup, OnlineGroup
 from failsim.cluster.membership import GoOn, HearNode, RenewReservation, RetryWitness, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
@@ -38,11 +38,11 @@ from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, Recover, TakeOffline
 from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import VoteAssignment
-from failsim.driver.core.beats import Beats
 from failsim.driver.core.databases import AwaitUpdate, Databases, UpdatePurpose
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.scripting.running_script import RunningScript
+from failsim.driver.core.ticks import Ticks
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.core.world_parts import Checkpoints, Operations, Processes, StepProgress, WorldSettings
 from failsim.driver.execution.results import IssuedCommand
@@ -86,7 +86,7 @@ IGNORED_FIELDS: dict[type, frozenset[str]] = {
     StepProgress: frozenset({"done", "replies"}),  # see `of` and `_world`
     Checkpoints: frozenset({"saves"}),  # see `_world`
     Processes: frozenset({"blockers_checked"}),  # only a run that defers polls sets it
-    Beats: frozenset({"clock", "_series", "_ranked"}),  # see `_beats`; a rank only orders the beats of an instant
+    Ticks: frozenset({"clock", "_series", "_ranked"}),  # see `_ticks`; a rank only orders the ticks of an instant
     QuorumDisk: frozenset({"_plan", "_cache", "files"}),  # the same in all runs of a search; see `_disk`
     Databases: frozenset({"setup_plan"}),  # what is read from it is the same in all runs of a search
     RunningScript: frozenset(
@@ -109,8 +109,8 @@ COMMAND_ID_FIELDS: dict[type, frozenset[str]] = {
 }
 """Fields that hold a command's event id, which is normalized to its position within its step."""
 
-RESET_BY_BEAT = (HearNode, RenewReservation, WatchWitness)
-"""Operations that reread the state after each beat, so their earlier answers are irrelevant."""
+RESET_BY_TICK = (HearNode, RenewReservation, WatchWitness)
+"""Operations that reread the state after each tick, so their earlier answers are irrelevant."""
 
 RESET_BY_WAIT = (BringOnline, TakeOffline, MoveGroup, LiveMigration, OnlineGroup, TakeGroup, FailBack, RetryWitness)
 """Operations that reread the cluster after each wait, and use only the plan of an earlier snapshot."""
@@ -127,8 +127,8 @@ TIMES = frozenset({"at", "stamp", "because"})
 PLAIN = frozenset(
     {int, str, bool, bytes, float, type, type(msgspec.Struct), type(None)}
     | {NodeRecord, Group, Resource, MembershipView, VoteAssignment, DiskReservation}
-    | {AwaitBeat, Await, Sleep, AwaitStep}
-    | {*RESET_BY_BEAT, BringOnline, TakeOffline, Flush, RunStep}
+    | {AwaitTick, Await, Sleep, AwaitStep}
+    | {*RESET_BY_TICK, BringOnline, TakeOffline, Flush, RunStep}
 )
 """Types that are compared as they are, because they contain no time and no event id."""
 
@@ -371,7 +371,7 @@ class Fingerprints:
             answers = [_describe_side(each, side.nodes) if type(each) is ClusterState else each for each in answers]
         elif kind is Resynchronize:  # its current wait tells how far it is
             answers = []
-        elif pending is not None and issubclass(kind, RESET_BY_BEAT) and type(pending.effect) is AwaitBeat:
+        elif pending is not None and issubclass(kind, RESET_BY_TICK) and type(pending.effect) is AwaitTick:
             return self._pending_effect(pending)
 
         if pending is not None:
@@ -391,7 +391,7 @@ class Fingerprints:
             pending.effect,
             pending.answer,
             # Once the timer has started, the due time replaces the length, unless the length is read later.
-            # A wait for a beat has no length of its own.
+            # A wait for a tick has no length of its own.
             pending.length if (due is None and not is_periodic) or type(pending.effect) in MEASURED else None,
             pending.again if is_periodic else None,
         )
@@ -405,12 +405,12 @@ class Fingerprints:
             pending.parked,
         )
 
-    def _beats(self, beats: Beats) -> object:
+    def _ticks(self, ticks: Ticks) -> object:
         counted: list[object] = []
-        series = beats._series
+        series = ticks._series
         for name in sorted(filter(self._is_read, series)):
             counted += *name, series[name].since, series[name].interval
-        return self._part(beats), self._list(counted)
+        return self._part(ticks), self._list(counted)
 
     def _is_read(self, series: tuple[str, str]) -> bool:
         """Return whether the phase of this timer and subject can still matter."""
@@ -537,7 +537,7 @@ _WALKS: dict[type, Walk] = {
     RunningScript: Fingerprints._running_script,
     RunningOperation: Fingerprints._operation,
     PendingEffect: Fingerprints._pending_effect,
-    Beats: Fingerprints._beats,
+    Ticks: Fingerprints._ticks,
     Databases: lambda self, databases: self._databases(databases),  # a subclass overrides it
     SimulatedMachine: Fingerprints._machine,
 }

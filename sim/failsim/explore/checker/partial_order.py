@@ -21,7 +21,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster import database, transitions
 from failsim.cluster.components.volumes import find_named_volumes, may_be_lost_by_stopping
 from failsim.cluster.conditions import AllHosted, Condition, NotStarting, Settled, Stopped
-from failsim.cluster.effects import Await, AwaitBeat, Operation, StartProcess, StopProcess
+from failsim.cluster.effects import Await, AwaitTick, Operation, StartProcess, StopProcess
 from failsim.cluster.group import MoveGroup
 from failsim.cluster.membership import HearNode, RenewReservation, WatchWitness
 from failsim.cluster.profile import shortest
@@ -203,10 +203,10 @@ def compute_footprint(world: World, operation: Operation, effect: object) -> Foo
             return _footprint_of_resource(world, operation, operation.resource, effect)
         case MoveGroup(group=group) if group in cluster.groups:
             return _footprint_of_role(world, group)
-        case HearNode(node=node) if isinstance(effect, AwaitBeat):
+        case HearNode(node=node) if isinstance(effect, AwaitTick):
             if cluster.losses or cluster.plan.reports_networks or cluster.outcasts(node):
                 return None
-            # Several beats may pass at once, so assume that any listener that does not hear the node can regroup.
+            # Several ticks may pass at once, so assume that any listener that does not hear the node can regroup.
             stable = (other for other in cluster.listeners(node) if cluster.nodes[other].stage is Stage.STABILIZED)
             if not all(cluster.is_active(node) and cluster.hears(other, node) for other in stable):
                 return None
@@ -218,7 +218,7 @@ def compute_footprint(world: World, operation: Operation, effect: object) -> Foo
             return Footprint(frozenset({DISK}), frozenset({f"flushed registry of {node}"}))
         case RunStep(index=index) if isinstance(effect, AwaitUntil | AwaitExpected | AwaitInstantEnd):
             return _footprint_of_step_end(world, index)
-        case RenewReservation(node=node) | WatchWitness(node=node) if isinstance(effect, AwaitBeat):
+        case RenewReservation(node=node) | WatchWitness(node=node) if isinstance(effect, AwaitTick):
             if cluster.owns_quorum(node):
                 return None
             return Footprint(frozenset({MEMBERSHIP, HOLDER}), frozenset({f"{type(operation).__name__} of {node}"}))

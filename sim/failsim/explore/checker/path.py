@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from failsim.explore.checker.region import BeatGrid, PathRegion, SymbolicDuration
+from failsim.explore.checker.region import PathRegion, SymbolicDuration, TickGrid
 from failsim.explore.checker.symbolic_time import InexactTimeError, Instant, SymbolicTime, instant
 
 SleepSet = frozenset[tuple[int, int]]
@@ -122,34 +122,34 @@ class SymbolicPath:
         (j, other_offset) = other
         return self.region.zone.rows[j][i] + other_offset + more >= offset
 
-    # --- beats --------------------------------------------------------------------------------------------
+    # --- ticks --------------------------------------------------------------------------------------------
 
     def multiple(self, i: int, j: int, constant: int, interval: int) -> int | SymbolicTime:
         """Return the largest multiple of `interval` that is not above `x[i] - x[j] + constant`.
 
         If several are possible, the result is a symbolic time on a grid. If `is_mergeable`, it always is, so that runs
-        at different beats can be merged.
+        at different ticks can be merged.
         """
         region = self.region
         zone = region.zone
 
-        # Count the intervals from the timer's start, or from an earlier beat of it: whichever leaves the fewest
+        # Count the intervals from the timer's start, or from an earlier tick of it: whichever leaves the fewest
         # possibilities. A spread of 0 means that the count is the same in every run.
-        earlier_beats = [grid.variable for grid in region.grids.values() if (grid.base, grid.interval) == (j, interval)]
+        earlier_ticks = [grid.variable for grid in region.grids.values() if (grid.base, grid.interval) == (j, interval)]
         candidates = []
-        for anchor in (j, *earlier_beats):
+        for anchor in (j, *earlier_ticks):
             first = (constant - zone.bound(anchor, i)) // interval
             last = (constant + zone.bound(i, anchor)) // interval
             candidates.append((last - first, anchor, first))
         spread, anchor, first = min(candidates)
 
         if spread or (self.is_mergeable and anchor == j):
-            beat = zone.add()
-            zone.require(beat, i, constant)
-            zone.require(i, beat, interval - 1 - constant)
-            region.grids[beat] = BeatGrid(beat, i, constant, j, interval)
+            tick = zone.add()
+            zone.require(tick, i, constant)
+            zone.require(i, tick, interval - 1 - constant)
+            region.grids[tick] = TickGrid(tick, i, constant, j, interval)
             region.tighten()
-            return SymbolicTime(self, {beat: 1}, 0) - self._instant(j)
+            return SymbolicTime(self, {tick: 1}, 0) - self._instant(j)
         return self._instant(anchor) + first * interval - self._instant(j)
 
     def _instant(self, variable: int) -> int | SymbolicTime:

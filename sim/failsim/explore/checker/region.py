@@ -39,8 +39,8 @@ class SymbolicDuration(Frozen):
         return -zone.bound(start, self.variable) - offset, zone.bound(self.variable, start) - offset
 
 
-class BeatGrid(Frozen):
-    """One beat of a periodic timer: the last multiple of `interval` after `base` that is at most `x[of] + later`.
+class TickGrid(Frozen):
+    """One tick of a periodic timer: the last multiple of `interval` after `base` that is at most `x[of] + later`.
 
     `variable` is its time. Lying on a grid is not a difference constraint, so it is stored outside the zone.
     """
@@ -52,7 +52,7 @@ class BeatGrid(Frozen):
     interval: int
 
     def instant(self, times: Mapping[int, int]) -> int:
-        """Return the beat's time for these values of the earlier variables."""
+        """Return the tick's time for these values of the earlier variables."""
         passed = times[self.of] + self.later - times[self.base]
         return times[self.base] + passed - passed % self.interval
 
@@ -65,7 +65,7 @@ class PathRegion:
     def __init__(self) -> None:
         self.zone = Zone()
         self.drawn: dict[int, SymbolicDuration] = {}
-        self.grids: dict[int, BeatGrid] = {}
+        self.grids: dict[int, TickGrid] = {}
         self.picks: dict[str, int] = {}
 
     def copy(self) -> PathRegion:
@@ -75,7 +75,7 @@ class PathRegion:
         return other
 
     def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> PathRegion:
-        """Return a region with only these bounds, and only the grids of beats among these times."""
+        """Return a region with only these bounds, and only the grids of ticks among these times."""
         other = PathRegion.__new__(PathRegion)
         other.zone, other.drawn, other.picks = self.zone.loosened(times, bounds), dict(self.drawn), dict(self.picks)
         kept = {variable for variable, _ in times}
@@ -84,21 +84,21 @@ class PathRegion:
 
     @property
     def is_empty(self) -> bool:
-        """Whether no run of the zone has all its beats on their grids."""
+        """Whether no run of the zone has all its ticks on their grids."""
         return bool(self.grids) and (not self.tighten() or not _can_place(self.zone, list(self.grids.values())))
 
     def tighten(self) -> bool:
-        """Round the bounds of beats to their grids. Return False if no run remains.
+        """Round the bounds of ticks to their grids. Return False if no run remains.
 
-        No run is lost: a beat is a multiple of its interval after its base. Two beats whose bases differ by a known
+        No run is lost: a tick is a multiple of its interval after its base. Two ticks whose bases differ by a known
         time differ by that time plus a multiple of the greatest common divisor of their intervals.
         """
         return not self.grids or _round_to_grids(self.zone, list(self.grids.values()))
 
-    def binding(self, asked: set[int]) -> list[BeatGrid]:
+    def binding(self, asked: set[int]) -> list[TickGrid]:
         """Return the grids that constrain the variables in `asked`, or belong to one of them.
 
-        A grid can be dropped if its beat fits on it for all values of the remaining variables.
+        A grid can be dropped if its tick fits on it for all values of the remaining variables.
         """
         remaining = dict(self.grids)
         for grid in tuple(remaining.values()):
@@ -110,19 +110,19 @@ class PathRegion:
                 del remaining[grid.variable]
         return list(remaining.values())
 
-    def _has_room(self, beat: BeatGrid, others: set[int]) -> bool:
-        """Return whether the beat fits on its grid for all values that `others` have in the zone.
+    def _has_room(self, tick: TickGrid, others: set[int]) -> bool:
+        """Return whether the tick fits on its grid for all values that `others` have in the zone.
 
-        Bounds that come from its base lie on the grid, so the beat can sit on them. Any other pair of lower and upper
+        Bounds that come from its base lie on the grid, so the tick can sit on them. Any other pair of lower and upper
         bounds must leave a whole interval.
         """
         rows = self.zone.rows
-        variable = beat.variable
-        base = beat.base
-        interval = beat.interval
+        variable = tick.variable
+        base = tick.base
+        interval = tick.interval
         if rows[variable][base] % interval or rows[base][variable] % interval:
             return False
-        # The variables whose bound with the beat is tighter than the one through its base, in each direction.
+        # The variables whose bound with the tick is tighter than the one through its base, in each direction.
         above = [i for i in others if rows[i][variable] < rows[i][base] + rows[base][variable]]
         below = [j for j in others if rows[variable][j] < rows[variable][base] + rows[base][j]]
         return all(rows[variable][j] + rows[i][variable] - rows[i][j] >= interval - 1 for i in above for j in below)
@@ -193,7 +193,7 @@ class PathRegion:
                 start, offset = duration.since
                 trial = zone.copy() if grids else zone  # without grids, every trial succeeds
                 trial.fix(duration.variable, start, length + offset)
-                if any(_place_beats(trial, grids)):
+                if any(_place_ticks(trial, grids)):
                     zone = trial
         return _lowest_on_grids(zone, grids)
 
@@ -204,17 +204,17 @@ class PathRegion:
         for variable in self.drawn:
             trial = zone.copy()
             trial.fix(variable, 0, (zone.bound(variable, 0) - zone.bound(0, variable)) // 2)
-            if any(_place_beats(trial, grids)):
+            if any(_place_ticks(trial, grids)):
                 zone = trial
         return _lowest_on_grids(zone, grids)
 
     def placings(self, skip: Callable[[Zone], bool] | None = None) -> Iterator[Zone]:
-        """Yield a zone for each way to place the beats on their grids, except within the zones to `skip`."""
-        return _place_beats(self.zone, list(self.grids.values()), skip)
+        """Yield a zone for each way to place the ticks on their grids, except within the zones to `skip`."""
+        return _place_ticks(self.zone, list(self.grids.values()), skip)
 
     def placings_for(self, asked: set[int]) -> Iterator[Zone]:
-        """As `placings`, but only for the beats that constrain these variables."""
-        return _place_beats(self.zone, self.binding(asked))
+        """As `placings`, but only for the ticks that constrain these variables."""
+        return _place_ticks(self.zone, self.binding(asked))
 
 
 def count_deviations(names: Iterable[str]) -> int:
@@ -222,13 +222,13 @@ def count_deviations(names: Iterable[str]) -> int:
     return sum("/at/" not in name for name in names)
 
 
-def _round_to_grids(zone: Zone, grids: Sequence[BeatGrid]) -> bool:
-    """Round the zone's bounds of beats to their grids. Return False if no solution remains."""
+def _round_to_grids(zone: Zone, grids: Sequence[TickGrid]) -> bool:
+    """Round the zone's bounds of ticks to their grids. Return False if no solution remains."""
     rows, has_changed = zone.rows, True  # calls of `bound` would take most of the time
     while has_changed:
         has_changed = False
         for place, grid in enumerate(grids):
-            # Each entry is (other, distance, step): the beat lies `distance` plus a multiple of `step` after `other`.
+            # Each entry is (other, distance, step): the tick lies `distance` plus a multiple of `step` after `other`.
             pairs: list[tuple[int, int, int]] = [(grid.base, 0, grid.interval)]
             for earlier in grids[:place]:
                 base_distance = rows[grid.base][earlier.base]
@@ -248,32 +248,32 @@ def _round_to_grids(zone: Zone, grids: Sequence[BeatGrid]) -> bool:
     return True
 
 
-def _list_misplaced(times: list[int], grids: Iterable[BeatGrid]) -> list[BeatGrid]:
+def _list_misplaced(times: list[int], grids: Iterable[TickGrid]) -> list[TickGrid]:
     return [grid for grid in grids if (times[grid.variable] - times[grid.base]) % grid.interval]
 
 
-def _lowest_on_grids(zone: Zone, grids: list[BeatGrid]) -> list[int]:
-    placed = next(_place_beats(zone, grids), None)
-    assert placed is not None, "no run of the region has its beats on their grids"
+def _lowest_on_grids(zone: Zone, grids: list[TickGrid]) -> list[int]:
+    placed = next(_place_ticks(zone, grids), None)
+    assert placed is not None, "no run of the region has its ticks on their grids"
     return placed.lowest()
 
 
-def _can_place(zone: Zone, grids: list[BeatGrid]) -> bool:
-    """Whether `_place_beats` yields anything. The beat with the fewest places goes first, to find dead ends early."""
+def _can_place(zone: Zone, grids: list[TickGrid]) -> bool:
+    """Whether `_place_ticks` yields anything. The tick with the fewest places goes first, to find dead ends early."""
     times = zone.lowest()
     misplaced = _list_misplaced(times, grids)
     if not misplaced:
         return True
     first = min(
         misplaced,
-        key=lambda beat: (zone.bound(beat.base, beat.variable) + zone.bound(beat.variable, beat.base)) // beat.interval,
+        key=lambda tick: (zone.bound(tick.base, tick.variable) + zone.bound(tick.variable, tick.base)) // tick.interval,
     )
     others = [grid for grid in grids if grid is not first]
-    return any(_round_to_grids(trial, others) and _can_place(trial, others) for trial in _place_beats(zone, [first]))
+    return any(_round_to_grids(trial, others) and _can_place(trial, others) for trial in _place_ticks(zone, [first]))
 
 
-def _place_beats(zone: Zone, grids: list[BeatGrid], skip: Callable[[Zone], bool] | None = None) -> Iterator[Zone]:
-    """Yield a copy of the zone for each way to fix all beats on their grids, the earliest first."""
+def _place_ticks(zone: Zone, grids: list[TickGrid], skip: Callable[[Zone], bool] | None = None) -> Iterator[Zone]:
+    """Yield a copy of the zone for each way to fix all ticks on their grids, the earliest first."""
     if not grids:
         yield zone.copy()
         return
@@ -285,9 +285,9 @@ def _place_beats(zone: Zone, grids: list[BeatGrid], skip: Callable[[Zone], bool]
             return
         trial = zone.copy()
         trial.fix(first.variable, first.base, passed)
-        # Prune early if this position leaves none for another beat.
+        # Prune early if this position leaves none for another tick.
         if _round_to_grids(trial, others):
-            yield from _place_beats(trial, others, skip)
+            yield from _place_ticks(trial, others, skip)
 
 
 ROUND = (60_000_000, 10_000_000, 1_000_000, 500_000, 100_000, 10_000, 1_000, 100, 10, 1)

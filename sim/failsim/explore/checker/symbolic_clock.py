@@ -217,7 +217,7 @@ class SymbolicClock:
         """Give the disk to the next transfer, and complete the effects that take no time."""
         self._has_run = True
         if self.path.is_maintenance or self.path.is_mergeable:
-            # A beat (a tick of a periodic timer) that would find nothing wrong is parked when it is due.
+            # A tick of a periodic timer that would find nothing wrong is parked when it is due.
             # Parking it now avoids the forks on its time.
             for pending in self.pending:
                 pending.parked |= not pending.matters
@@ -235,7 +235,7 @@ class SymbolicClock:
                     self._fire(pending)
 
     def _fire(self, pending: PendingEffect) -> None:
-        """Complete a due effect. A beat that would find nothing wrong is rescheduled or parked instead."""
+        """Complete a due effect. A tick that would find nothing wrong is rescheduled or parked instead."""
         if pending.matters:
             self.make_ready(pending)
         else:

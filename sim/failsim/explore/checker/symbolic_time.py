@@ -114,7 +114,7 @@ class SymbolicTime:
         return _sum(self.path, terms, constant + sign * other_constant)
 
     def __mod__(self, divisor: int) -> int | SymbolicTime:
-        """Return the time since the last beat of a timer with this interval."""
+        """Return the time since the last tick of a timer with this interval."""
         if not isinstance(divisor, int):
             raise InexactTimeError("a repeating timer has a variable interval")
         return self - self.path.multiple(*self.difference(), divisor)

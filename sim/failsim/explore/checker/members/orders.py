@@ -7,7 +7,7 @@ Invariant: a skipped order has the same outcomes as one that is tried.
 Proof:     if `_has_whole_sides`, each side stops or installs its view as a whole during this instant. So no link falls
            silent or recovers: a link can only cease to be watched. A heartbeat then has two effects.
            1. It counts the silent links. The order decides only whether it also counts those that are about to be
-              dropped. The next beat clears those counts, before a node can have started and joined again.
+              dropped. The next tick clears those counts, before a node can have started and joined again.
            2. It starts regroups. A side regroups at most once, because its new view has no silent member. A heartbeat
               that would start none now is thus independent of all else, and two that would start the same can swap.
            A non-member cannot depart at this instant, so the expiry of its earlier departure is independent too.

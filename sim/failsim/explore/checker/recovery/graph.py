@@ -1,7 +1,7 @@
 """State merging that carries each role's worst downtime forward, instead of the times of its outages.
 
 Every timer of a state gets a zone variable of its own, so all runs of the state can merge. The phases of idle periodic
-timers are forgotten: their next beat may come at any time within one interval.
+timers are forgotten: their next tick may come at any time within one interval.
 
 Invariant: both only add runs. Past downtime is never read, only added to, so the largest stands for all others.
 Units:     microseconds.
@@ -16,8 +16,8 @@ from msgspec.structs import asdict, replace
 
 from failsim.cluster.quarantine import LetDepartureLapse
 from failsim.cluster.resource import LetFailoverLapse, LetFailureLapse
-from failsim.driver.core.beats import BeatSeries
 from failsim.driver.core.pending_effects import PendingEffect
+from failsim.driver.core.ticks import TickSeries
 from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.handlers.scripting.varied_times import has_running_script
@@ -65,7 +65,7 @@ Downtimes = dict[str, dict[int, int]]
 """For each role, its largest downtime if its outage ends at a state's time, by position. A role that is up has one."""
 
 
-class UnknownPhase(BeatSeries):
+class UnknownPhase(TickSeries):
     """A series whose phase is chosen when it is first needed."""
 
     name: tuple[str, str]
@@ -74,9 +74,9 @@ class UnknownPhase(BeatSeries):
     def next_after(self, now: int) -> int:
         path = self.path
         assert path.world is not None
-        beat = path.ends(path.draw("phase", 1, self.interval))
-        path.world.beats._series[self.name] = BeatSeries(beat, self.interval, self.rank)  # type: ignore[arg-type]
-        return beat  # type: ignore[return-value]
+        tick = path.ends(path.draw("phase", 1, self.interval))
+        path.world.ticks._series[self.name] = TickSeries(tick, self.interval, self.rank)  # type: ignore[arg-type]
+        return tick  # type: ignore[return-value]
 
 
 class TimelessFingerprints(RecoveryFingerprints):
@@ -347,7 +347,7 @@ class RecoveryGraph(AvailabilityMerging):
         region = self.path.region
         owners = self.fingerprints.owners
         times = list(found.times)
-        series = world.beats._series
+        series = world.ticks._series
         kept = {variable for place, (variable, _) in enumerate(times) if place not in owners}
         unused = (each if each < region.zone.size else region.zone.add() for each in count() if each not in kept)
         region.drawn = {each: region.drawn[each] for each in region.drawn if each in kept}
@@ -366,7 +366,7 @@ class RecoveryGraph(AvailabilityMerging):
                 if owner.series is not None:
                     old = series[owner.series]
                     owner.first = time - owner.counting * old.interval
-                    series[owner.series] = BeatSeries(time, old.interval, old.rank)
+                    series[owner.series] = TickSeries(time, old.interval, old.rank)
             elif isinstance(owner, int):
                 world.progress.done[owner] = time
             else:

@@ -4,18 +4,18 @@ A node is *silent* while its heartbeats are expected but cannot arrive, because 
 Its *failure detector* (`HearNode`) counts the missed heartbeats on each link. At the threshold, a *listener* (a node
 that expects them) starts a *regroup*, in which the nodes agree on the new members.
 
-Most ticks (*beats*) of the detector only increment the counts, so a run waits for a whole *batch* of them at once
-(`driver.core.beats`). Even so, runs with different counts are in different states. This module makes them equal:
+Most ticks of the detector only increment the counts, so a run waits for a whole *batch* of them at once
+(`driver.core.ticks`). Even so, runs with different counts are in different states. This module makes them equal:
 
-1. The batch extends up to the beat that reaches the threshold. An ordinary run also stops at the beat before it.
-2. The beats that were already counted move back into the batch. With a threshold of 20, "5 missed, and 15 to come"
-   becomes "0 missed, and 20 to come, starting 5 beats earlier".
+1. The batch extends up to the tick that reaches the threshold. An ordinary run also stops at the tick before it.
+2. The ticks that were already counted move back into the batch. With a threshold of 20, "5 missed, and 15 to come"
+   becomes "0 missed, and 20 to come, starting 5 ticks earlier".
 
 Invariant: each regroup starts at the same time as without this module. When a silence ends, its counts are dropped at
-           once instead of at the next beat, so they would be missing if the node fell silent again before that beat.
+           once instead of at the next tick, so they would be missing if the node fell silent again before that tick.
            After a crash it cannot, because this applies only when no node failure is still to come. After a freeze or
            a partition it can, so every new silence may then be detected early, which only adds runs.
-Never:     used for a run that is reported. The skipped beats can take part in ties, whose choices are numbered, so a
+Never:     used for a run that is reported. The skipped ticks can take part in ties, whose choices are numbered, so a
            replay would apply those choices to other ties.
 """
 
@@ -28,8 +28,8 @@ from failsim.cluster.effects import Operation
 from failsim.cluster.membership import GoOn, HearNode
 from failsim.cluster.network import Missed
 from failsim.cluster.state import ClusterState
-from failsim.driver.core.beats import BeatSeries
 from failsim.driver.core.pending_effects import PendingEffect
+from failsim.driver.core.ticks import TickSeries
 from failsim.driver.core.world import World
 from failsim.explore.checker.path import SymbolicPath
 from failsim.explore.checker.recovery.stages import SEPARATIONS, is_separated, list_failures
@@ -38,20 +38,20 @@ from failsim.scenario.model import Fault
 
 
 class Detection(HearNode):
-    """A failure detector whose next wait ends with the beat that reaches the threshold."""
+    """A failure detector whose next wait ends with the tick that reaches the threshold."""
 
     def touches(self, world: World) -> frozenset[str]:
-        # Its beat can start a regroup, so it is not independent of other operations, whatever the counts are.
+        # Its tick can start a regroup, so it is not independent of other operations, whatever the counts are.
         return world.everything_at(None)
 
 
 class ThresholdReached(HeartbeatMatters):
     """The condition that a `Detection` waits for."""
 
-    UNBATCHED: ClassVar[int] = 1  # only the beat that reaches the threshold
+    UNBATCHED: ClassVar[int] = 1  # only the tick that reaches the threshold
 
     def count_now(self, before: ClusterState, after: ClusterState, batch: int) -> int:
-        # If the silence has ended, the elapsed beats are dropped instead of counted.
+        # If the silence has ended, the elapsed ticks are dropped instead of counted.
         return super().count_now(before, after, batch) if after.silent(self.node) else 0
 
 
@@ -83,13 +83,13 @@ def skip_counting(world: World, path: SymbolicPath | None = None) -> None:
             if type(pending.running.operation) is HearNode and _extend_batch(world, pending) and has_healed and path:
                 _allow_early_detection(world, pending, path)
         elif (separations or not cluster.is_up(node)) and not cluster.outcasts(node):
-            # The next beat would only clear the counts, so do that now, and let the detector idle.
+            # The next tick would only clear the counts, so do that now, and let the detector idle.
             _replace_detector(world, pending, HearNode, HeartbeatMatters, ())
             pending.parked = True
             pending.matters = False
             pending.counting = 0
         elif pending.counting == 0 and isinstance(pending.running.operation, Detection):
-            # The next beat can only tell a removed node of its removal (`outcasts`), as an ordinary detector does.
+            # The next tick can only tell a removed node of its removal (`outcasts`), as an ordinary detector does.
             _replace_detector(world, pending, HearNode, HeartbeatMatters, ())
 
 
@@ -119,16 +119,16 @@ def _extend_batch(world: World, pending: PendingEffect) -> bool:
     if not all(link in counts or stays_unwatched(cluster, link) for link, _ in old_condition.missed):
         return False  # a link that is no longer silent has a count, which could still matter
     counts |= {link: count for link, count in old_condition.missed if link in counts}
-    shared = min(counts.values())  # the beats that every link has missed, which move back into the batch
+    shared = min(counts.values())  # the ticks that every link has missed, which move back into the batch
     missed = tuple((link, count - shared) for link, count in counts.items() if count > shared)
     counting = ThresholdReached(old_condition.node, missed, old_condition.most).only_count(cluster)
     if counting < max(1, shared):  # the new batch is empty, or the threshold has already been reached
         return False
 
     _replace_detector(world, pending, Detection, ThresholdReached, missed)
-    interval = world.beats.interval_of(("heartbeat", old_condition.node))
-    pending.first -= shared * interval  # the time of the batch's first beat
-    pending.counting = counting  # the number of beats in the batch
+    interval = world.ticks.interval_of(("heartbeat", old_condition.node))
+    pending.first -= shared * interval  # the time of the batch's first tick
+    pending.counting = counting  # the number of ticks in the batch
     pending.due = pending.first + counting * interval
     return True
 
@@ -144,11 +144,11 @@ def _allow_early_detection(world: World, pending: PendingEffect, path: SymbolicP
     listeners = (cluster.nodes[node] for node in cluster.listeners(pending.running.subject))
     if len({(each.view, each.stage) for each in listeners}) > 1:
         raise InexactTimeError("the nodes may have counted different numbers of heartbeats")
-    old = world.beats._series[name]
+    old = world.ticks._series[name]
     due: int = path.ends(path.draw("detection", 1, (pending.counting + 1) * old.interval))  # type: ignore[assignment]
     pending.first = due - pending.counting * old.interval
     pending.due = due
-    world.beats._series[name] = BeatSeries(due, old.interval, old.rank)  # later beats count from that time
+    world.ticks._series[name] = TickSeries(due, old.interval, old.rank)  # later ticks count from that time
 
 
 def _replace_detector(

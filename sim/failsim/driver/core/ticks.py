@@ -1,13 +1,13 @@
-"""Simulates *beats*: the ticks of periodic timers, such as heartbeats, health polls and renewals of a reservation.
+"""Simulates the *ticks* of periodic timers, such as heartbeats, health polls and renewals of a reservation.
 
-A beat matters only once something is wrong, so one that would find nothing is skipped, and idle time costs nothing. The
-next beat is scheduled when something breaks, and canceled if that is repaired in time. Beats that only increment a
+A tick matters only once something is wrong, so one that would find nothing is skipped, and idle time costs nothing. The
+next tick is scheduled when something breaks, and canceled if that is repaired in time. Ticks that only increment a
 counter (`Condition.only_count`) form a *batch*, and are counted when the count is needed.
 
-A *naive* run simulates every beat instead.
+A *naive* run simulates every tick instead.
 
-Invariant: both kinds of run produce byte-identical histories. A beat runs first in its instant, so a change at the same
-           instant is detected by the next beat.
+Invariant: both kinds of run produce byte-identical histories. A tick runs first in its instant, so a change at the same
+           instant is detected by the next tick.
 Units:     microseconds of simulated time.
 """
 
@@ -18,35 +18,35 @@ from failsim.driver.core.pending_effects import PendingEffect
 from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 
-BEAT_ORDER_BASE = -(2**40)
-"""Base of the tie-break order of beats, low enough that they precede everything else due at the same instant."""
+TICK_ORDER_BASE = -(2**40)
+"""Base of the tie-break order of ticks, low enough that they precede everything else due at the same instant."""
 
 
-class BeatSeries(Frozen):
-    """The beats of one timer, at `since + n * interval`."""
+class TickSeries(Frozen):
+    """The ticks of one timer, at `since + n * interval`."""
 
     since: int
     interval: int
-    rank: int  # orders the beats of different series at one instant
+    rank: int  # orders the ticks of different series at one instant
 
     def next_after(self, now: int) -> int:
         return now + self.interval - (now - self.since) % self.interval
 
 
-class Beats(Mutable):
-    """All beat series of a run. Schedules the effects that wait for a beat."""
+class Ticks(Mutable):
+    """All tick series of a run. Schedules the effects that wait for a tick."""
 
     SHARED = frozenset({"clock"})  # `World.copy` replaces it
 
     clock: Clock
-    naive: bool  # simulate every beat
-    _series: dict[tuple[str, str], BeatSeries] = {}  # by timer and subject, such as ("heartbeat", "NODE1")
+    naive: bool  # simulate every tick
+    _series: dict[tuple[str, str], TickSeries] = {}  # by timer and subject, such as ("heartbeat", "NODE1")
     _ranked: int = 0  # the number of series that have begun
 
     def begin(self, name: tuple[str, str], interval: int) -> None:
         """Start or restart the named series now."""
         self._ranked += 1
-        self._series[name] = BeatSeries(self.clock.now, interval, BEAT_ORDER_BASE + self._ranked)
+        self._series[name] = TickSeries(self.clock.now, interval, TICK_ORDER_BASE + self._ranked)
         for pending in self.clock.pending.under(name):
             if not pending.parked:
                 self._await_next(pending, pending.counting)
@@ -62,7 +62,7 @@ class Beats(Mutable):
         return self._series[name].interval
 
     def launch(self, pending: PendingEffect, cluster: ClusterState) -> None:
-        """Make an effect wait for a beat at which its condition is true. `pending.matters` says if it is true now."""
+        """Make an effect wait for a tick at which its condition is true. `pending.matters` says if it is true now."""
         assert pending.condition is not None
         pending.parked = True
         self.clock.launch(pending)
@@ -70,12 +70,12 @@ class Beats(Mutable):
             self._await_next(pending, pending.condition.only_count(cluster))
 
     def passed(self, pending: PendingEffect, before: ClusterState, cluster: ClusterState) -> int:
-        """Return the number of batched beats that have elapsed, or 0 if the change does not affect the counting."""
+        """Return the number of batched ticks that have elapsed, or 0 if the change does not affect the counting."""
         assert pending.condition is not None
         return self.passed_by_now(pending, pending.condition.count_now(before, cluster, pending.counting))
 
     def passed_by_now(self, pending: PendingEffect, most: int | None = None) -> int:
-        """Return the number of batched beats that have elapsed, up to `most`. A search forks for each number."""
+        """Return the number of batched ticks that have elapsed, up to `most`. A search forks for each number."""
         assert pending.series is not None
         if pending.parked:
             return 0
@@ -87,7 +87,7 @@ class Beats(Mutable):
         return number
 
     def find(self, pending: PendingEffect, cluster: ClusterState, because: EventIds) -> None:
-        """Reschedule a wait after the cluster has changed. None of its counted beats may have elapsed."""
+        """Reschedule a wait after the cluster has changed. None of its counted ticks may have elapsed."""
         assert pending.condition is not None
         holds = pending.condition.holds(cluster)
         if holds and not pending.matters and because:
@@ -104,7 +104,7 @@ class Beats(Mutable):
             self.clock.reschedule(pending, None, 0)
 
     def _await_next(self, pending: PendingEffect, counting: int) -> None:
-        """Schedule the effect for the next beat, after skipping a batch of `counting` beats."""
+        """Schedule the effect for the next tick, after skipping a batch of `counting` ticks."""
         assert pending.series is not None
         series = self._series[pending.series]
         pending.again = series.interval if self.naive else None

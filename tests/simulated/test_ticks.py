@@ -29,7 +29,7 @@ def test_skipping_heartbeats_preserves_library_histories(name: str) -> None:
 
 @pytest.mark.parametrize("batch", range(4))
 def test_skipping_heartbeats_preserves_random_histories(batch: int) -> None:
-    for number in range(batch, sizes.BEATS, 4):
+    for number in range(batch, sizes.TICKS, 4):
         plan = failsim.loads(to_yaml((generate, with_policies)[number // 4 % 2](number)))
         assert same_in_both(plan, None), f"timeline {number}"
         assert same_in_both(plan, number), f"timeline {number}, seeded"
@@ -63,8 +63,8 @@ until: UNTIL
 def test_idle_time_simulates_no_extra_heartbeats() -> None:
     hour, year = (failsim.loads(QUIET.replace("UNTIL", until)) for until in ("1h", "365d"))
     assert simulated(year, naive=False) == simulated(hour, naive=False) == 0
-    beats = 2 * 3600 / 1.2 + 3600 / 3 + 3600 / 5 + 3600 / 60  # of nodes, disk and service
-    assert simulated(hour, naive=True) == beats
+    ticks = 2 * 3600 / 1.2 + 3600 / 3 + 3600 / 5 + 3600 / 60  # of nodes, disk and service
+    assert simulated(hour, naive=True) == ticks
 
 
 CRASH = """
