@@ -1903,7 +1903,7 @@ chapters:
         statement: 'Heartbeats, reservation renewals, health checks, retries, the arbitration wait, registry flushes, and policy periods are timed by the node''s clock. Boots, saves, and process starts are not.'
         source: ['our default']
         strength: assumed
-        code: [failsim.cluster.clocks.LOCAL_CLOCK_TIMERS, failsim.driver.core.world.World.counted]
+        code: [failsim.cluster.clocks.LOCAL_CLOCK_TIMERS, failsim.driver.core.world.World.to_true_time]
         pins:
           - tests/driver/test_clocks.py::test_a_fast_clock_polls_too_often
           - tests/driver/test_clocks.py::test_skipping_heartbeats_preserves_history_with_clock_drift
@@ -1995,7 +1995,7 @@ chapters:
         statement: 'Unless a node is configured to give up its vote, one is chosen at random. A run without a seed chooses the node with the lowest ID.'
         source: ['page dizdarevic.ba 2013-10', 'page technet440.rssing.com article3122']
         strength: observed
-        code: [failsim.cluster.votes.VoteAssignment.without, failsim.driver.core.world.World.with_lots_drawn]
+        code: [failsim.cluster.votes.VoteAssignment.without, failsim.driver.core.world.World.with_vote_removed]
         pins:
           - tests/explore/test_vote_reduction.py::test_proof_holds_for_any_node_without_a_vote
           - tests/laws/test_votes.py::test_without_a_witness_the_last_man_stands

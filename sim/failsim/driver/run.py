@@ -203,7 +203,7 @@ class ActiveRun:
         """Yield after each effect. The caller must not change the world, because harmless heartbeats are skipped."""
         world = self.world
         next_skip = FIRST_SKIP
-        world.go_on_alone()
+        world.disable_copying()
         while self.step():
             yield
             if world.cluster.losses and world.now >= next_skip and world.quiet_time and world.choices.can_peek:

@@ -74,7 +74,7 @@ class Session:
         self.scenario = scenario
         self.loader = loader
         self.world = start_run(scenario, seed=seed, ledger=Monitor).world
-        self.world.go_on_alone()
+        self.world.disable_copying()
         self.monitor = get_run_monitor(self.world)
         self.steps: list[JsonObject] = []
         self.boots = dict.fromkeys(scenario.cluster.nodes, 0)

@@ -304,7 +304,7 @@ class Registry:
         """Tell the watches of a change to the values (LAST_SET) or to the list of subkeys (NAME) of a key."""
         for number, watch in self._watches.items():
             if not watch.gone and watch.concerns(changed, what):
-                self._tell(number, watch)
+                self._notify(number, watch)
 
     def _signal_within(self, key: KeyPath, tree: KeyTree) -> None:
         """Signal the watches inside a deleted tree that lose subkeys, which are deleted first."""
@@ -313,9 +313,9 @@ class Registry:
                 lost = tree.at(watch.key.below(key))
                 assert lost is not None, f"the deleted key {watch.key} is still being watched"
                 if lost.keys:
-                    self._tell(number, watch)
+                    self._notify(number, watch)
 
-    def _tell(self, number: int, watch: Watch) -> None:
+    def _notify(self, number: int, watch: Watch) -> None:
         """Signal an armed watch, or mark a fired one as having missed a change."""
         if watch.armed:
             self._watches[number] = replace(watch, armed=False)

@@ -58,8 +58,8 @@ def find_ties(world: World, due: Sequence[Operation]) -> tuple[list[int], str]:
 
 def _extend_footprint(world: World, operation: Operation, touched: frozenset[str]) -> frozenset[str]:
     """Return everything that may be touched in this instant once the operation resumes."""
-    if hasattr(operation, "sets_off"):
-        touched |= operation.sets_off(world)
+    if hasattr(operation, "indirect_footprint"):
+        touched |= operation.indirect_footprint(world)
     return world.everything() if "cluster" in touched else touched
 
 

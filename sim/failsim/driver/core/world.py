@@ -176,7 +176,7 @@ class World(Mutable, kw_only=True):
         other.machines = backend.machines
         return other
 
-    def go_on_alone(self) -> None:
+    def disable_copying(self) -> None:
         """Stop recording the answers sent to operations, to save memory. The world can no longer be copied."""
         self.operations.keeps_answers = False
         for running in self.operations.by_number.values():
@@ -271,7 +271,7 @@ class World(Mutable, kw_only=True):
         try:
             generator = self.backend.carry(operation)
         except UnreachableError as gone:
-            if self.is_news(gone):
+            if self.is_unprocessed(gone):
                 self._notice(gone)
             self._fail_its_command(operation)
             return
@@ -390,7 +390,7 @@ class World(Mutable, kw_only=True):
                 self._fail_its_command(running.operation)
                 self._notice(OperationKilled(running.number))
 
-    def is_news(self, gone: UnreachableError) -> bool:
+    def is_unprocessed(self, gone: UnreachableError) -> bool:
         """Return whether the loss of the node or its service has not been processed yet."""
         known = self.cluster.nodes[gone.node]
         return known.state is not NodeStatus.DOWN if gone.service else known.system
@@ -468,7 +468,7 @@ class World(Mutable, kw_only=True):
     def changed(self, cluster: ClusterState, because: EventIds = ()) -> None:
         """Set the cluster state, and wake the operations that wait for it. A tick that detects it cites `because`."""
         if cluster.view is not self.cluster.view and cluster.view.votes.lots != self.cluster.view.votes.lots:
-            cluster = self.with_lots_drawn(cluster)
+            cluster = self.with_vote_removed(cluster)
         self._set_cluster(cluster, list_changed_parts(self.cluster, cluster), because)
 
     def change_resource(self, name: str, because: EventIds = (), **fields: object) -> None:
@@ -515,7 +515,7 @@ class World(Mutable, kw_only=True):
             if pending is all_pending.of(pending.running.number):  # no ticks were delivered, so it still waits
                 self.ticks.find(pending, cluster, because)
 
-    def with_lots_drawn(self, cluster: ClusterState) -> ClusterState:
+    def with_vote_removed(self, cluster: ClusterState) -> ClusterState:
         """Return the cluster after choosing which of several candidate nodes has no vote."""
         lots = cluster.votes.lots
         drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
@@ -533,7 +533,7 @@ class World(Mutable, kw_only=True):
         """Return a fixed duration, or choose one within a window."""
         return self.choices.between(subject, span.low, span.high) if isinstance(span, Window) else span
 
-    def counted(self, node: str | None, length: int) -> int:
+    def to_true_time(self, node: str | None, length: int) -> int:
         """Convert a duration on the node's clock to true time."""
         return self.plan.clock(node).takes(length) if self.plan.clocks else length
 
@@ -542,7 +542,7 @@ class World(Mutable, kw_only=True):
         interval = self.draw(f"{timer}/{subject}", self.plan.timing.spans[timer]) if stated is None else stated
         for pending in self.clock.pending.under((timer, subject)):
             self._deliver_ticks(pending, self.cluster, self.ticks.passed_by_now(pending))
-        self.ticks.begin((timer, subject), self.counted(node, interval))
+        self.ticks.begin((timer, subject), self.to_true_time(node, interval))
 
     def suspend(
         self, running: RunningOperation, effect: object, length: int, condition: Condition | None = None

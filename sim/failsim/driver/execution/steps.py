@@ -146,7 +146,7 @@ class RunStep(Operation):
             return world.everything_at(None)
         return world.everything()
 
-    def sets_off(self, world: World) -> frozenset[str]:
+    def indirect_footprint(self, world: World) -> frozenset[str]:
         """Return the footprint of the steps that follow at once, plus the resources that may get a checkpoint later.
 
         A write made now is then judged by the state those resources were in, and by which write came last.
@@ -160,7 +160,7 @@ class RunStep(Operation):
         if after == len(world.steps) or not _follows_at_once(world.steps[after]):
             return footprint
         following = RunStep(None, after)
-        return footprint | following.touches(world) | following.sets_off(world)
+        return footprint | following.touches(world) | following.indirect_footprint(world)
 
 
 def _may_be_given_checkpoints(world: World, step: Step) -> Iterable[str]:

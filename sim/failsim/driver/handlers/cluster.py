@@ -46,7 +46,7 @@ def _sleep(world: World, running: RunningOperation, effect: effects.Sleep) -> ob
     span = timer_span(world, running, effect.timer)
     length = world.draw(f"{effect.timer}/{effect.subject}", span)
     if effect.timer in LOCAL_CLOCK_TIMERS:
-        length = world.counted(running.operation.host or effect.subject, length)
+        length = world.to_true_time(running.operation.host or effect.subject, length)
     if effect.is_futile and length and isinstance(span, int):
         length *= max(1, (world.quiet_time - 1) // length)  # every attempt fails silently until something else happens
     return world.suspend(running, effect, length) if length else None
@@ -66,7 +66,7 @@ def _tick(world: World, _: RunningOperation, pending: PendingEffect) -> effects.
 
 
 def _lapse(world: World, running: RunningOperation, effect: effects.Lapse) -> object:
-    length = world.counted(running.operation.host, effect.micros)
+    length = world.to_true_time(running.operation.host, effect.micros)
     return world.suspend(running, effect, length) if length else None
 
 
@@ -77,7 +77,7 @@ def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHo
     opened = (local - start) % DAY
     if opened < ((end - start) % DAY or DAY):  # a window from an hour to the same hour is the whole day (assumed)
         return None
-    return world.suspend(running, effect, world.counted(effect.node, DAY - opened))
+    return world.suspend(running, effect, world.to_true_time(effect.node, DAY - opened))
 
 
 _SITUATIONS = {

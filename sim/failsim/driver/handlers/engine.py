@@ -133,7 +133,7 @@ def _await_retry(world: World, running: RunningOperation, effect: engine.AwaitRe
         return Woken.CHANGED
     subject = f"checkpoint_retry/{effect.checkpoint.resource}/{database.format_file_number(effect.checkpoint)}"
     length = world.draw(subject, world.plan.timing["checkpoint_retry"])
-    return world.suspend(running, effect, world.counted(running.operation.host, length))
+    return world.suspend(running, effect, world.to_true_time(running.operation.host, length))
 
 
 def _retry_due(world: World, running: RunningOperation, pending: PendingEffect) -> Woken:

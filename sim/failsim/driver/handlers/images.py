@@ -58,7 +58,7 @@ class SaveOnChange(Operation):
     def touches(self, world: World) -> frozenset[str]:
         return frozenset({f"resource {self.checkpoint.resource}"})
 
-    def sets_off(self, world: World) -> frozenset[str]:
+    def indirect_footprint(self, world: World) -> frozenset[str]:
         """Include waiters for this save and, except with `overwrite`, the registry that keeps the base."""
         waiters = world.clock.pending.under(engine.AwaitSaves)
         if any(each.effect.resource == self.checkpoint.resource for each in waiters):

@@ -64,7 +64,7 @@ def begin(world: World) -> None:
     """Start reservation renewals on the initial owner of the quorum disk."""
     before = world.cluster
     assert before.quorum_owner is not None
-    world.cluster = world.with_lots_drawn(before)
+    world.cluster = world.with_vote_removed(before)
     if world.cluster is not before:
         _report_votes(world, ())
     _renew(world, before.quorum_owner, ())
@@ -302,9 +302,12 @@ def _apart(world: World, running: RunningOperation, effect: effects.Apart) -> No
     cluster = world.cluster
     world.kill(lambda each: each.host == node and not isinstance(each, SaveOnChange | Flush))
     hosted = [name for name in cluster.resources if cluster.owner(name) == node]
-    clings = {*cluster.nodes[node].clings, *(name for name in hosted if cluster.resources[name].process)}
+    split_brain_resources = {
+        *cluster.nodes[node].split_brain_resources,
+        *(name for name in hosted if cluster.resources[name].process),
+    }
     cluster = transitions.with_resources_reset(cluster, hosted)
-    world.changed(with_node(cluster, node, clings=tuple(sorted(clings))), running.because)
+    world.changed(with_node(cluster, node, split_brain_resources=tuple(sorted(split_brain_resources))), running.because)
 
 
 def _log_on(world: World, running: RunningOperation, effect: effects.LogOn) -> None:

@@ -350,7 +350,7 @@ def _fail_late_save(
 
 def handle_unreachable(world: World, gone: UnreachableError) -> None:
     """Record and process the fault when a node, or only its Cluster service, is found dead."""
-    assert world.is_news(gone), f"{gone.node} received a request although it is down"
+    assert world.is_unprocessed(gone), f"{gone.node} received a request although it is down"
     kind = FaultKind.STOP_SERVICE if gone.service else FaultKind.CRASH
     because = (world.emit(events.Fault, gone.node, fault=kind, parameters={"found": "gone"}),)
     if gone.service:
@@ -502,7 +502,9 @@ def _end_resources(
     hosted = []
     surviving += isolation.list_unmonitored_groups(world)
     for name, resource in cluster.resources.items():
-        is_split_off = name in cluster.nodes[node].clings  # it still runs, although `resource` has been reset
+        is_split_off = (
+            name in cluster.nodes[node].split_brain_resources
+        )  # it still runs, although `resource` has been reset
         if is_split_off:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")
         if cluster.owner(name) != node or cluster.plan.resources[name].group in surviving:
@@ -513,7 +515,7 @@ def _end_resources(
             world.emit(events.ResourceState, node, because, resource=name, state=State.OFFLINE)
         hosted.append(name)
     cluster = with_resources_reset(cluster, hosted)
-    return with_node(cluster, node, clings=())
+    return with_node(cluster, node, split_brain_resources=())
 
 
 PERFORMERS: EffectHandlers = {AwaitReboot: _await_reboot, PowerUp: _power_up}

@@ -230,7 +230,7 @@ class SliceState(Frozen):
             )
             for group in self.adrift
         )
-        return online + max(world.counted(node, longest(plan.timing[FLUSH])) for node in plan.nodes) + 1
+        return online + max(world.to_true_time(node, longest(plan.timing[FLUSH])) for node in plan.nodes) + 1
 
     def check_request(self, world: World, request: Request, line: int = 0) -> None:
         plan = world.plan

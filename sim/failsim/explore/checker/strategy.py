@@ -153,7 +153,7 @@ class CheckJob(Job):
             remove_groups(run.world, sliced)
         if others := find_other_roles(self.assumptions):
             others.install(run.world)
-        run.world.go_on_alone()
+        run.world.disable_copying()
         while run.step():
             check_step(run.world)
             if others:

@@ -111,7 +111,7 @@ def run_probe(
         ledger=Monitor,
     )
     world = run.world
-    world.go_on_alone()
+    world.disable_copying()
     starts = {find_period(world): 0}
     progress = 0
     while run.step():
