@@ -38,7 +38,7 @@ def test_the_search_tries_every_sequence_of_nodes_up_to_the_limit():
     search = CheckJob(load("crash, at_most: 2")).search()
     search.reductions = {"symmetry"}
     # Only distinct times count, because a tie gives both orders anyway.
-    runs = (leaf.history(leaf.region.midmost()) for leaf in search)
+    runs = (leaf.history(leaf.region.most_central()) for leaf in search)
     faults = ([event for event in run if isinstance(event, events.Fault)] for run in runs)
     found = {list_crashed(each) for each in faults if len({event.at for event in each}) == len(each)}
     assert found == {(), ("A",), ("B",), *product("AB", repeat=2)}

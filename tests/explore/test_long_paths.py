@@ -36,10 +36,10 @@ def bouncing(tmp_path):
 def test_a_long_path_stops_at_the_limit_and_stays_open_or_counts_as_skipped(bouncing):
     search = PathSearch(bouncing(1024))
     with use_deadline(lambda: "the time is up"):
-        ways = search.ways()
+        ways = search.explore_branches()
         assert next(ways) is None
     assert search.path.world.recorder.last < LONG_RUN + 20
-    assert () in search.beyond
+    assert () in search.open_branches
     assert (list(ways), search.left) == ([], 0)
     assert list(search.reasons) == ["the time is up"]
 
@@ -66,5 +66,5 @@ def test_the_clock_does_not_compare_the_timers_of_all_failovers(bouncing, monkey
         return find(clock, instants)
 
     monkeypatch.setattr(SymbolicClock, "_find_certain_first", count)
-    next(PathSearch(bouncing(40)).ways())
+    next(PathSearch(bouncing(40)).explore_branches())
     assert max(sizes) < 10

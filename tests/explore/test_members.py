@@ -187,4 +187,4 @@ def test_a_listener_that_stops_does_not_fork_on_each_missed_heartbeat() -> None:
     cluster = {"release": 2022, "nodes": ["A", "B"], "quorum": {"model": "DiskOnly", "witness_owner": "A"}}
     steps = [{"at": "10s", "fault": "crash", "node": "A"}, second]
     scenario = load({"cluster": cluster | {"groups": {"G": {"resources": {"P": {}}}}}, "steps": steps})
-    assert len(list(PathSearch(scenario).ways())) <= 2
+    assert len(list(PathSearch(scenario).explore_branches())) <= 2

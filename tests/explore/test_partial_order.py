@@ -81,7 +81,7 @@ def test_the_stops_after_a_failure_need_only_one_order() -> None:
     resources = {"P": {}, "Q": {"depends_on": ["P"]}, "R": {"depends_on": ["Q"]}, "S": {"depends_on": [["R", "T"]]}}
     cluster = {"release": 2022, "nodes": ["A"], "groups": {"G": {"resources": {"T": {}, **resources}}}}
     scenario = load({"cluster": cluster, "steps": [{"at": "1s", "fault": "fail", "resource": "P"}]})
-    assert len(list(PathSearch(scenario).ways())) == 1
+    assert len(list(PathSearch(scenario).explore_branches())) == 1
 
 
 def test_merging_tries_a_timer_between_two_steps_of_one_instant() -> None:
@@ -231,4 +231,4 @@ def test_resources_that_wait_for_the_same_dependency_start_in_one_order() -> Non
     resources = {"Disk": {}, **{name: {"depends_on": ["Disk"]} for name in "PQR"}}
     cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"G": {"resources": resources}}}
     scenario = load({"cluster": cluster, "steps": [{"do": "Move-ClusterGroup G -Node B"}]})
-    assert len(list(PathSearch(scenario).ways())) == 1
+    assert len(list(PathSearch(scenario).explore_branches())) == 1

@@ -40,12 +40,12 @@ def slices(monkeypatch: pytest.MonkeyPatch) -> list[set[str]]:
     """The removed groups of each search that `check` starts."""
     found: list[set[str]] = []
 
-    def noted(*arguments: Any, restless: bool) -> Slice | None:
-        sliced = plan_slice(*arguments, restless=restless)
+    def noted(*arguments: Any, volatile: bool) -> Slice | None:
+        sliced = plan_slice(*arguments, volatile=volatile)
         found.append(set(sliced.removed if sliced else ()))
         return sliced
 
-    monkeypatch.setattr("failsim.explore.checker.optimism.plan_slice", noted)
+    monkeypatch.setattr("failsim.explore.checker.refinement.plan_slice", noted)
     monkeypatch.setattr(checking, "run_availability_search", lambda *_: ())  # that search has no slice
     monkeypatch.setattr(checking, "with_availability", lambda checked, *_: checked)
     return found

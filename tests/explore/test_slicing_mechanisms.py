@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.explore.check import check
-from failsim.explore.checker import optimism, slicing, slicing_plan
+from failsim.explore.checker import refinement, slicing, slicing_plan
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.checker.slicing import SliceState
 from failsim.scenario.model import Scenario
@@ -82,7 +82,7 @@ def not_widened(*timers: str) -> object:
     return lambda self, world, timer, node, span: span if timer in timers else widen(self, world, timer, node, span)
 
 
-def ignoring_keys(of: Scenario, policy: object, candidates: frozenset[str], *, restless: bool) -> object:
+def ignoring_keys(of: Scenario, policy: object, candidates: frozenset[str], *, volatile: bool) -> object:
     return slicing_plan.Slice(candidates - {"GR"}, frozenset(), ()) if candidates else None
 
 
@@ -184,7 +184,7 @@ MISTAKES = {
             cluster=resources("GR", R={"needs": {r"HKLM\SOFTWARE\Contoso\X0": {"V": 0}}, "reads": "always"}),
             until="20s",
         ),
-        optimism,
+        refinement,
         "plan_slice",
         ignoring_keys,
     ),

@@ -37,7 +37,7 @@ def compare_searches(of: Scenario) -> bool:
     """
     by_histories, tally = PathSearch(of, reductions=HISTORIES), Tally()
     with gc_disabled():
-        for leaf in islice(by_histories.ways(), MANY):
+        for leaf in islice(by_histories.explore_branches(), MANY):
             if leaf is not None:
                 tally.add(leaf)
         merged = MergingSearch(PathSearch(of))

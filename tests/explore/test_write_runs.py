@@ -91,7 +91,7 @@ def agree(of: Scenario, until: int, without: frozenset[Reduction] = ALL - {Reduc
 @pytest.mark.long
 def test_the_number_of_branches_does_not_grow_with_the_writes() -> None:
     def branches(count: int, reductions: frozenset[Reduction] = ALL) -> int:
-        return len(list(PathSearch(script(writes(count)), reductions=reductions).ways()))
+        return len(list(PathSearch(script(writes(count)), reductions=reductions).explore_branches()))
 
     assert branches(12) == branches(24) < branches(12, ALL - {Reduction.WRITES})
 
@@ -180,7 +180,7 @@ def test_many_idle_deviations_are_removed_in_few_runs() -> None:
     work = CheckJob(script(writes(32), crash, pace={"between": ["0s", "1s"]}))
     runs, needed = RunCache(work), {"step/2/1": 1_000_000}
     choices = {**needed, **{f"pace/step 1/{number}": 1_000 for number in range(1, 33)}}
-    result = runs.made(choices)
+    result = runs.get_run(choices)
     outcome = summarize_outcome(Verdict(result.history, monitor=result.monitor))
     assert shortest._drop_needless(runs, outcome, ExampleSchedule.of(choices, result.history)).choices == needed
     assert len(runs._results) < 15

@@ -43,8 +43,8 @@ def build_result(
     accounts = part.tally.accounts
     outcomes = sorted(counts, key=lambda outcome: counts[outcome].witness.rank)
 
-    unfinished = incomplete_reasons(len(part.beyond), part.reasons, at_most, stop_reason)
-    if (part.beyond or stop_reason) and stop_reason != SAMPLED:
+    unfinished = incomplete_reasons(len(part.open_branches), part.reasons, at_most, stop_reason)
+    if (part.open_branches or stop_reason) and stop_reason != SAMPLED:
         unfinished += describe_listings(needed_groups)
     unresolved = distinct_entries(accounts.unresolved)
     left = (*unfinished, *distinct(map(describe_unresolved, unresolved)))

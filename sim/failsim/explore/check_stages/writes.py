@@ -13,7 +13,7 @@ from failsim.explore.check_stages.counting import build_result, count_run
 from failsim.explore.check_stages.examples import show_run
 from failsim.explore.checker import strategy
 from failsim.explore.checker.availability import AvailabilitySearch
-from failsim.explore.checker.optimism import Optimism
+from failsim.explore.checker.refinement import RefinementLoop
 from failsim.explore.checker.search import INTERRUPTED, SAMPLED, Progress, Reduction, StopSearch, run_until_stopped
 from failsim.explore.checker.shortest import shorten_witnesses
 from failsim.explore.checker.slicing_plan import Slice
@@ -43,9 +43,9 @@ class Searcher(Frozen):
     def search(self, work: CheckJob, news: OutcomeCallback | None) -> Check:
         """Search a slice if possible, and else the full cluster."""
         runs = RunCache(work)
-        is_sliced = Reduction.SLICED in work.reductions and runs.sole is None
+        is_sliced = Reduction.SLICED in work.reductions and runs.only_run is None
         removable = frozenset(work.scenario.cluster.groups if is_sliced else ())
-        optimism = Optimism(work, removable)
+        refinement = RefinementLoop(work, removable)
         confirmed = Tally()  # outcomes of the slice that were reproduced on the full cluster
 
         def build(part: PartialSearch, outcomes: dict[Outcome, OutcomeCount], stop_reason: str | None) -> Check:
@@ -53,7 +53,7 @@ class Searcher(Frozen):
             if self.samples is not None and stop_reason == SAMPLED:
                 for run in self.samples.runs:
                     count_run(part.tally, work, run, {})
-            return build_result(self.recheck, work, runs, part, outcomes, self.at_most, stop_reason, optimism.needed)
+            return build_result(self.recheck, work, runs, part, outcomes, self.at_most, stop_reason, refinement.needed)
 
         def attempt(job: CheckJob, sliced: Slice | None) -> Check | None:
             nonlocal confirmed
@@ -73,8 +73,8 @@ class Searcher(Frozen):
                     news(outcome)
 
             is_proven = all_confirmed and not part.reasons
-            # A search that was stopped or has open branches (`beyond`) reports what was confirmed, as incomplete.
-            if is_proven or stop_reason or part.beyond:
+            # A search that was stopped or has open branches reports what was confirmed, as incomplete.
+            if is_proven or stop_reason or part.open_branches:
                 part.tally.accounts.merge(confirmed.accounts)
                 return build(part, confirmed.found, stop_reason)
 
@@ -83,7 +83,7 @@ class Searcher(Frozen):
                 confirmed = Tally()
             return None
 
-        return optimism.search(attempt)
+        return refinement.search(attempt)
 
     def reuse(
         self, work: CheckJob, search: AvailabilitySearch, stop_reason: str | None, samples: Samples
@@ -108,7 +108,7 @@ class Searcher(Frozen):
 
         # The runs get more expensive from one source to the next, but all cost far less than another search.
         sources = (
-            lambda: (runs.made({}), *search.examples.values()),
+            lambda: (runs.get_run({}), *search.examples.values()),
             lambda: samples.runs,
             partial(probe_periods, work),
         )
@@ -123,17 +123,17 @@ class Searcher(Frozen):
         """Explore up to the limit, and collect the results in `part`. Return the reason if it is stopped earlier."""
 
         def explore() -> None:
-            if runs.sole is not None:
-                strategy.count_only_run(part, runs.sole, self.progress, news)
+            if runs.only_run is not None:
+                strategy.count_only_run(part, runs.only_run, self.progress, news)
                 return
 
             serial_limit = self.at_most if self.jobs == 1 else min(self.at_most, ALONE)
             strategy.explore(work, part, serial_limit, self.progress, news, self.merge)
             remaining = self.at_most - part.tally.schedules
-            if part.beyond and remaining > 0:
+            if part.open_branches and remaining > 0:
                 strategy.explore_in_parallel(work, part, remaining, self.jobs, self.progress, news)
 
-        return run_until_stopped(explore, lambda: part.beyond)
+        return run_until_stopped(explore, lambda: part.open_branches)
 
     def _shorten(
         self, work: CheckJob, runs: RunCache, part: PartialSearch, stop_reason: str | None
@@ -142,7 +142,7 @@ class Searcher(Frozen):
 
         def report_progress() -> None:
             if self.progress is not None:
-                self.progress(part.tally.schedules, len(part.beyond))
+                self.progress(part.tally.schedules, len(part.open_branches))
 
         with suppress(KeyboardInterrupt):
             if stop_reason is None:

@@ -31,11 +31,11 @@ from failsim.explore.checker.downtime import (
 )
 from failsim.explore.checker.fingerprint import Fingerprint
 from failsim.explore.checker.members.peers import may_have_peers
-from failsim.explore.checker.optimism import Optimism
 from failsim.explore.checker.outage_bounds import Figures, list_extremes, list_figures
 from failsim.explore.checker.recovery.graph import Outlook, RecoveryGraph
 from failsim.explore.checker.recovery.scope import is_maintenance
 from failsim.explore.checker.recovery.states import RecoveryFingerprints
+from failsim.explore.checker.refinement import RefinementLoop
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import Leaf, Reduction, run_until_stopped
 from failsim.explore.checker.state_merging import START, Aspect
@@ -186,15 +186,15 @@ class AvailabilitySearch:
     def explore(self, working: Callable[[], None], *, is_brief: bool = False) -> None:
         """Search to the end, or try only the default run. `working` is called often, and can raise to stop."""
         default = RunCache(self.work)
-        self.add_run(default.made({}))
-        self.is_finished = default.sole is not None
+        self.add_run(default.get_run({}))
+        self.is_finished = default.only_run is not None
         if self.is_finished or is_brief:
             return
 
         search = self._search
         possible = None
         may_merge = Reduction.JOINED in search.reductions
-        for taken, leaf in enumerate(search.ways(), 1):
+        for taken, leaf in enumerate(search.explore_branches(), 1):
             if leaf is not None:
                 self._examine(leaf, working)
             if may_merge and search.left and taken + search.left >= self.merges_at:
@@ -252,7 +252,7 @@ class AvailabilitySearch:
         # A zone also has times that are off the grids of the timers. With all ticks in place, its bounds are exact.
         # The worst runs go first, because they rule out the most.
         parts = [_near_longest(region, monitor.edges.get(role, ())) for role in self._sought]
-        for zone in chain.from_iterable(part.placings(skip=is_known) for part in (*parts, region)):
+        for zone in chain.from_iterable(part.placements(skip=is_known) for part in (*parts, region)):
             placed = monitor.availability(zone)
             self._raise_bounds(placed)
             for edges in monitor.edges.values():
@@ -299,7 +299,7 @@ class AvailabilitySearch:
             self._try_slowest_timers(working)
 
         def is_worth(state: Fingerprint | None, _: int) -> bool:
-            ahead = outcomes.get(state.gist) if state is not None and merged.covers(state) else None
+            ahead = outcomes.get(state.core_key) if state is not None and merged.covers(state) else None
             return ahead is None or not ahead <= self.examples.keys()
 
         self._search.worth = is_worth
@@ -341,7 +341,7 @@ class AvailabilitySearch:
         while self._sought:
             search = self.work.search()
             graph.guide(search, may_be_worst)
-            for leaf in search.ways():
+            for leaf in search.explore_branches():
                 if leaf is not None:
                     self._examine(leaf, working)
                 working()
@@ -451,4 +451,4 @@ def search_availability(
         work = replace(work, assumptions=work.assumptions | {SearchAssumption.NO_JOINS, SearchAssumption.NO_FAILURES})
     if shares_recoveries(work):
         work = replace(work, assumptions=work.assumptions | {SearchAssumption.QUORUM, SearchAssumption.PLAIN_SCRIPTS})
-    return Optimism(work).search(attempt)
+    return RefinementLoop(work).search(attempt)

@@ -145,12 +145,12 @@ Times = tuple[Instant, ...]
 class Fingerprint(Frozen):
     """The state that a set of runs shares, its symbolic times, and the bounds between those times.
 
-    `key`: the state's id in this search; with equal keys, the times correspond one to one. `gist`: the id of the state
+    `key`: the state's id in this search; with equal keys, the times correspond one to one. `core_key`: the id of the state
     without the flushes that will never be read.
     """
 
     key: int
-    gist: int
+    core_key: int
     times: Times
     bounds: Bounds
 
@@ -215,7 +215,7 @@ class Fingerprints:
             issued[command.step] = issued.get(command.step, 0) + 1
             self._commands[number] = command.step, issued[command.step]
 
-        # The gist: everything except the flushes that no later event can read.
+        # The core_key: everything except the flushes that no later event can read.
         step_ends = [(index, time) for index, time in world.progress.done.items() if index < len(run.scenario.steps)]
         # The `may:` faults that occur are appended to the steps, so the same index can mean another fault.
         optional = range(len(run.scenario.steps), len(world.steps))
@@ -235,7 +235,7 @@ class Fingerprints:
             self._timer(clock, clock.now) if clock.ready or (run.limit.is_overtime and is_quiescent(world)) else None,
             world.choices.to_come,
         )
-        gist = self._state_ids[key]
+        core_key = self._state_ids[key]
 
         # The full key adds those flushes, and the grids.
         flushes = tuple([self._running(clock, flush) for flush in harmless_flushes])
@@ -250,8 +250,8 @@ class Fingerprints:
         bounds = tuple(
             [rows[i][j] + offset - other_offset for i, offset in self._times for j, other_offset in self._times]
         )
-        number = self._state_ids[gist, flushes, grids]
-        return Fingerprint(number, gist, tuple(self._times), bounds)
+        number = self._state_ids[core_key, flushes, grids]
+        return Fingerprint(number, core_key, tuple(self._times), bounds)
 
     def _time(self, variable: int, offset: int) -> int:
         """Record a symbolic time, and return the position that stands for it in the key."""

@@ -197,7 +197,7 @@ class PathRegion:
                     zone = trial
         return _lowest_on_grids(zone, grids)
 
-    def midmost(self) -> list[int]:
+    def most_central(self) -> list[int]:
         """Return the times of a run as far from the region's boundaries as the grids allow."""
         zone = self.zone.copy()
         grids = list(self.grids.values())
@@ -208,12 +208,12 @@ class PathRegion:
                 zone = trial
         return _lowest_on_grids(zone, grids)
 
-    def placings(self, skip: Callable[[Zone], bool] | None = None) -> Iterator[Zone]:
+    def placements(self, skip: Callable[[Zone], bool] | None = None) -> Iterator[Zone]:
         """Yield a zone for each way to place the ticks on their grids, except within the zones to `skip`."""
         return _place_ticks(self.zone, list(self.grids.values()), skip)
 
-    def placings_for(self, asked: set[int]) -> Iterator[Zone]:
-        """As `placings`, but only for the ticks that constrain these variables."""
+    def placements_for(self, asked: set[int]) -> Iterator[Zone]:
+        """As `placements`, but only for the ticks that constrain these variables."""
         return _place_ticks(self.zone, self.binding(asked))
 
 

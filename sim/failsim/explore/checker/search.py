@@ -228,7 +228,7 @@ class PathSearch:
         return len(self._open)
 
     @property
-    def beyond(self) -> list[tuple[int, ...]]:
+    def open_branches(self) -> list[tuple[int, ...]]:
         """The open branches in search order, each as its fork decisions from the start."""
         return [(*branch.mark.before, *branch.script) for _, _, branch in sorted(self._open)]
 
@@ -237,9 +237,9 @@ class PathSearch:
         self._open.clear()
 
     def __iter__(self) -> Iterator[Leaf]:
-        return (leaf for leaf in self.ways() if leaf is not None)
+        return (leaf for leaf in self.explore_branches() if leaf is not None)
 
-    def ways(self) -> Iterator[Leaf | None]:
+    def explore_branches(self) -> Iterator[Leaf | None]:
         """Explore every branch, and yield its leaf, or None if it found nothing new."""
         while self._open:
             _, _, branch = heapq.heappop(self._open)

@@ -27,7 +27,7 @@ def shorten_witnesses(
     for outcome, count in rank_outcomes(tally.found):
         witness = count.witness
         aspects = {*split_outcome(outcome), *((line,) for line in outcome.failures)}
-        may_be_shorter = tally.hasty or searches is None or witness.departures > count.least
+        may_be_shorter = tally.may_miss_shorter or searches is None or witness.departures > count.least
         if may_be_shorter and not minimal >= aspects:
             witness = _drop_needless(runs, outcome, witness)
             if searches:
@@ -52,7 +52,7 @@ def _drop_needless(runs: RunCache, outcome: Outcome, witness: ExampleSchedule) -
     while groups and not is_out_of_time():
         group = groups.pop()
         fewer = without_keys(witness.choices, group)
-        result = runs.made(fewer)
+        result = runs.get_run(fewer)
         if summarize_outcome(result.verdict()) == outcome:
             witness = ExampleSchedule.of(fewer, result.history)
         elif half := len(group) // 2:

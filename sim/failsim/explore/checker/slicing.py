@@ -1,8 +1,8 @@
 """Slicing: search without simulating the groups that cannot affect an outcome (the bystanders).
 
 A bystander stays in the plan, the database and the registries, so names, properties and checkpoint lists are exact. But
-no operation runs for it. When its node fails, its takeover is skipped, and it is *adrift*: its owner, its state and its
-keys are unknown from then on. Until a group is adrift, a run of the slice is exactly a run of the full cluster.
+no operation runs for it. When its node fails, its takeover is skipped, and it is *orphaned*: its owner, its state and its
+keys are unknown from then on. Until a group is orphaned, a run of the slice is exactly a run of the full cluster.
 
 `slicing_plan` chooses the groups, and `remove_groups` installs a `SliceState`, whose hooks the driver then calls
 (`driver.core.bystanders` describes each). If a run needs a bystander, the hook raises `GroupsNeeded`, and the search
@@ -11,8 +11,8 @@ restarts with that group. So raising too often only costs time, but a missing ch
 Invariant: if a search ends without `GroupsNeeded`, every run of the full cluster has the outcome of a run of the slice.
 Proof:     see `explore.parts`. Only a bystander's polls, which find nothing, and its takeover from a stopped node are
            skipped. Any other operation raises, and so does a command that changes it or writes one of its keys. If its
-           takeover can have side effects (point 11), it is `Slice.fixed`, and raises instead of going adrift.
-           While it is adrift, 6, 12 and 13 raise. It keeps its owner until the takeover, so 7 is exact.
+           takeover can have side effects (point 11), it is `Slice.fixed`, and raises instead of being orphaned.
+           While it is orphaned, 6, 12 and 13 raise. It keeps its owner until the takeover, so 7 is exact.
            8 to 10 last while the bystanders come online after a change of membership. `Settle` outlasts that, and
            meanwhile the slice's transfers and flushes take any duration within those bounds.
 Never:     a proof that an outcome occurs. It is reported only with a run of the full cluster (`slicing_replay`).
@@ -57,7 +57,7 @@ STATIC_PROPERTIES = frozenset({"Name", "OwnerGroup", "ResourceType", "Id"})
 """The properties of a group or resource object that a failover does not change."""
 
 Membership = tuple[int, tuple[bool, ...]]
-"""The view's epoch and which nodes are paused. A group that is adrift starts only when this changes."""
+"""The view's epoch and which nodes are paused. A group that is orphaned starts only when this changes."""
 
 
 class GroupsNeeded(Exception):  # noqa: N818 - control flow, not an error
@@ -134,16 +134,16 @@ class SliceState(Frozen):
     """
 
     of: Slice
-    adrift: frozenset[str] = frozenset()
+    orphaned: frozenset[str] = frozenset()
     settling: Membership | None = None
 
     @property
     def unknown(self) -> frozenset[str]:
-        """The groups whose state may differ on the full cluster. In a restless slice, any may have failed or moved."""
-        return self.of.removed if self.of.restless else self.adrift
+        """The groups whose state may differ on the full cluster. In a volatile slice, any may have failed or moved."""
+        return self.of.removed if self.of.volatile else self.orphaned
 
     def skips(self, world: World, operation: Operation) -> bool:
-        """Return whether the operation is a bystander's and must not start. Its group may go adrift."""
+        """Return whether the operation is a bystander's and must not start. Its group may become orphaned."""
         if isinstance(operation, LeaveCluster):
             _require_groups(self.unknown)
         if isinstance(operation, ChangeList):
@@ -169,7 +169,7 @@ class SliceState(Frozen):
             _require_groups(neighbors if hasattr(operation, "group") else [group])
         if group in self.of.fixed:
             _require_groups(self.of.fixed.intersection(neighbors))
-        world.bystanders = replace(self, adrift=self.adrift | {group}, settling=None)
+        world.bystanders = replace(self, orphaned=self.orphaned | {group}, settling=None)
         return True
 
     def after_step(self, world: World) -> None:
@@ -177,9 +177,11 @@ class SliceState(Frozen):
         cluster = world.cluster
         if self.unknown and _has_outcast(cluster):
             _require_groups(self.unknown)  # a takeover's effect on a node would matter
-        if self.adrift:  # a drain may still be waiting for a group that it could not move
-            _require_groups(group for node in cluster.nodes.values() for group in node.drained if group in self.adrift)
-        if self.adrift and self.settling != _membership(cluster):
+        if self.orphaned:  # a drain may still be waiting for a group that it could not move
+            _require_groups(
+                group for node in cluster.nodes.values() for group in node.drained if group in self.orphaned
+            )
+        if self.orphaned and self.settling != _membership(cluster):
             world.bystanders = replace(self, settling=_membership(cluster))
             world.kill(lambda operation: isinstance(operation, Settle), SETTLE_SUBJECT)
             world.start(Settle(None, self._settle_time(world)), ())
@@ -187,7 +189,7 @@ class SliceState(Frozen):
 
     def widen(self, world: World, timer: str, node: str | None, span: Span) -> Span:
         """Return the range of a timer, extended by what the bystanders may do to it (points 9 and 10)."""
-        if not (self.of.restless or self._is_settling(world)):
+        if not (self.of.volatile or self._is_settling(world)):
             return span
         if timer in TRANSFERS and (delay := self._queue_time(world.plan)):
             return Window(shortest(span), longest(span) + delay)
@@ -197,24 +199,24 @@ class SliceState(Frozen):
         return span
 
     def _is_settling(self, world: World) -> bool:
-        """Whether groups that are adrift may be coming online now."""
-        if not self.adrift:
+        """Whether groups that are orphaned may be coming online now."""
+        if not self.orphaned:
             return False
         return self.settling != _membership(world.cluster) or bool(world.operations.about(SETTLE_SUBJECT))
 
     def _queue_time(self, plan: ClusterPlan) -> int:
         """Return the longest time for which the bystanders can delay one transfer."""
         save, restore = (longest(plan.timing[timer]) for timer in TRANSFERS)
-        # Point 9: one restore for each checkpointed resource that is adrift.
-        delay = restore * sum(_count_checkpointed(plan, group) for group in self.adrift)
-        if self.of.restless:
+        # Point 9: one restore for each checkpointed resource that is orphaned.
+        delay = restore * sum(_count_checkpointed(plan, group) for group in self.orphaned)
+        if self.of.volatile:
             # One disturbed group adds a transfer for each of its checkpointed resources. Assume the largest group.
             transfer = max(restore, save if saves_when_disturbed(plan) else 0)
             delay += transfer * max(_count_checkpointed(plan, group) for group in self.of.removed)
         return delay
 
     def _settle_time(self, world: World) -> int:
-        """Return a time within which every group that is adrift is online and flushed, even one resource at a time."""
+        """Return a time within which every group that is orphaned is online and flushed, even one resource at a time."""
         plan = world.plan
         kept = [name for name, _ in world.ledger.newest if plan.resources[name].group not in self.of.removed]
         transfer = max(longest(plan.timing[timer]) for timer in TRANSFERS)
@@ -228,7 +230,7 @@ class SliceState(Frozen):
                 start + time_per_restore * len(plan.resources[name].checkpoints)
                 for name in plan.groups[group].resources
             )
-            for group in self.adrift
+            for group in self.orphaned
         )
         return online + max(world.to_true_time(node, longest(plan.timing[FLUSH])) for node in plan.nodes) + 1
 
@@ -302,7 +304,7 @@ class SliceState(Frozen):
     def check_varied_times(self, world: World) -> None:
         """Check a moment at which a script runs (point 13)."""
         if is_varied(world) and self._is_settling(world):
-            _require_groups(self.adrift)
+            _require_groups(self.orphaned)
 
     def guard(
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]
@@ -349,9 +351,9 @@ def check_step(world: World, before: ClusterState | None = None) -> None:
         return
     if world.clock.pending.under(AwaitHour):
         _require_groups(sliced.unknown)  # the run's exact end would matter
-    if sliced.adrift and has_running_script(world):
+    if sliced.orphaned and has_running_script(world):
         sliced.check_varied_times(world)  # a script that waits makes no request
-    # Apart from the groups that are adrift, `after_step` reads only the nodes and the view, which are immutable.
-    is_newly_adrift = sliced.adrift and sliced.settling is None
-    if before is None or before.nodes is not cluster.nodes or before.view is not cluster.view or is_newly_adrift:
+    # Apart from the groups that are orphaned, `after_step` reads only the nodes and the view, which are immutable.
+    is_newly_orphaned = sliced.orphaned and sliced.settling is None
+    if before is None or before.nodes is not cluster.nodes or before.view is not cluster.view or is_newly_orphaned:
         sliced.after_step(world)

@@ -43,13 +43,13 @@ class Slice(Frozen):
     """The assumption that no run needs the `removed` groups.
 
     `fixed`: those of them whose failover has effects without a known bound. `keys`: their registry keys.
-    `restless`: one of them may also fail or move at any time.
+    `volatile`: one of them may also fail or move at any time.
     """
 
     removed: frozenset[str]
     fixed: frozenset[str]
     keys: tuple[GroupKey, ...]
-    restless: bool = False
+    volatile: bool = False
 
 
 def _find_removable(scenario: Scenario, candidates: Iterable[str]) -> frozenset[str]:
@@ -65,7 +65,7 @@ def _find_removable(scenario: Scenario, candidates: Iterable[str]) -> frozenset[
 
 
 def plan_slice(
-    scenario: Scenario, policy: Policy | None, candidates: Iterable[str], *, restless: bool = False
+    scenario: Scenario, policy: Policy | None, candidates: Iterable[str], *, volatile: bool = False
 ) -> Slice | None:
     """Return the slice without as many of the candidate groups as possible; None if that is not worthwhile."""
     plan = scenario.cluster
@@ -98,16 +98,16 @@ def plan_slice(
     if plan.witness_host or (plan.witness_storage and plan.has_local_storage):
         fixed |= removed  # a plain fault can take the witness
 
-    if restless and _saves_change_votes(plan):
+    if volatile and _saves_change_votes(plan):
         return None
-    if restless and fixed:
-        return plan_slice(scenario, policy, removed - fixed, restless=True)
-    return Slice(removed, frozenset(fixed), keys, restless)
+    if volatile and fixed:
+        return plan_slice(scenario, policy, removed - fixed, volatile=True)
+    return Slice(removed, frozenset(fixed), keys, volatile)
 
 
 def plan_unknown_groups(scenario: Scenario, groups: frozenset[str]) -> Slice:
     """Return a slice that raises as soon as a run looks at one of these groups or changes it."""
-    return Slice(groups, frozenset(), _list_keys(scenario, groups), restless=True)
+    return Slice(groups, frozenset(), _list_keys(scenario, groups), volatile=True)
 
 
 def _exposed_groups(scenario: Scenario) -> set[str]:

@@ -72,7 +72,7 @@ class _ReplayingChoices(Choices):
 def _repeat(work: CheckJob, sliced: Slice, full: RunCache, choices: dict[str, int]) -> RunResult:
     """Return a run of the full cluster that resembles this schedule of the slice."""
     if not choices:
-        return full.made({})
+        return full.get_run({})
     pinned = {**work.scenario.choices, **choices}
     winners = Winners()
     if any(name.startswith("order/") for name in choices):

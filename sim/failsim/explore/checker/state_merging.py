@@ -128,19 +128,19 @@ class MergingSearch(PathSearch):
         self.accounts = MergedAccounts()
         # By fingerprint key. A key has several states if their times could not be merged.
         self._states: dict[int, list[MergedState]] = {}
-        # A heap of (progress, count, gist, state).
+        # A heap of (progress, count, core_key, state).
         self._waiting: list[tuple[tuple[int, ...], int, int, MergedState]] = []
-        # The graph of states, by gist: the states that each leads to, and the aspects of runs that end from it.
+        # The graph of states, by core_key: the states that each leads to, and the aspects of runs that end from it.
         self._successors: dict[int, set[int]] = {}
         self._final_aspects: dict[int, set[Aspect]] = {}
-        self._current = START  # the gist of the state that is being resumed
+        self._current = START  # the core_key of the state that is being resumed
 
     def follow(self) -> Iterator[int]:
         """Resume every state, yielding the number of queued states after each branch."""
         steps = len(self.scenario.steps)
         done = 0
         while True:
-            for leaf in self.ways():
+            for leaf in self.explore_branches():
                 if leaf is not None:
                     self.reasons[repr(leaf.broken)] = 1  # an internal error; the main search will raise it
                 STEP.set(f"step {min(done + 1, steps)} of {steps}")
@@ -168,11 +168,11 @@ class MergingSearch(PathSearch):
         return True
 
     def covers(self, found: Fingerprint) -> bool:
-        """Return whether a merged state includes all these runs. If not, their gist's outcomes may be incomplete."""
+        """Return whether a merged state includes all these runs. If not, their core_key's outcomes may be incomplete."""
         return any(all(map(ge, state.bounds, found.bounds)) for state in self._states.get(found.key, ()))
 
     def outcomes(self) -> dict[int, frozenset[Aspect]]:
-        """Return the aspects reachable from each state, by the gist of its fingerprint."""
+        """Return the aspects reachable from each state, by the core_key of its fingerprint."""
         return self.reach(self._final_aspects)
 
     def reach(self, final: dict[int, set[T]]) -> dict[int, frozenset[T]]:
@@ -201,7 +201,7 @@ class MergingSearch(PathSearch):
         run.world.recorder.take()  # discard the history, which is never reported
 
         fingerprint = self._fingerprint(run)
-        self._successors.setdefault(self._current, set()).add(fingerprint.gist)
+        self._successors.setdefault(self._current, set()).add(fingerprint.core_key)
         if self.covers(fingerprint):
             return False
 
@@ -214,7 +214,7 @@ class MergingSearch(PathSearch):
         if not state.waits:
             state.waits = True
             self._count += 1
-            heapq.heappush(self._waiting, (self._measure_progress(run), self._count, fingerprint.gist, state))
+            heapq.heappush(self._waiting, (self._measure_progress(run), self._count, fingerprint.core_key, state))
         return False
 
     def _measure_progress(self, run: ActiveRun) -> tuple[int, ...]:

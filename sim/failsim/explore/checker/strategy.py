@@ -9,7 +9,7 @@ is one reported part of an outcome, such as "the write `edit` is lost". A schedu
    faster, but it gives no schedules, and it may include aspects that no run has.
 3. The search then follows only the branches that lead to an aspect without a schedule, or to a shorter schedule.
 
-Invariant: unexplored branches remain in `PartialSearch.beyond`, and undecidable ones in its `reasons`. The schedules
+Invariant: unexplored branches remain in `PartialSearch.open_branches`, and undecidable ones in its `reasons`. The schedules
            found do not depend on process speed.
 """
 
@@ -103,7 +103,7 @@ class CheckJob(Job):
     ) -> PathSearch:
         """Return a search below the branches in `scripts`; by default, of all paths.
 
-        Each branch is given as in `PartialSearch.beyond`. See `PathSearch` for `only` and `borders`.
+        Each branch is given as in `PartialSearch.open_branches`. See `PathSearch` for `only` and `borders`.
         """
         return PathSearch(
             self.scenario,
@@ -170,11 +170,11 @@ class RunCache:
 
     def replay(self, witness: ExampleSchedule) -> RunResult:
         """Return the run of an example schedule, and assert that its history is the one that the search predicted."""
-        result = self.made(witness.choices)
+        result = self.get_run(witness.choices)
         assert result.history == witness.history, f"the explorer and the world disagree on {witness.choices}"
         return result
 
-    def made(self, choices: dict[str, int]) -> RunResult:
+    def get_run(self, choices: dict[str, int]) -> RunResult:
         """Return the cached run of these choices, running it if needed."""
         key = frozenset(choices.items())
         if key not in self._results:
@@ -182,9 +182,9 @@ class RunCache:
         return self._results[key]
 
     @cached_property
-    def sole(self) -> RunResult | None:
+    def only_run(self) -> RunResult | None:
         """The only run of a scenario without open choices; None if it has any."""
-        result = self.made({})
+        result = self.get_run({})
         return result if result.is_only_run else None
 
 
@@ -194,7 +194,7 @@ class PartialSearch(Struct):
     # The outcomes found, each with its shortest schedule.
     tally: Tally
     # The unexplored branches, each as the alternatives taken at the forks that lead to it. `[()]` is the whole search.
-    beyond: list[tuple[int, ...]]
+    open_branches: list[tuple[int, ...]]
     # The number of branches that could not be decided, by reason.
     reasons: dict[str, int] = {}
 
@@ -204,7 +204,7 @@ def count_only_run(
 ) -> None:
     """Complete `part` with the only run of a scenario without open choices, and notify the callbacks."""
     outcome = _count_default_run(part.tally, result)
-    part.beyond = []
+    part.open_branches = []
     if news is not None:
         news(outcome)
     if progress is not None:
@@ -224,19 +224,19 @@ def explore(
 
     `part` keeps its results if the search is interrupted. `news` receives each new outcome.
     """
-    search = work.search(part.beyond)
+    search = work.search(part.open_branches)
     end = part.tally.schedules + at_most
     possible: frozenset[Aspect] | None = None  # all aspects that can occur, once merging has found them
     since_all_found = 0  # the branches explored since each of those got a schedule
 
     sliced = find_slice(work.assumptions)
     # A procedure is disturbed if it has a `may:` entry, or if a role that is left out may fail or move at any time.
-    is_disturbed = work.scenario.expect.changes is not None and bool(work.scenario.may or (sliced and sliced.restless))
+    is_disturbed = work.scenario.expect.changes is not None and bool(work.scenario.may or (sliced and sliced.volatile))
     merges_at = MANY_DISTURBED if is_disturbed else MANY
-    may_merge = Reduction.JOINED in search.reductions and part.beyond == [()]  # once, and not by each process
+    may_merge = Reduction.JOINED in search.reductions and part.open_branches == [()]  # once, and not by each process
 
     try:
-        for explored, leaf in enumerate(search.ways(), 1):
+        for explored, leaf in enumerate(search.explore_branches(), 1):
             known_outcomes = len(part.tally.found)
             if leaf is not None:
                 part.tally.add(leaf)
@@ -260,9 +260,9 @@ def explore(
                 reports_schedule = not is_disturbed or any(kind == "failure" for kind, *_ in possible)
                 if since_all_found > (SHORTER if reports_schedule else 0):
                     search.leave()
-                    part.tally.hasty = True  # a dropped branch may have had a shorter schedule
+                    part.tally.may_miss_shorter = True  # a dropped branch may have had a shorter schedule
     finally:
-        part.beyond = search.beyond
+        part.open_branches = search.open_branches
         for reason, count in search.reasons.items():
             part.reasons[reason] = part.reasons.get(reason, 0) + count
     return part
@@ -295,7 +295,7 @@ def _merge_states(
     if max(part.tally.shortest.values(), default=0) > MANY_DEVIATIONS:
         _count_default_run(part.tally, work.run({}))  # so that no branch is explored only to shorten its schedule
 
-    reachable = merged.outcomes()  # the aspects that can follow each state, by `Fingerprint.gist`
+    reachable = merged.outcomes()  # the aspects that can follow each state, by `Fingerprint.core_key`
     possible = reachable[START]
     # The fewest deviations of each aspect that has a schedule. The tally keeps updating this table, so the callbacks
     # below prune more as schedules are found.
@@ -303,7 +303,7 @@ def _merge_states(
 
     def list_reachable(state: Fingerprint | None) -> frozenset[Aspect]:
         """Return the aspects that can still occur from this state."""
-        return possible if state is None else reachable.get(state.gist, possible)
+        return possible if state is None else reachable.get(state.core_key, possible)
 
     def is_worth_exploring(state: Fingerprint | None, deviations: int) -> bool:
         """Return whether the state may lead to a new aspect, or seems to reach a known one with fewer deviations."""
@@ -345,7 +345,7 @@ def _search_missing_aspects(
 
     With borders, not every run of a path has the path's outcome, so only runs of the ordinary simulator are counted.
     """
-    for leaf in islice(guided.ways(), LEADING):
+    for leaf in islice(guided.explore_branches(), LEADING):
         report_progress()
         if leaf is not None and not leaf.broken:
             outcome = leaf.outcome()
@@ -361,7 +361,7 @@ def _propose_runs(work: CheckJob, leaf: Leaf) -> Iterator[dict[str, int]]:
     First come its roundest times, and those in the middle of its ranges. Then come other orders of ties at those
     times, because the outcome may occur only where two times are equal, and only in one order.
     """
-    candidates = leaf.choices(leaf.region.roundest()), leaf.choices(leaf.region.midmost())
+    candidates = leaf.choices(leaf.region.roundest()), leaf.choices(leaf.region.most_central())
     yield from candidates
     for choices in candidates:
         yield from (other for other in work.orders(choices) if other != choices)
@@ -390,16 +390,16 @@ def explore_in_parallel(
     """
     end = part.tally.schedules + at_most
     with process_pool(jobs) as pool:
-        while part.beyond and part.tally.schedules < end:
-            current = part.beyond[: HANDED * jobs]
-            later = part.beyond[HANDED * jobs :]
+        while part.open_branches and part.tally.schedules < end:
+            current = part.open_branches[: HANDED * jobs]
+            later = part.open_branches[HANDED * jobs :]
             limit = max(1, min(ROUND, (end - part.tally.schedules) // len(current)))
             futures = [pool.submit(explore, work, PartialSearch(Tally(), [branch]), limit) for branch in current]
             while progress is not None and wait(futures, POLL).not_done:  # `progress` can raise to end a long round
-                progress(part.tally.schedules, len(part.beyond))
+                progress(part.tally.schedules, len(part.open_branches))
 
             results = [future.result() for future in futures]
-            part.beyond = later + [branch for result in results for branch in result.beyond]
+            part.open_branches = later + [branch for result in results for branch in result.open_branches]
             for result in results:
                 for outcome in result.tally.found:
                     if news is not None and outcome not in part.tally.found:
@@ -408,7 +408,7 @@ def explore_in_parallel(
                 for reason, count in result.reasons.items():
                     part.reasons[reason] = part.reasons.get(reason, 0) + count
             if progress is not None:
-                progress(part.tally.schedules, len(part.beyond))
+                progress(part.tally.schedules, len(part.open_branches))
 
 
 def get_search_bounds(work: CheckJob, at_most: int) -> JsonObject:

@@ -55,13 +55,13 @@ class Tally(Struct):
     """The outcomes of the schedules so far.
 
     `accounts`: their unresolved commands and other entries. `shortest`: the fewest deviations for each aspect of an
-    outcome. `hasty`: branches were dropped that have no new outcome but may be shorter.
+    outcome. `may_miss_shorter`: branches were dropped that have no new outcome but may be shorter.
     """
 
     found: dict[Outcome, OutcomeCount] = {}
     accounts: MergedAccounts = field(default_factory=MergedAccounts)
     shortest: dict[Aspect, int] = {}
-    hasty: bool = False
+    may_miss_shorter: bool = False
 
     @property
     def schedules(self) -> int:

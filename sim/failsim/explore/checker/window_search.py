@@ -21,7 +21,7 @@ from failsim.cluster.profile import shortest
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
-from failsim.explore.checker.optimism import Optimism
+from failsim.explore.checker.refinement import RefinementLoop
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import PathSearch, Progress, Reduction, StopSearch
 from failsim.explore.checker.slicing_plan import Slice
@@ -184,4 +184,4 @@ def search_windows(work: CheckJob, watch: Progress) -> WindowSearch:
         return None  # the bounds of the slice cannot be expressed
 
     removable = work.scenario.cluster.groups if Reduction.SLICED in work.reductions else ()
-    return Optimism(work, frozenset(removable)).search(attempt)
+    return RefinementLoop(work, frozenset(removable)).search(attempt)

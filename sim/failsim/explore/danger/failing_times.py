@@ -145,7 +145,7 @@ class _FailingTimes:
             only=None if only is None else frozenset(only),
         )
         limit = min(MAX_BRANCHES, EFFORT // max(1, len(scenario.cluster.resources)))
-        for _, leaf in zip(range(limit), search.ways(), strict=False):
+        for _, leaf in zip(range(limit), search.explore_branches(), strict=False):
             self.progress(0, search.left)
             if leaf is not None:
                 self._add(leaf, lines)
@@ -169,7 +169,7 @@ class _FailingTimes:
         """Return the values that the leaf's runs have on each axis."""
         drawn = {each.name: each for each in leaf.region.drawn.values() if each.name not in leaf.missed}
         times = [drawn[name] for name in self.names if name in drawn]
-        zones = list(leaf.region.placings())
+        zones = list(leaf.region.placements())
         projected = {_Axis(each.name, each.high - each.low): list(map(each.range_in, zones)) for each in times}
 
         instants = (each for each in times if describe_axis(self.scenario, each.name)["instant"])

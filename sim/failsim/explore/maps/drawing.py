@@ -70,7 +70,7 @@ class Drawing(Struct):
             return [OFF_MAP]
         self.bounds = [(each.low, each.high) for each in windows]
         variables = {variable for each in windows for variable in (each.variable, each.since[0])}
-        return [self.project(zone, windows) for zone in region.placings_for(variables)]
+        return [self.project(zone, windows) for zone in region.placements_for(variables)]
 
     def project(self, zone: Zone, windows: Sequence[SymbolicDuration]) -> ConvexArea:
         """Project a zone onto all the windows. Raises MapError and SumNeeded."""

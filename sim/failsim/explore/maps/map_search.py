@@ -8,7 +8,7 @@
 
 Invariant: every run lies in a piece with its ending, and some run has each ending. Each point of a piece has such a
            run, with one exception: a border between two endings that `BORDER_BRANCHES` do not decide is given to both.
-Slices:    a slice has every timing of the full cluster, but can have more once a group is adrift (`slicing`). Its map
+Slices:    a slice has every timing of the full cluster, but can have more once a group is orphaned (`slicing`). Its map
            is then accepted only if no two endings overlap.
 """
 
@@ -23,7 +23,7 @@ from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun, RunError, make_choice_source
 from failsim.explore.checker.assumptions import Assumptions, initial_assumptions
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
-from failsim.explore.checker.optimism import Optimism
+from failsim.explore.checker.refinement import RefinementLoop
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import AT_MOST, Leaf, OpenBranch, PathSearch, Progress, Reduction, gc_disabled
 from failsim.explore.checker.slicing import SliceState
@@ -66,18 +66,18 @@ def draw_map(drawing: Drawing, work: CheckJob, at_most: int, progress: Progress 
             if drawing.schedules >= at_most:
                 break
         drawing.left = search.left
-        is_too_wide = search.is_adrift and have_overlap(drawing.list_pieces(), len(drawing.names))
+        is_too_wide = search.is_orphaned and have_overlap(drawing.list_pieces(), len(drawing.names))
         return None if sliced and (is_too_wide or search.reasons) else drawing
 
     # A slice widens the timers, and an operator watches every role.
     is_sliced = _are_stated(drawing) and scenario.operator is None
     work = replace(work, reductions=REDUCTIONS, assumptions=initial_assumptions(scenario))
-    optimism = Optimism(work, frozenset(scenario.cluster.groups if is_sliced else ()))
+    refinement = RefinementLoop(work, frozenset(scenario.cluster.groups if is_sliced else ()))
     try:
-        optimism.search(attempt)
+        refinement.search(attempt)
     except SumNeeded:
         drawing.summed = True
-        optimism.search(attempt)
+        refinement.search(attempt)
 
 
 def try_map(names: Sequence[str], work: CheckJob, progress: Progress) -> Drawing | None:
@@ -98,8 +98,8 @@ def try_map(names: Sequence[str], work: CheckJob, progress: Progress) -> Drawing
     return None if is_partial else drawing
 
 
-def _is_adrift(world: World | None) -> bool:
-    return world is not None and isinstance(world.bystanders, SliceState) and bool(world.bystanders.adrift)
+def _is_orphaned(world: World | None) -> bool:
+    return world is not None and isinstance(world.bystanders, SliceState) and bool(world.bystanders.orphaned)
 
 
 def _are_stated(drawing: Drawing) -> bool:
@@ -143,8 +143,8 @@ class _MapMerging(MergingSearch):
         super().__init__(search)
         self._drawing = drawing
         self.possible: dict[Ending, list[ConvexArea]] = {}
-        self.endings: dict[int, set[Ending]] = {}  # by the gist of the last state
-        self.is_adrift = False
+        self.endings: dict[int, set[Ending]] = {}  # by the core_key of the last state
+        self.is_orphaned = False
 
     def _may_join(self, state: MergedState) -> bool:
         own, other = (_find_area(self._drawing, region) for region in (self.path.region, self._resume(state)))
@@ -152,7 +152,7 @@ class _MapMerging(MergingSearch):
 
     def _ended(self, run: ActiveRun) -> None:
         run.end()
-        self.is_adrift |= _is_adrift(run.world)
+        self.is_orphaned |= _is_orphaned(run.world)
         ending = self._drawing.make_ending(judge_ended_outcome(run, self.accounts), run.missed)
         # The description of an unexpected anomaly has a version number, which merging changes.
         if any(get_failure(line).kind is Wanted.NO_ANOMALY for line in ending.outcome.failures):
@@ -163,7 +163,7 @@ class _MapMerging(MergingSearch):
 
 
 class _MapSearch(PathSearch):
-    """`is_adrift`: some run has had a group that is adrift.
+    """`is_orphaned`: some run has had a group that is orphaned.
 
     `_missing`: the areas that merging allows, but no run has confirmed yet. None unless merging has finished.
     """
@@ -173,18 +173,18 @@ class _MapSearch(PathSearch):
         self.assumptions = work.assumptions
         self.fingerprints = _MapFingerprints(work.assumptions, drawing)
         self.path.is_mergeable = only is None  # so that merging knows its states
-        self.is_adrift = False
+        self.is_orphaned = False
         self._work = work
         self._drawing = drawing
         self._merged: _MapMerging | None = None
-        self._ahead: dict[int, frozenset[Ending]] = {}  # by gist
+        self._ahead: dict[int, frozenset[Ending]] = {}  # by core_key
         self._missing: dict[Ending, list[ConvexArea]] | None = None
 
     def follow(self) -> Iterator[None]:
         """Fill the drawing, yielding after each branch."""
         may_merge = True
         spare = BORDER_BRANCHES
-        for taken, leaf in enumerate(self.ways(), 1):
+        for taken, leaf in enumerate(self.explore_branches(), 1):
             self._add_leaf(leaf, self.path.world)
             if may_merge and self.left and taken + self.left >= MERGES_AT:
                 may_merge = False
@@ -201,7 +201,7 @@ class _MapSearch(PathSearch):
             drawing = self._drawing
             drawing.schedules += 1
             drawing.accounts.add(leaf.monitor)
-            self.is_adrift |= _is_adrift(world)
+            self.is_orphaned |= _is_orphaned(world)
             self._add_areas(drawing.make_ending(leaf.outcome(), leaf.missed), drawing.list_areas(leaf.region))
 
     def _add_areas(self, ending: Ending, areas: list[ConvexArea]) -> None:
@@ -221,7 +221,7 @@ class _MapSearch(PathSearch):
         if merged.reasons:
             return
         drawing.accounts.merge(merged.accounts)
-        self.is_adrift |= merged.is_adrift
+        self.is_orphaned |= merged.is_orphaned
         self._merged, self._ahead, self._missing = merged, merged.reach(merged.endings), dict(merged.possible)
 
         # Every point of the map has a run, unless some runs do not get as far as a window. A fault is always optional.
@@ -242,7 +242,7 @@ class _MapSearch(PathSearch):
             extreme = _MapSearch(replace(self._work, scenario=replace(scenario, choices=pinned)), self._drawing, sites)
             extreme._missing = self._missing
             with suppress(RunError):  # at another time of a window, a timer may have another range
-                for leaf in islice(extreme.ways(), BORDER_BRANCHES):
+                for leaf in islice(extreme.explore_branches(), BORDER_BRANCHES):
                     self._add_leaf(leaf, extreme.path.world)
                     yield None
 
@@ -270,6 +270,6 @@ class _MapSearch(PathSearch):
         """Whether a run from here may confirm something that is missing."""
         if self._missing is None:
             return True
-        endings = self._ahead.get(state.gist, ()) if state and self._is_known(state) else self._missing
+        endings = self._ahead.get(state.core_key, ()) if state and self._is_known(state) else self._missing
         own = _find_area(self._drawing, region)
         return any(own is None or own.within(area).size for ending in endings for area in self._missing[ending])

@@ -1,6 +1,6 @@
 """Find the groups whose failure or move cannot change a result, with one search for all of them.
 
-In a restless slice (`slicing`), every removed group is in an unknown state from the start, and one of them may delay
+In a volatile slice (`slicing`), every removed group is in an unknown state from the start, and one of them may delay
 each transfer and start a flush at any time. That covers whatever a single failure or move of such a group does.
 Each outcome of that search must then occur in an undisturbed run of the full cluster.
 
@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.checker.assumptions import initial_assumptions
-from failsim.explore.checker.optimism import Optimism
+from failsim.explore.checker.refinement import RefinementLoop
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.slicing import GroupsNeeded, describe_listings
 from failsim.explore.checker.slicing_plan import Slice, plan_slice, plan_unknown_groups
@@ -35,7 +35,7 @@ def find_idle_groups(scenario: Scenario, policy: Policy | None, groups: Iterable
     """Return those of the groups that need not be disturbed, on any cluster that the scenario allows."""
     undisturbed = replace(scenario, may=())
     idle = frozenset(groups)
-    if plan_slice(undisturbed, policy, idle, restless=True) is None:
+    if plan_slice(undisturbed, policy, idle, volatile=True) is None:
         return frozenset()
     result = run_scenario(undisturbed, policy=policy)
     try:
@@ -48,15 +48,17 @@ def find_idle_groups(scenario: Scenario, policy: Policy | None, groups: Iterable
 
 def explain_listings(scenario: Scenario, policy: Policy | None) -> tuple[str, ...]:
     """Return advice for the first line that lists several groups in a way that requires disturbing each of them."""
-    optimism = Optimism(CheckJob(replace(scenario, may=()), policy), frozenset(scenario.cluster.groups), restless=True)
+    refinement = RefinementLoop(
+        CheckJob(replace(scenario, may=()), policy), frozenset(scenario.cluster.groups), volatile=True
+    )
 
     def attempt(work: CheckJob, sliced: Slice | None) -> tuple[str, ...]:
-        advice = describe_listings(optimism.needed)
+        advice = describe_listings(refinement.needed)
         if sliced is not None and not advice:
             work.run({})
         return advice
 
-    return optimism.search(attempt)
+    return refinement.search(attempt)
 
 
 def find_used_groups(scenario: Scenario, policy: Policy | None, candidates: Iterable[str]) -> frozenset[str]:
@@ -82,11 +84,11 @@ def _find_idle(scenario: Scenario, policy: Policy | None, groups: frozenset[str]
     def attempt(work: CheckJob, sliced: Slice | None) -> frozenset[str] | None:
         if sliced is None:
             return frozenset()
-        restless = explore(work, PartialSearch(Tally(), [()]), AT_MOST, limit)
-        if restless.beyond or restless.reasons:
+        volatile = explore(work, PartialSearch(Tally(), [()]), AT_MOST, limit)
+        if volatile.open_branches or volatile.reasons:
             return None
-        confirmed, complete = confirm_outcomes(work, sliced, RunCache(full), restless.tally.found)
-        return sliced.removed if complete and confirmed.accounts.includes(restless.tally.accounts) else None
+        confirmed, complete = confirm_outcomes(work, sliced, RunCache(full), volatile.tally.found)
+        return sliced.removed if complete and confirmed.accounts.includes(volatile.tally.accounts) else None
 
     full = CheckJob(scenario, policy, assumptions=initial_assumptions(scenario))
-    return Optimism(full, groups, restless=True).search(attempt)
+    return RefinementLoop(full, groups, volatile=True).search(attempt)

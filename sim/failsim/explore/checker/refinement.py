@@ -1,8 +1,8 @@
-"""The restart loop of every search: start with the most optimistic job, and give up whatever a run contradicts.
+"""The refinement loop of every search: start with all assumptions, and drop each one that a run contradicts.
 
-The optimism has two parts: the job has `assumptions`, and groups are left out (`slicing`).
+There are two kinds: the `assumptions` of the job, and that some groups can be left out (`slicing`).
 
-Invariant: each restart gives up some of the optimism, so the loop ends.
+Invariant: each restart drops an assumption, so the loop ends.
 """
 
 from collections.abc import Callable
@@ -19,16 +19,16 @@ from failsim.explore.checker.strategy import CheckJob
 T = TypeVar("T")
 
 
-class Optimism(Struct):
-    """The remaining assumptions of a search.
+class RefinementLoop(Struct):
+    """Restarts a search with fewer assumptions until no run contradicts them. The fields hold those that remain.
 
-    `work`: the job for the full cluster. `removable`: the groups that a slice may leave out. `restless`: see `Slice`.
+    `work`: the job for the full cluster. `removable`: the groups that a slice may leave out. `volatile`: see `Slice`.
     `needed`: why the slice had to grow.
     """
 
     work: CheckJob
     removable: frozenset[str] = frozenset()
-    restless: bool = False
+    volatile: bool = False
     needed: list[GroupsNeeded] = []
 
     def search(self, attempt: Callable[[CheckJob, Slice | None], T | None]) -> T:
@@ -38,7 +38,7 @@ class Optimism(Struct):
         """
         while True:
             work = self.work
-            sliced = plan_slice(work.scenario, work.policy, self.removable, restless=self.restless)
+            sliced = plan_slice(work.scenario, work.policy, self.removable, volatile=self.volatile)
             try:
                 result = attempt(work.assuming(sliced), sliced)
                 if result is not None:
