@@ -33,12 +33,12 @@ ONLY_NAMED = {
     "Parts of a run's result": """judge.verdict.WriteVerdict Fate Cause AnomalyKind
         judge.findings.lost_settings.LostSetting history.account.Entry history.account.Location
         judge.conditions.OwnerCondition judge.conditions.OtherOwner report.moment.Moment""",
-    "Parts of a check": """explore.check.CheckedWrites explore.check.Shown
+    "Parts of a check": """explore.check.CheckedWrites explore.check.CheckedOutcome
         explore.checker.availability.CheckedAvailability explore.checker.availability.Guarantee""",
     "Parts of a sweep": """explore.sweep.SweptWrites explore.sweep.SweptAvailability explore.sweep.SweptRole
         explore.sweep.Share""",
     "Parts of a design review": "design.results.Cell design.results.Answer design.results.Survives",
-    "Other results": "LossMap Shrunk explore.blame.Cure scripts.runbook.result.Correction Audit",
+    "Other results": "LossMap Shrunk explore.blame.SmallestFix scripts.runbook.result.Correction Audit",
     "[Errors](python.md#errors)": "ScenarioError ClusterError TokenError SimulationError MapError",
 }
 """The public names that the page lists without a description."""

@@ -21,7 +21,7 @@ from failsim.cluster.profile import Profile
 from failsim.declarations.risks import parse_accepted
 from failsim.driver.core.choices import PinnedSource
 from failsim.driver.run import make_choice_source
-from failsim.explore.blame import SCHEDULES, Cure, blame_all
+from failsim.explore.blame import SCHEDULES, SmallestFix, blame_all
 from failsim.explore.causes import diagnose
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.maps import loss_map as lossmap
@@ -402,7 +402,7 @@ def blame(
     profile: str | None = None,
     until: Time | None = None,
     at_most: int = SCHEDULES,
-) -> dict[str, Cure | None]:
+) -> dict[str, SmallestFix | None]:
     """Find the smallest change that would have kept each lost or stranded write. The result is keyed by step label.
 
     Each candidate is tested by running the scenario again; the value is None if none of them helps. The chosen fix is
@@ -415,7 +415,7 @@ def blame(
 
 def run_and_blame(
     scenario: Scenario, seed: int | None, policy: str | None, until: int | None, at_most: int
-) -> tuple[Run, dict[str, Cure | None]]:
+) -> tuple[Run, dict[str, SmallestFix | None]]:
     """Return the run that `blame` analyzes, and its fixes."""
     shown, case = _run_shown_case(scenario, seed, policy, until)
     return shown, blame_all(case, seed=seed, policy=_parse_policy(policy), until=until, schedules=at_most)

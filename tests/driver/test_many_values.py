@@ -81,7 +81,7 @@ def test_few_values_are_reported_individually(tmp_path: Path) -> None:
         f"at: {at}s, on: NODE2, do: 'reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v V{at} /f'" for at in range(10, 30)
     )
     run = imported(tmp_path, *edits)
-    assert len(run.told) == 20, "each has a command of its own"
+    assert len(run.listed_writes) == 20, "each has a command of its own"
     for at, write in zip(range(10, 30), run.writes, strict=True):
         assert [f"/v V{at} " in line for line in write.advice] == [True], "advised like the others, with its own value"
 

@@ -154,7 +154,7 @@ def test_incompletely_checked_fix_is_not_called_verified() -> None:
     assert cure is not None
     result = run_scenario(plan)
     run = RepeatableRun(plan, Verdict(result.history), result.taken, None, None)
-    part = LossCase(run, *run.losses().values()).verified(cure.change, 3)
+    part = LossCase(run, *run.losses().values()).verify(cure.change, 3)
     assert (cure.verified.complete, cure.verified.everywhere) == (True, True)
     assert (part.schedules, part.complete, part.breaks, part.everywhere) == (3, False, None, False)
 

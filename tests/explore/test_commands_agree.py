@@ -173,7 +173,7 @@ def test_added_commands_leave_a_fault_its_duration() -> None:
     scenario = make(STOP, EDIT, may=may, choices={"may/1/1": 1, "for/step 3/1": "40s"})
     original = run_baseline(scenario)
     run = RepeatableRun(scenario, original.verdict, original.taken, None, None)
-    changed = LossCase(run, run.losses()[1]).made(ScenarioChange(before=(START["do"],)), run.scenario)
+    changed = LossCase(run, run.losses()[1]).apply(ScenarioChange(before=(START["do"],)), run.scenario)
     assert run.repeat(changed).taken["for/step 4/1"] == 40 * SECOND
 
 

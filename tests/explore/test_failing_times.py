@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.explore.checker import map_search
-from failsim.explore.danger import failing_times
+from failsim.explore.fault_timing import failing_times
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.result_summary import add_summary, summarize_run
 from tests.support.click_runner import call

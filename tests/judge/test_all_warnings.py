@@ -113,4 +113,4 @@ def test_a_typo_is_listed_among_many_changes_of_one_command():
     values = {f"Name{letter * 3}": 1 for letter in "abcdefghijklmnopqrstuvwxyz"}
     registry = {"all": {KEY: values | {"Timeout": 1}, FREE: values | {"Timeuot": 2}}}
     verdict = failsim.run(case(f"reg copy {FREE} {KEY} /f", registry=registry))
-    assert [write.value for write in verdict.told if write.doubt] == ["Timeuot"]
+    assert [write.value for write in verdict.listed_writes if write.doubt] == ["Timeuot"]

@@ -230,7 +230,7 @@ def test_a_label_is_represented_by_its_first_write_that_does_not_survive():
 )
 def test_many_writes_of_one_command_are_listed_once(count, listed, ending):
     values = {f"V{number}": 1 for number in range(count)}
-    told = run(case(f"reg copy {FREE} {KEY} /f", registry={"all": {FREE: values}})).told
+    told = run(case(f"reg copy {FREE} {KEY} /f", registry={"all": {FREE: values}})).listed_writes
     assert (len(told), told[0].why[0]) == (listed, rf"At 0 s, an operator set {KEY}\V0 to 1 on A{ending}")
 
 

@@ -35,7 +35,7 @@ def test_the_download_passes_with_the_outcome_that_was_shown(cluster, seed, tmp_
 
     # A fate is shown only when it changes, so the last one shown must be the final one.
     output = "\n".join(filter(None, player.list_shown("output")))
-    for write in result.told:
+    for write in result.listed_writes:
         _, found, rest = output.rpartition(
             f"{write.value or write.key} on {write.node} at {format_elapsed(write.at)} is "
         )

@@ -72,7 +72,7 @@ def test_pytest_gets_the_outcome_of_an_edit_and_a_crash(browser, cluster, tmp_pa
     result = run_as_played(path)
     assert new_owner != owner
     assert result.resources[plan.groups[role].resources[0]]["node"] == new_owner
-    edit = next(write for write in result.told if write.label == "edit-1")
+    edit = next(write for write in result.listed_writes if write.label == "edit-1")
     assert f"The change to {setting.name} on {owner} at {format_elapsed(edit.at)} is {edit.fate}" in log
     downtime = format_duration(result.availability.roles[role].downtime)
     assert any(role in bar and f"down for {downtime}" in bar for bar in bars)

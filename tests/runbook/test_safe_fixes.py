@@ -193,7 +193,7 @@ def test_a_delete_in_an_imported_file_is_not_blamed_on_new_item(tmp_path, comman
     (tmp_path / "change.reg").write_text(content, encoding="ascii")
     text = f"{OFF}\n{command} change.reg\n{ON}"
     verdict = run_scenario(failsim.runbook(tmp_path / "a.cmd", failsim.loads(MAIL), text=text)).verdict()
-    assert [verdict.rules.implicit_deletes.fix(write.id) for write in verdict.told] == ["", ""]
+    assert [verdict.rules.implicit_deletes.fix(write.id) for write in verdict.listed_writes] == ["", ""]
 
 
 def test_a_machine_wide_key_is_not_checkpointed():

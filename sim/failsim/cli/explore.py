@@ -20,7 +20,7 @@ from failsim.explore.check_result import Check
 from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIES, Reduction
 from failsim.explore.checker.search_position import describe_position
 from failsim.explore.checker.strategy import StartMerging
-from failsim.explore.danger.failing_times import MAX_BRANCHES
+from failsim.explore.fault_timing.failing_times import MAX_BRANCHES
 from failsim.explore.maps.loss_map import LossMap, MapError, loss_map
 from failsim.explore.maps.phases import list_axes
 from failsim.explore.maps.picture import draw_phases
@@ -283,7 +283,7 @@ def check(
     elif doubt or not show_briefly(found, document, if_passed=not (verbose or windows)):
         _show(found, document, drawing, verbose=verbose)
     if page is not None and result is not None:
-        _write_page(page, document, found, document.get("map") or _map_danger(result, limits))
+        _write_page(page, document, found, document.get("map") or _map_failing_times(result, limits))
     if figure is not None and drawing is not None:
         _write_map_figure(figure, drawing)
     elif figure is not None and result is not None and not stopped:
@@ -425,7 +425,7 @@ def _write_map_figure(name: str, drawing: LossMap) -> None:
     write_figure(name, partial(results.LossMap(**asdict(drawing)).plot, write=write), size)
 
 
-def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:
+def _map_failing_times(checked: Check, limits: Limits) -> JsonObject | None:
     """Map the times at which a write fails, for a page without --map. None unless the whole map is cheap."""
     # Only a search of all timings gives exact windows, and the map repeats that search.
     of_writes = (each.windows for line, each in checked.failing.items() if get_failure(line).subject is Subject.WRITES)

@@ -86,7 +86,7 @@ class NodeRecord(Frozen, cache_hash=True):
     `frozen`: it is stalled (by a debugger or its hardware) and unaware of that.
     `evicted`: it no longer belongs to the cluster, and its service cannot start.
     `view`, `stage`: its view of the membership and its regroup stage. `revision`: its last cluster database change.
-    `split_brain_resources`: resources that still run here although unreachable nodes have taken their groups (split brain).
+    `split_brain_resources`: those that still run here although unreachable nodes have taken their groups.
     `waits`: its service has started but can neither join nor form yet.
     `leaving`: its service is stopping gracefully, so it takes no groups and brings nothing online (assumed).
     `shut_down`: the computer turns off once its Cluster service has stopped. `restarts`: it then starts again.

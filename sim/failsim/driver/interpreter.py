@@ -1,7 +1,7 @@
 """The effect interpreter: merges the handler tables of all modules.
 
-PERFORMERS handle an effect when it is yielded, COMPLETIONS answer a pending effect when it is due, and NOTICES listen to
-the event loop. No two modules handle the same type.
+PERFORMERS handle an effect when it is yielded, COMPLETIONS answer a pending effect when it is due, and NOTICES listen
+to the event loop. No two modules handle the same type.
 """
 
 from typing import Any

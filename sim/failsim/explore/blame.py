@@ -41,7 +41,7 @@ MAX_VERIFIED = 12
 """After this many changes that hold in this run but are not proven for all schedules, the smallest is taken."""
 
 
-class Cure(Frozen, kw_only=True):
+class SmallestFix(Frozen, kw_only=True):
     """The smallest fix that keeps the writes of a step.
 
     `sentence`: the fix in words. `scenario`: the scenario with the fix applied. `costs`: what the fix
@@ -91,7 +91,7 @@ def blame_all(
     policy: Policy | None = None,
     until: int | None = None,
     schedules: int = SCHEDULES,
-) -> dict[str, Cure | None]:
+) -> dict[str, SmallestFix | None]:
     """Return the smallest fix for each step with a lost or stranded write, by label or `step N`, in step order."""
     run = _run_original(scenario, seed, policy, until)
     cases = (LossCase(run, lost) for lost in run.losses().values())
@@ -106,7 +106,7 @@ def blame(
     policy: Policy | None = None,
     until: int | None = None,
     schedules: int = SCHEDULES,
-) -> Cure | None:
+) -> SmallestFix | None:
     """Return the smallest change that keeps the lost writes of the labelled step; None if no candidate does.
 
     Raises KeyError if the label made no write, and ValueError if none of its writes is lost or stranded.
@@ -127,17 +127,17 @@ def _run_original(scenario: Scenario, seed: int | None, policy: Policy | None, u
 # --- the search -------------------------------------------------------------------------------------------------
 
 
-def _find_smallest_fix(case: LossCase, schedules: int) -> Cure | None:
+def _find_smallest_fix(case: LossCase, schedules: int) -> SmallestFix | None:
     """Return the smallest change that holds in every schedule, or else in this run, or else with costs."""
     if case.verdict.rules.find_manual_fix(case.lost[0].id):
         return None  # to keep these writes would also keep a delete or outdated data that nobody asked for
     if is_local(case.verdict.monitor, case.lost[0].event):
         return None  # only a cluster command may change the cluster database
 
-    unproven: list[Cure] = []  # fixes that hold in this run, but are not proven for all schedules
+    unproven: list[SmallestFix] = []  # fixes that hold in this run, but are not proven for all schedules
     first_costly: tuple[ScenarioChange, tuple[str, ...]] | None = None
     for change in islice(propose_changes(case), MAX_TRIALS):
-        result = case.came(change)
+        result = case.try_change(change)
         if result is None or result.fate is not Fate.KEPT:
             continue
         if result.costs:
@@ -156,23 +156,23 @@ def _find_smallest_fix(case: LossCase, schedules: int) -> Cure | None:
     return None if first_costly is None else _build_fix(case, *first_costly, schedules)
 
 
-def _build_fix(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], schedules: int) -> Cure:
+def _build_fix(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], schedules: int) -> SmallestFix:
     """Move the change to its nearest working time, verify it, and describe it."""
     nearest = change if change.at is None else bisect_time(case, change, costs)
-    verified = case.verified(nearest, schedules)
+    verified = case.verify(nearest, schedules)
 
     # The nearest time may work only in this run, while the proposed time works in every schedule.
     if nearest != change and not verified.everywhere:
-        unmoved = case.verified(change, schedules)
+        unmoved = case.verify(change, schedules)
         if unmoved.everywhere:
             nearest = change if unmoved.schedules > FEW else bisect_time(case, change, costs, schedules)
-            verified = case.verified(nearest, schedules)
+            verified = case.verify(nearest, schedules)
 
-    return Cure(
+    return SmallestFix(
         change=nearest,
         sentence=describe_change(case, nearest, costs),
         costs=costs,
-        scenario=case.made(nearest, case.run.scenario),
+        scenario=case.apply(nearest, case.run.scenario),
         at=case.when if nearest.at is None else nearest.at,
         runs=case.runs,
         verified=verified,

@@ -27,8 +27,8 @@ from failsim.driver.core.budget import has_budget
 from failsim.driver.core.moves import record_moves
 from failsim.explore.branch_limit import BranchLimit, within_budget
 from failsim.explore.check_result import Check as Check  # noqa: PLC0414 - a public name
+from failsim.explore.check_result import CheckedOutcome as CheckedOutcome  # noqa: PLC0414 - a public name
 from failsim.explore.check_result import CheckedWrites as CheckedWrites  # noqa: PLC0414 - a public name
-from failsim.explore.check_result import Shown as Shown  # noqa: PLC0414 - a public name
 from failsim.explore.check_stages.availability import (
     UNASKED,
     needs_one_search,

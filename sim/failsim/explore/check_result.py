@@ -17,8 +17,8 @@ from failsim.driver.run import make_choice_source
 from failsim.explore.checker.availability import CheckedAvailability
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, SAMPLED, Reduction
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.danger.probes import probe_periods
-from failsim.explore.danger.result import Danger, SearchHints
+from failsim.explore.fault_timing.probes import probe_periods
+from failsim.explore.fault_timing.result import FaultImpact, SearchHints
 from failsim.explore.parts.own import is_exact
 from failsim.explore.reruns.assumed_settings import DURATION_KEYS
 from failsim.explore.reruns.deciding import find_deciding, rank_roles, read_examples, without_repeats
@@ -58,7 +58,7 @@ Recheck = Callable[..., "Check"]
 """The function `failsim.explore.check.recheck`. It is passed down, because that module imports this one."""
 
 
-class Shown(Frozen, kw_only=True):
+class CheckedOutcome(Frozen, kw_only=True):
     """One outcome of a check.
 
     `schedules`: how many schedules have it; 0 for a failure of availability, which is not counted. `replay`: the replay
@@ -74,15 +74,15 @@ class Shown(Frozen, kw_only=True):
     windows: tuple[str, ...] = ()
 
     def __repr__(self) -> str:
-        return f"<Shown: {format_count(self.schedules, 'schedule')}>"
+        return f"<CheckedOutcome: {format_count(self.schedules, 'schedule')}>"
 
     def to_json(self) -> JsonObject:
         """This outcome as it appears in `check --json`."""
         return {"schedules": self.schedules, "replay": self.replay, "departures": list(self.departures)}
 
 
-def _to_json(outcomes: dict[str, Shown]) -> JsonObject:
-    return {str(name): shown.to_json() for name, shown in outcomes.items()}
+def _to_json(outcomes: dict[str, CheckedOutcome]) -> JsonObject:
+    return {str(name): outcome.to_json() for name, outcome in outcomes.items()}
 
 
 class CheckedWrites(Frozen):
@@ -93,8 +93,8 @@ class CheckedWrites(Frozen):
     `has_label`: if false, the step is named `step N`, and its causes and schedules are not counted.
     """
 
-    fates: dict[str, Shown]
-    causes: dict[str, Shown]
+    fates: dict[str, CheckedOutcome]
+    causes: dict[str, CheckedOutcome]
     without: int
     always: str | None
     has_label: bool = True
@@ -121,10 +121,10 @@ class Check(SearchResult, kw_only=True):
     writes: dict[str, CheckedWrites]
     """By label, the `fates` and `causes` of its writes. `always` is the fate that they have in every timing."""
 
-    anomalies: dict[str, Shown]
+    anomalies: dict[str, CheckedOutcome]
     """The problems of whole runs, such as a start with stale data, by kind."""
 
-    failing: dict[str, Shown]
+    failing: dict[str, CheckedOutcome]
     """Each failure that occurs on all clusters that the scenario allows, with an example."""
 
     unfinished: tuple[str, ...] = ()
@@ -157,10 +157,10 @@ class Check(SearchResult, kw_only=True):
     covers: tuple[Fault, ...] = ()
     """Always empty; a released name."""
 
-    unlabeled: dict[str, Shown] = {}
+    unlabeled: dict[str, CheckedOutcome] = {}
     """The changes of steps without a label that do not survive in the default run or in a random one."""
 
-    danger: Danger | None = None
+    danger: FaultImpact | None = None
     """When the faults of `may:` break an expectation or cost the most downtime."""
 
     hints: SearchHints = SearchHints()
@@ -205,14 +205,14 @@ class Check(SearchResult, kw_only=True):
         if self.interrupted or not self.schedules:
             return ()
         scenario = self.job.scenario
-        fates = (shown for writes in self.writes.values() for shown in writes.fates.values())
+        fates = (outcome for writes in self.writes.values() for outcome in writes.fates.values())
         worst = self.danger.worst if self.danger else {}
-        tokens = [shown.replay for shown in self.failing.values()]
+        tokens = [outcome.replay for outcome in self.failing.values()]
         tokens += (worst[name].run.replay for name in rank_roles(scenario, worst))
         examples = _list_distinct(
             *read_examples(scenario, tokens),
             *self.hints.worst,
-            *read_examples(scenario, (shown.replay for shown in fates)),
+            *read_examples(scenario, (outcome.replay for outcome in fates)),
             *(make_choice_source(scenario, seed) for seed in (None, 0, 1, 2)),
         )
         used = self.assumed_settings if self.passed else ()
@@ -273,8 +273,8 @@ class Check(SearchResult, kw_only=True):
             return probed
 
         other = self._check_briefly(changed)
-        shown = read_examples(changed, (each.replay for each in other.failing.values()))
-        return [*shown, *other.hints.worst, *probed]
+        outcome = read_examples(changed, (each.replay for each in other.failing.values()))
+        return [*outcome, *other.hints.worst, *probed]
 
     def _check_briefly(self, changed: Scenario, at_most: int = SLOW_END_BRANCHES, **options: Any) -> Check:
         return self.recheck(
@@ -314,12 +314,12 @@ class Check(SearchResult, kw_only=True):
 
     def describe_when(self, line: str) -> str:
         """Say when a failure of `failing` occurs. A count would read as odds, but schedules are not equally likely."""
-        shown = self.failing[line]
-        if shown.condition or not shown.schedules:
-            return shown.condition
+        outcome = self.failing[line]
+        if outcome.condition or not outcome.schedules:
+            return outcome.condition
         if self.always_fails(line):
             return "in every timing" if self.schedules > 1 else ""
-        return describe_example(shown.departures)
+        return describe_example(outcome.departures)
 
     @property
     def all_warnings(self) -> tuple[ScenarioNote, ...]:
@@ -339,7 +339,7 @@ class Check(SearchResult, kw_only=True):
     @property
     def counterexample(self) -> str | None:
         """The replay token of the shortest failing schedule, or with a `picture`, of a typical one; else None."""
-        return next((shown.replay for shown in self.failing.values()), None)
+        return next((outcome.replay for outcome in self.failing.values()), None)
 
     @property
     def unjudged(self) -> tuple[str, ...]:
@@ -367,7 +367,7 @@ class Check(SearchResult, kw_only=True):
             "passed": self.passed,
             "failures": list(self.failures),
             "counterexample": self.counterexample,
-            "counterexample_departures": next((list(shown.departures) for shown in self.failing.values()), None),
+            "counterexample_departures": next((list(outcome.departures) for outcome in self.failing.values()), None),
             "bounds": self.bounds,
             "writes": {
                 label: {

@@ -7,6 +7,7 @@ Standing:  the writes in effect in each cell. A write is in effect from when it 
            different data replaces it. After a write of equal data, both are in effect.
 Assumed:   the contents of an image that was never read (`Begin.assumed`), wherever it is restored. A write that
            survives only if that assumption is right moves from `standing` to `doubted`.
+Fate:      what becomes of a write in the end, such as kept or lost.
 Invariant: the ledger keeps its own tree for each place, so registry values carry no provenance.
 
 A write is identified by its number, `Write.write`. It enters the `standing` of its node (`_write`). A save copies the

@@ -1,6 +1,8 @@
 """The verdict on a run: each write's fate and explanation, the anomalies, and the unmet expectations.
 
-It is computed from the history, whose `end` event carries the run's context (`failsim.history.run_facts`).
+A *fate* is what becomes of a write, such as kept or lost (`failsim.history.fates`).
+
+The verdict is computed from the history, whose `end` event has the run's context (`failsim.history.run_facts`).
 `to_json` returns the output of `failsim run --json`. The results for single writes are in `write_verdicts`.
 """
 
@@ -178,8 +180,13 @@ class Verdict:
         """Every registry change, by label or in time order. `writes["edit"]` has a `fate`, a `cause` and `why`."""
         return Writes([make_write_verdict(self, write) for write in self.monitor.records], self.monitor.by_label())
 
-    @cached_property
+    @property
     def told(self) -> tuple[WriteVerdict, ...]:
+        """The former name of `listed_writes`."""
+        return self.listed_writes
+
+    @cached_property
+    def listed_writes(self) -> tuple[WriteVerdict, ...]:
         """The writes that reports list. If one command makes many with the same outcome, only the first is included."""
         alike: dict[tuple[object, ...], list[WriteVerdict]] = {}
         for write in self.writes:
@@ -334,7 +341,7 @@ class Verdict:
         monitor = self.monitor
         if all(monitor.commands[record.event.command].label for record in monitor.records.values()):
             return ()  # spares a sweep the cost of explaining each write
-        lost = (write for write in self.told if write.label is None and not write.survives)
+        lost = (write for write in self.listed_writes if write.label is None and not write.survives)
         fates = {self.describe_unlabeled(write): write.fate for write in lost}
         return tuple(with_arguments(line, fate=fate) for line, fate in fates.items())
 
@@ -413,7 +420,7 @@ class Verdict:
     def warnings(self) -> tuple[tuple[str | None, str], ...]:
         """Likely mistakes that do not affect the result, as pairs of a step's label and a message."""
         commands = self.monitor.commands
-        warnings = [(write.label, write.doubt) for write in self.told if write.doubt is not None]
+        warnings = [(write.label, write.doubt) for write in self.listed_writes if write.doubt is not None]
         warnings += [(commands[command].label, text) for command, text in find_removal_warnings(self.history).items()]
         warnings += [(commands[command].label, text) for command, text in self.unverified_copies.items()]
         warnings += [(note.key, note.message) for note in self.application_warnings]

@@ -46,8 +46,8 @@ class JudgedRun(Protocol):
 class WriteVerdict:
     """One registry change and its outcome. Times are in microseconds, and `key` is a full path that starts with HKLM.
 
-    `why` and `advice` are computed on first use, because advice is tested with extra runs. In `Verdict.told`, `others`
-    is the number of further changes by the same command that have the same outcome.
+    `why` and `advice` are computed on first use, because advice is tested with extra runs. `others` is the number of
+    further changes by the same command that have the same outcome; it is set in `Verdict.listed_writes`.
     """
 
     id: int

@@ -106,7 +106,7 @@ class OwnGame:
         self._known[actions] = _list_known(verdict)
         known = self._known[earlier] if actions else []
         new = [note for note in _list_notes(verdict) if note not in known]
-        writes = [write for write in verdict.told if (write.id, write.fate) not in known]
+        writes = [write for write in verdict.listed_writes if (write.id, write.fate) not in known]
         assert self._session
         frames = list(list_frames(verdict, self._session.world.plan, (len(actions) - 1) * TURN, new, writes))
         return {"frames": frames, "command": ((steps and steps[-1]) or {}).get("do", "")}
@@ -147,7 +147,7 @@ def _list_warnings(verdict: Verdict) -> list[ScenarioNote]:
 
 
 def _list_known(verdict: Verdict) -> list[object]:
-    return [*_list_notes(verdict), *((write.id, write.fate) for write in verdict.told)]
+    return [*_list_notes(verdict), *((write.id, write.fate) for write in verdict.listed_writes)]
 
 
 def _list_notes(verdict: Verdict) -> list[ScenarioNote]:

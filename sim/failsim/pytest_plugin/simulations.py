@@ -67,7 +67,7 @@ def _render(simulation: Simulation) -> str:
         timeline[1:-MAX_TIMELINE_LINES] = ["(Earlier events are omitted. Use to_yaml() to export them all.)"]
 
     with out.capture() as captured:
-        terminal.show_writes([each for each in result.told if each.doubt or not each.survives], out)
+        terminal.show_writes([each for each in result.listed_writes if each.doubt or not each.survives], out)
         for line in describe_availability(result.availability) or ["No role had an outage."]:
             terminal.print_paragraph(out, line.lstrip(), indent=2 if line.startswith(" ") else 0, hang=2)
     problems = result.monitor.end.problems if result.monitor.end else ()

@@ -38,8 +38,8 @@ def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[st
     labels = {
         failure.name for failure in verdict.failed if failure.subject is Subject.WRITES and str(failure) in failures
     }
-    named = [write for write in verdict.told if write.label in labels]
-    for write in named or [write for write in verdict.told if not write.survives]:
+    named = [write for write in verdict.listed_writes if write.label in labels]
+    for write in named or [write for write in verdict.listed_writes if not write.survives]:
         fix, commands = write.advised.format_simplest(write.fate)
         yield from ("", blank_unprintable(f"{name_write(write)} is {write.outcome}"))
         yield from (f"  {blank_unprintable(sentence)}" for sentence in (*write.story, fix) if sentence)
@@ -89,7 +89,7 @@ def _golden(verdict: Verdict, with_fixes: bool) -> Iterator[str]:
     yield f"profile {begin.profile}, policy {begin.policy}{seed}, {format_clock(verdict.ended_at)}"
     yield "NOT AS EXPECTED" if verdict.failures else "as expected"
     yield from (f"  {blank_unprintable(failure)}" for failure in verdict.failures)
-    yield from _describe_writes(verdict.told, with_fixes)
+    yield from _describe_writes(verdict.listed_writes, with_fixes)
 
     if verdict.anomalies:
         yield from ("", "anomalies")

@@ -62,7 +62,7 @@ def _lines(verdict: Verdict) -> Iterator[str]:
     yield from (f"# {escape_markdown(title)}", "", *_outcome(summary, mark_run(verdict)))
     where = f"{inline_code(verdict.file)}: " if verdict.file else ""
     yield f"{where}{account.describe_setup(verdict)}."
-    for write in verdict.told:
+    for write in verdict.listed_writes:
         yield from ("", *_write(write))
     if anomalies := list(account.describe_anomalies(verdict)):
         yield from ("", "## Anomalies", "", *(f"- {escape_markdown(line)}" for line in anomalies))

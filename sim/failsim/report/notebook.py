@@ -30,7 +30,7 @@ MAX_ITEMS = 12
 
 def render_run(verdict: Verdict) -> str:
     """Render each write's fate, explanation and fix."""
-    writes = verdict.told
+    writes = verdict.listed_writes
     parts = [_title(verdict.begin.scenario, describe_setup(verdict)), *map(_write, writes[:MAX_ITEMS])]
     if len(writes) > MAX_ITEMS:
         parts.append(f"<p>and {len(writes) - MAX_ITEMS} more</p>")

@@ -29,7 +29,7 @@ MAX_EVENTS_PER_INSTANT = 20_000
 class SimulatedClock:
     """The SimPy implementation of the `Clock` protocol, which documents the methods."""
 
-    __slots__ = ("_tick_timers", "_order", "_steps_at_instant", "_transfers", "env", "pending", "now", "ready")
+    __slots__ = ("_order", "_steps_at_instant", "_tick_timers", "_transfers", "env", "now", "pending", "ready")
 
     def __init__(self, now: int = 0) -> None:
         self.now = now

@@ -23,7 +23,7 @@ class TickTimer:
     `make_ready` is the clock's method that makes an effect ready. It is called for a tick that matters.
     """
 
-    __slots__ = ("_ticks", "_callbacks", "_env", "_interval", "_make_ready", "_timer")
+    __slots__ = ("_callbacks", "_env", "_interval", "_make_ready", "_ticks", "_timer")
 
     def __init__(self, env: Environment, interval: int, make_ready: Callable[[PendingEffect], None]) -> None:
         self._env = env

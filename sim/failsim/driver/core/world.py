@@ -1,7 +1,7 @@
 """The state of a run, and the loop that drives its operations. The package's docstring defines the terms.
 
 `World.start` and `proceed` run an operation until it has to wait. `step` takes the next due effect from the clock, and
-`complete` resumes its operation. `changed` replaces the cluster state, and wakes the operations that wait for the change.
+`complete` resumes its operation. `changed` replaces the cluster state, and wakes the operations that wait for it.
 
 Invariant: a run is a function of its scenario and its choices, and a copy of a world behaves like the original.
 Units:     microseconds of simulated time.

@@ -5,15 +5,15 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from failsim.driver.core.witness_holder import list_holder_choices
-from failsim.explore.check_result import Check, Shown
-from failsim.explore.check_stages.examples import show_run
+from failsim.explore.check_result import Check, CheckedOutcome
+from failsim.explore.check_stages.examples import make_example
 from failsim.explore.checker.availability import AvailabilitySearch, Guarantee, search_availability
 from failsim.explore.checker.members.peers import may_have_peers
 from failsim.explore.checker.recovery.scope import is_maintenance
 from failsim.explore.checker.roles.search import SearchByRoles
 from failsim.explore.checker.search import INTERRUPTED, Progress, Reduction, StopSearch, incomplete_reasons
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.danger.result import SearchHints
+from failsim.explore.fault_timing.result import SearchHints
 from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.token import decode_token
@@ -118,13 +118,13 @@ def with_availability(
     )
 
 
-def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) -> tuple[str, Shown]:
+def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) -> tuple[str, CheckedOutcome]:
     """A search stops at the first downtime above a limit. Another holder of the witness can make it longer."""
-    shown = Shown(schedules=0, replay=example.replay, departures=example.departures)
+    shown = CheckedOutcome(schedules=0, replay=example.replay, departures=example.departures)
     for holder in list_holder_choices(work.scenario) if failure.finding is Found.DOWNTIME else ():
         run = work.run({**decode_token(example.replay, work.scenario).choices, **holder})
         for other in run.verdict().failed:
             if other.key == failure.key and other.amount > failure.amount:
                 failure = other
-                shown = show_run(work, run)
+                shown = make_example(work, run)
     return str(failure), shown

@@ -7,7 +7,7 @@ from functools import cache, partial
 
 from msgspec.structs import replace
 
-from failsim.explore.check_result import Check, CheckedWrites, Recheck, Shown
+from failsim.explore.check_result import Check, CheckedOutcome, CheckedWrites, Recheck
 from failsim.explore.checker import strategy
 from failsim.explore.checker.search import INTERRUPTED, SAMPLED, incomplete_reasons
 from failsim.explore.checker.slicing import GroupsNeeded, describe_listings
@@ -50,15 +50,15 @@ def build_result(
     left = (*unfinished, *distinct(map(describe_unresolved, unresolved)))
 
     @cache
-    def show_witness(outcome: Outcome) -> Shown:
+    def describe_witness(outcome: Outcome) -> CheckedOutcome:
         witness = counts[outcome].witness
         token = work.make_token(runs.replay(witness))
-        return Shown(schedules=0, replay=token, departures=describe_deviations(scenario, witness.choices))
+        return CheckedOutcome(schedules=0, replay=token, departures=describe_deviations(scenario, witness.choices))
 
-    def count_by(aspect: OutcomeValues) -> dict[str, Shown]:
+    def count_by(aspect: OutcomeValues) -> dict[str, CheckedOutcome]:
         """Count the schedules for each value of an aspect, with the shortest one as the example."""
         return {
-            value: replace(show_witness(group[0]), schedules=sum(counts[outcome].schedules for outcome in group))
+            value: replace(describe_witness(group[0]), schedules=sum(counts[outcome].schedules for outcome in group))
             for value, group in group_outcomes(outcomes, aspect).items()
         }
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from failsim.explore.check_result import Check, Shown
+from failsim.explore.check_result import Check, CheckedOutcome
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.rerun import RunResult, replay_recipe
@@ -14,19 +14,21 @@ from failsim.scenario.model import Scenario
 from failsim.syntax.sequences import distinct, without_keys
 
 
-def show_run(work: CheckJob, result: RunResult) -> Shown:
+def make_example(work: CheckJob, result: RunResult) -> CheckedOutcome:
     """Describe a run that the search did not count."""
     deviations = without_keys(result.taken, work.scenario.choices)
-    return Shown(schedules=0, replay=work.make_token(result), departures=describe_deviations(work.scenario, deviations))
+    return CheckedOutcome(
+        schedules=0, replay=work.make_token(result), departures=describe_deviations(work.scenario, deviations)
+    )
 
 
-def replay_examples(scenario: Scenario, examples: Iterable[Shown]) -> Iterator[Verdict]:
+def replay_examples(scenario: Scenario, examples: Iterable[CheckedOutcome]) -> Iterator[Verdict]:
     """Rerun each distinct schedule among these."""
-    for token in distinct(shown.replay for shown in examples if shown.replay):
+    for token in distinct(outcome.replay for outcome in examples if outcome.replay):
         yield replay_recipe(decode_token(token, scenario), scenario).verdict()
 
 
 def replay_witnesses(checked: Check) -> Iterator[Verdict]:
     """Rerun the shortest schedule of each fate of a write, and of each failure."""
-    examples = [shown for writes in checked.writes.values() for shown in writes.fates.values()]
+    examples = [outcome for writes in checked.writes.values() for outcome in writes.fates.values()]
     return replay_examples(checked.scenario, [*examples, *checked.failing.values()])

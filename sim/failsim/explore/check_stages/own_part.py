@@ -7,8 +7,8 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from failsim.explore.check_result import Check, Shown
-from failsim.explore.check_stages.examples import show_run
+from failsim.explore.check_result import Check, CheckedOutcome
+from failsim.explore.check_stages.examples import make_example
 from failsim.explore.checker import strategy
 from failsim.explore.checker.availability import UNKNOWN, Guarantee
 from failsim.explore.checker.strategy import CheckJob
@@ -24,7 +24,7 @@ class Undecided(Exception):  # noqa: N818 - control flow, not an error
     """Another search must answer."""
 
 
-_Example = TypeVar("_Example", Shown, Guarantee)
+_Example = TypeVar("_Example", CheckedOutcome, Guarantee)
 
 
 def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
@@ -40,7 +40,7 @@ def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
         raise Undecided
 
     @cache
-    def repeat(token: str) -> Shown:
+    def repeat(token: str) -> CheckedOutcome:
         choices = decode_token(token, part).choices
         expected = replace(work, scenario=part).run(choices).verdict()
         run = work.run(choices)
@@ -48,7 +48,7 @@ def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
             expected, run.verdict(), with_times=False
         ):
             raise Undecided
-        return show_run(work, run)
+        return make_example(work, run)
 
     def confirm(example: _Example) -> _Example:
         shown = repeat(example.replay) if example.replay else example
@@ -61,7 +61,7 @@ def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
         # Of the other roles, only what the default run shows is known.
         comes_back = dict.fromkeys(verdict.availability.roles, UNKNOWN)
         if problems := describe_problems(verdict.availability):
-            shown = show_run(work, default)
+            shown = make_example(work, default)
             for role in problems.keys() & comes_back.keys():
                 comes_back[role] = Guarantee(False, problems[role], shown.replay, shown.departures)
         comes_back |= confirm_all(found.comes_back)

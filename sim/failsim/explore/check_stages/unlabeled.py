@@ -8,9 +8,9 @@ from functools import cache, partial
 from msgspec.structs import replace
 
 from failsim.explore.branch_limit import BranchLimit
-from failsim.explore.check_result import Check, CheckedWrites, Shown
+from failsim.explore.check_result import Check, CheckedOutcome, CheckedWrites
 from failsim.explore.check_stages.availability import UNASKED
-from failsim.explore.check_stages.examples import show_run
+from failsim.explore.check_stages.examples import make_example
 from failsim.explore.checker.search import Progress
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.reruns.deciding import read_examples
@@ -41,12 +41,12 @@ def with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | N
         runs += map(work.run, read_examples(labeled, tokens))
     runs += samples
 
-    losses: dict[str, Shown] = {}
-    fates: dict[str, dict[str, Shown]] = {}
+    losses: dict[str, CheckedOutcome] = {}
+    fates: dict[str, dict[str, CheckedOutcome]] = {}
     writing_runs: Counter[str] = Counter()
     for result in runs:
         verdict = result.verdict()
-        shown = cache(partial(show_run, work, result))
+        shown = cache(partial(make_example, work, result))
         losses |= {line: shown() for line in verdict.unlabeled_losses if line not in losses}
         for label, own in verdict.unlabeled_fates.items():
             writing_runs[label] += 1

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from failsim.explore.check_result import Check, Recheck
 from failsim.explore.check_stages.counting import build_result, count_run
-from failsim.explore.check_stages.examples import show_run
+from failsim.explore.check_stages.examples import make_example
 from failsim.explore.checker import strategy
 from failsim.explore.checker.availability import AvailabilitySearch
 from failsim.explore.checker.refinement import RefinementLoop
@@ -20,7 +20,7 @@ from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import CheckJob, OutcomeCallback, PartialSearch, RunCache, StartMerging
 from failsim.explore.checker.tally import OutcomeCount, Tally
-from failsim.explore.danger.probes import probe_periods
+from failsim.explore.fault_timing.probes import probe_periods
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.samples import Samples
@@ -159,5 +159,5 @@ def with_sampled_failures(checked: Check, work: CheckJob, samples: Samples) -> C
     for result in samples.runs:
         for line in summarize_outcome(result.verdict()).failures:
             if line not in failing:
-                failing[line] = show_run(work, result)
+                failing[line] = make_example(work, result)
     return replace(checked, failing=failing)

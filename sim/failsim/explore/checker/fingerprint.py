@@ -4,8 +4,8 @@ Runs with equal fingerprints and equal times behave identically. A set of runs c
 with the same fingerprint includes all of its times.
 
 Start with `Fingerprints.of`. It walks the world, and turns it into a nested tuple that is only compared and hashed.
-A new field of `World`, of one of its parts or of any struct is included by itself. Only `_pending_effect` and `_machine`
-pick fields by hand, and must be extended when their type gets one.
+A new field of `World`, of one of its parts or of any struct is included by itself. Only `_pending_effect` and
+`_machine` pick fields by hand, and must be extended when their type gets one.
 
 Included: every field reachable from the world, except `IGNORED_FIELDS`. Omitting a relevant field is unsound; including
           an irrelevant one only costs time.
@@ -145,8 +145,8 @@ Times = tuple[Instant, ...]
 class Fingerprint(Frozen):
     """The state that a set of runs shares, its symbolic times, and the bounds between those times.
 
-    `key`: the state's id in this search; with equal keys, the times correspond one to one. `core_key`: the id of the state
-    without the flushes that will never be read.
+    `key`: the state's id in this search; with equal keys, the times correspond one to one. `core_key`: the id of the
+    state without the flushes that will never be read.
     """
 
     key: int

@@ -1,8 +1,8 @@
 """Slicing: search without simulating the groups that cannot affect an outcome (the bystanders).
 
 A bystander stays in the plan, the database and the registries, so names, properties and checkpoint lists are exact. But
-no operation runs for it. When its node fails, its takeover is skipped, and it is *orphaned*: its owner, its state and its
-keys are unknown from then on. Until a group is orphaned, a run of the slice is exactly a run of the full cluster.
+no operation runs for it. When its node fails, its takeover is skipped, and it is *orphaned*: its owner, its state and
+its keys are unknown from then on. Until a group is orphaned, a run of the slice is exactly a run of the full cluster.
 
 `slicing_plan` chooses the groups, and `remove_groups` installs a `SliceState`, whose hooks the driver then calls
 (`driver.core.bystanders` describes each). If a run needs a bystander, the hook raises `GroupsNeeded`, and the search
@@ -216,7 +216,7 @@ class SliceState(Frozen):
         return delay
 
     def _settle_time(self, world: World) -> int:
-        """Return a time within which every group that is orphaned is online and flushed, even one resource at a time."""
+        """Return a time within which every orphaned group is online and flushed, even one resource at a time."""
         plan = world.plan
         kept = [name for name, _ in world.ledger.newest if plan.resources[name].group not in self.of.removed]
         transfer = max(longest(plan.timing[timer]) for timer in TRANSFERS)

@@ -168,7 +168,7 @@ class MergingSearch(PathSearch):
         return True
 
     def covers(self, found: Fingerprint) -> bool:
-        """Return whether a merged state includes all these runs. If not, their core_key's outcomes may be incomplete."""
+        """Return whether a merged state includes all these runs. If not, their known outcomes may be incomplete."""
         return any(all(map(ge, state.bounds, found.bounds)) for state in self._states.get(found.key, ()))
 
     def outcomes(self) -> dict[int, frozenset[Aspect]]:

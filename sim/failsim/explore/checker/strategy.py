@@ -9,8 +9,8 @@ is one reported part of an outcome, such as "the write `edit` is lost". A schedu
    faster, but it gives no schedules, and it may include aspects that no run has.
 3. The search then follows only the branches that lead to an aspect without a schedule, or to a shorter schedule.
 
-Invariant: unexplored branches remain in `PartialSearch.open_branches`, and undecidable ones in its `reasons`. The schedules
-           found do not depend on process speed.
+Invariant: unexplored branches remain in `PartialSearch.open_branches`, and undecidable ones in its `reasons`. The
+           schedules found do not depend on process speed.
 """
 
 from __future__ import annotations

@@ -29,8 +29,8 @@ from failsim.explore.checker.symbolic_time import Instant, SymbolicTime, instant
 class SymbolicClock:
     """The current time and the pending effects of one path.
 
-    An effect is added by `launch`, and gets a due time. `advance` finds the effects that are due first, and `make_ready`
-    moves them to `ready`. The world resumes their operations one at a time, and calls `drain` after each.
+    An effect is added by `launch`, and gets a due time. `advance` finds the effects that are due first, and
+    `make_ready` moves them to `ready`. The world resumes their operations one at a time, and calls `drain` after each.
 
     A *parked* effect is not scheduled: it waits to be woken.
     """
@@ -39,11 +39,11 @@ class SymbolicClock:
         "_has_run",
         "_maybe_due",
         "_order",
-        "pending",
         "instant",
         "interrupting",
         "is_open",
         "path",
+        "pending",
         "queue",
         "ready",
     )

@@ -6,12 +6,12 @@ from itertools import chain, islice
 from msgspec.structs import replace
 
 from failsim.explore.check import summarize_runs
-from failsim.explore.check_result import Check, Shown
-from failsim.explore.check_stages.examples import show_run
+from failsim.explore.check_result import Check, CheckedOutcome
+from failsim.explore.check_stages.examples import make_example
 from failsim.explore.check_stages.pins import validate_pins
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.maps.phases import list_axes
-from failsim.explore.maps.picture import Drawn, draw_phases
+from failsim.explore.maps.picture import ProbedPicture, draw_phases
 from failsim.explore.runs.alternatives import judge_run, list_variants
 from failsim.explore.runs.outcome import list_fates, summarize_outcome
 from failsim.explore.runs.rerun import RunResult
@@ -19,7 +19,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import join_with_and
 
 
-def draw_loss(work: CheckJob) -> Drawn | None:
+def draw_loss(work: CheckJob) -> ProbedPicture | None:
     """Return the picture. If the checkpoints are not known, it is that of the first cluster that has a loss."""
     if not list_axes(work.scenario):
         return None
@@ -39,7 +39,7 @@ def draw_loss(work: CheckJob) -> Drawn | None:
     return drawn
 
 
-def answer_from_probes(work: CheckJob, drawn: Drawn, at_most: int) -> Check | None:
+def answer_from_probes(work: CheckJob, drawn: ProbedPicture, at_most: int) -> Check | None:
     """Return a check that consists of the probes, if they show a failure that nothing could excuse.
 
     `tolerate` cannot, because it needs a fault under `may:`, and such a scenario has no picture.
@@ -70,7 +70,7 @@ def _adds_no_doubt(run: Verdict) -> bool:
     return not (run.unresolved or run.step_warnings)
 
 
-def with_picture(checked: Check, drawn: Drawn | None) -> Check:
+def with_picture(checked: Check, drawn: ProbedPicture | None) -> Check:
     """Add the picture of a loss. The shortest example of a loss is at its edge, so prefer one from the middle."""
     if drawn is None:
         return checked
@@ -85,9 +85,9 @@ def with_picture(checked: Check, drawn: Drawn | None) -> Check:
         return checked
 
     outcome = summarize_outcome(drawn.example.verdict())
-    shown = show_run(checked.job, drawn.example)
+    shown = make_example(checked.job, drawn.example)
 
-    def illustrate(examples: dict[str, Shown], names: Iterable[str]) -> dict[str, Shown]:
+    def illustrate(examples: dict[str, CheckedOutcome], names: Iterable[str]) -> dict[str, CheckedOutcome]:
         typical = {
             name: replace(examples[name], replay=shown.replay, departures=shown.departures)
             for name in names

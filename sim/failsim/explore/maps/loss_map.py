@@ -33,7 +33,7 @@ from failsim.explore.maps.areas import Bounds, ConvexArea, add_piece, have_overl
 from failsim.explore.maps.drawing import Drawing
 from failsim.explore.maps.drawing import MapError as MapError  # noqa: PLC0414 - a released name
 from failsim.explore.maps.map_search import draw_map
-from failsim.explore.maps.picture import Drawn, draw_phases
+from failsim.explore.maps.picture import ProbedPicture, draw_phases
 from failsim.explore.maps.region_picture import draw_regions
 from failsim.explore.reruns.assumed_settings import DURATION_KEYS
 from failsim.explore.reruns.deciding import find_deciding
@@ -222,7 +222,7 @@ def loss_map(
         uncertainty = checked.uncertainty
         interrupted = checked.interrupted
         estimate = checked.estimate if limits else NO_ESTIMATE
-        failing |= {line: None for line, shown in checked.failing.items() if not shown.schedules}
+        failing |= {line: None for line, outcome in checked.failing.items() if not outcome.schedules}
         drawing.accounts.unresolved |= dict.fromkeys(checked.unresolved)
         unfinished += tuple(line for line in checked.unfinished if line not in unfinished)
 
@@ -275,7 +275,7 @@ def _fails_if_slow(usual: Drawing, work: CheckJob) -> bool:
     return any(ending.outcome.failures for ending in slow.pieces)
 
 
-def _choose_picture(drawing: Drawing, drawn: Drawn | None, scenario: Scenario) -> LossPicture | None:
+def _choose_picture(drawing: Drawing, drawn: ProbedPicture | None, scenario: Scenario) -> LossPicture | None:
     if len(drawing.names) > 1:
         return None
     has_phases = drawn and [axis.name for axis in drawn.search.axes] == list(drawing.names)

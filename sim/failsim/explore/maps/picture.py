@@ -36,7 +36,7 @@ MAX_NAME = 16
 """A longer name of a resource is only in the caption and the sentence."""
 
 
-class Drawn(NamedTuple):
+class ProbedPicture(NamedTuple):
     """A picture with its probes. `example`: a run from the middle of the loss that it describes, if it has one."""
 
     picture: LossPicture
@@ -44,7 +44,7 @@ class Drawn(NamedTuple):
     example: RunResult | None = None
 
 
-def draw_phases(job: Job, change: str = "") -> Drawn | None:
+def draw_phases(job: Job, change: str = "") -> ProbedPicture | None:
     """Return None if no time range decides about a write, or there is no time left. `change` names the edit."""
     if axes := list_axes(job.scenario):
         # The number of runs has its own limit.
@@ -59,7 +59,7 @@ def list_slow_runs(job: Job) -> list[SlowRun]:
     return drawn.search.slow_runs if drawn else []
 
 
-def _draw(search: PhaseSearch, change: str) -> Drawn | None:
+def _draw(search: PhaseSearch, change: str) -> ProbedPicture | None:
     search.explore()
     columns = Columns(search)
     if all(write.fate is Fate.UNPROTECTED for write in search.examples.values()) and not search.view.resources:
@@ -74,15 +74,15 @@ def _draw(search: PhaseSearch, change: str) -> Drawn | None:
 
     picture = _draw_table(columns, rows)
     if not ranked:
-        return Drawn(picture, search)
+        return ProbedPicture(picture, search)
     worst = ranked[0]
     example = _find_example(columns, worst)
     fix = suggest_safe_time(search, example, worst.row) if example and search.has_write_times else ""
     window = describe_loss(columns, worst, ranked, rows)
-    return Drawn(picture.with_words(rows[worst.row].label, window, fix), search, example)
+    return ProbedPicture(picture.with_words(rows[worst.row].label, window, fix), search, example)
 
 
-def _draw_apart(search: PhaseSearch, resources: ResourceNames, change: str) -> Drawn | None:
+def _draw_apart(search: PhaseSearch, resources: ResourceNames, change: str) -> ProbedPicture | None:
     """Resources that stop independently have no common order of phases. Draw the first, and describe the others."""
     searches = (PhaseSearch(search.job, search.axes, only=resource) for resource in resources[:MAX_RESOURCES])
     first, *others = (_draw(each, change) for each in searches)

@@ -320,7 +320,7 @@ def _list_rule_lines(case: LossCase, rule: Advice) -> _Lines:
 def _try_lines(case: LossCase, lines: _Lines) -> _Trial | None:
     """Try the lines in place of the step. Return None if they do not help, or leave a service stopped."""
     try:
-        result = case.came(ScenarioChange(instead=lines))
+        result = case.try_change(ScenarioChange(instead=lines))
     except CommandError:  # the name cannot be written on a command line
         return None
     return None if result is None or result.stops else _Trial(lines, result)
@@ -403,7 +403,7 @@ def _describe_other_change(case: LossCase) -> str:
     both = [replace(retimed, node=moved.node) for moved in other_nodes for retimed in other_times[:NEAREST_TIMES]]
     changes = (*other_nodes, *other_times, *both, *propose_setting_changes(case), *propose_retimed_commands(case))
     for change in changes[:AT_MOST]:
-        if case.came(change) == ChangeResult(Fate.KEPT, ()):
+        if case.try_change(change) == ChangeResult(Fate.KEPT, ()):
             if change.at is not None:
                 change = bisect_time(case, change, ())
             return describe_change(case, change, ())

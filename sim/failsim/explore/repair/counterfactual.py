@@ -1,7 +1,7 @@
 """Counterfactual runs: change one step, then report the fate of its lost writes and any side effects.
 
-`LossCase` is the entry point. Given a `ScenarioChange`, its `made` builds the changed scenario, `came` runs that with
-the original timing, and `verified` runs it with other timings.
+`LossCase` is the entry point. Given a `ScenarioChange`, its `apply` builds the changed scenario, `try_change` runs
+that with the original timing, and `verify` runs it with other timings.
 
 Invariant: every other step keeps its time, and every choice its value. A step that waits for the changed step waits for
            the last of its replacements.
@@ -149,7 +149,7 @@ class RepeatableRun(Baseline):
 class LossCase:
     """A step that lost writes, on which changes can be tried.
 
-    `index`: the step, from 0. `when`: the time at which it ran. `runs`: how many changes `came` has tried.
+    `index`: the step, from 0. `when`: the time at which it ran. `runs`: how many changes `try_change` has tried.
     """
 
     def __init__(self, run: RepeatableRun, lost: Sequence[WriteVerdict]) -> None:
@@ -179,12 +179,12 @@ class LossCase:
     def command(self, write: WriteVerdict) -> events.Command:
         return _get_command(self.verdict, write)
 
-    def came(self, change: ScenarioChange) -> ChangeResult | None:
+    def try_change(self, change: ScenarioChange) -> ChangeResult | None:
         """Rerun with the change applied. Return None if it does not help."""
         if change.at is not None and change.at < self._lead:
             return None  # the step would have to start before the run
         self.runs += 1
-        trial = self.run.trial(self.made(change, self.run.scenario), change.policy)
+        trial = self.run.trial(self.apply(change, self.run.scenario), change.policy)
         origins = self._list_origins(change)
         fate = self._find_new_fate(trial.verdict, origins)
         if fate is None or self._has_refused_command(trial.verdict, change):
@@ -200,9 +200,9 @@ class LossCase:
         down = [f"{name}: {state}" for name, state in trial.down.items()]
         return ChangeResult(fate, (*worse_steps, *down), stops=bool(down))
 
-    def verified(self, change: ScenarioChange, at_most: int) -> Verification:
+    def verify(self, change: ScenarioChange, at_most: int) -> Verification:
         """Check whether the change keeps the writes in every schedule, up to `at_most` schedules."""
-        changed = self.made(change, self.run.open)
+        changed = self.apply(change, self.run.open)
         search = PathSearch(changed, policy=change.policy or self.run.policy, until=self.run.until)
         done = 0
         accounts = MergedAccounts()
@@ -223,7 +223,7 @@ class LossCase:
         bounds = get_search_bounds(CheckJob(self.run.open), SCHEDULES)
         if not (bounds["windows"] or bounds["may"] or self.verdict.monitor.facts.has_open_timing):
             return ""
-        verified = self.verified(change, SCHEDULES)
+        verified = self.verify(change, SCHEDULES)
         if verified.breaks is not None:
             return "with this timing, but not with every timing"
         return "" if verified.complete else f"with the {verified.schedules} timings tested; others were not checked"
@@ -263,7 +263,7 @@ class LossCase:
 
     # --- building the changed scenario ---
 
-    def made(self, change: ScenarioChange, scenario: Scenario) -> Scenario:
+    def apply(self, change: ScenarioChange, scenario: Scenario) -> Scenario:
         """Return the scenario with the change applied."""
         steps = tuple(step for _, step in self._arrange(change, scenario))
         origins = self._list_origins(change)

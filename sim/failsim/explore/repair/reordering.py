@@ -55,7 +55,7 @@ def suggest_simplest_fix(case: LossCase) -> str:
         return fix
 
     for words, change in _propose_fixes(case, resource) if write.cause in (*FIXABLE_CAUSES, Cause.UNSAVED) else ():
-        result = case.came(change)
+        result = case.try_change(change)
         if result is None or result.costs:
             continue
         if result.fate is Fate.SUPERSEDED:

@@ -1,6 +1,7 @@
 """Candidate changes to a scenario that might keep a lost write, and their descriptions.
 
-Nothing here is known to work: `blame` and `adviser` try each candidate with `LossCase.came`. Times are in microseconds.
+Nothing here is known to work: `blame` and `adviser` try each candidate with `LossCase.try_change`.
+Times are in microseconds.
 """
 
 from collections.abc import Iterator
@@ -38,9 +39,9 @@ def bisect_time(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], 
     while abs(good - bad) > 1:
         middle = (good + bad) // 2
         candidate = replace(change, at=middle)
-        result = case.came(candidate)
+        result = case.try_change(candidate)
         is_kept = result is not None and result.fate is Fate.KEPT and result.costs == costs
-        if is_kept and (not schedules or case.verified(candidate, schedules).everywhere):
+        if is_kept and (not schedules or case.verify(candidate, schedules).everywhere):
             good = middle
         else:
             bad = middle

@@ -14,13 +14,13 @@ or a cause. It never changes a verdict, except that `--strict` fails on the warn
     chance            tries the other choices within one run
     dependencies      tries the other value of each engine setting
 
-The table also has the reruns that are in other folders of `explore`.
+The table also has the reruns that are in other folders of `explore`. `failing_times` is in `fault_timing`.
 
 | Module                 | Question                           | run | replay | check | test | init | sweep | survive |
 | ---------------------- | ---------------------------------- | --- | ------ | ----- | ---- | ---- | ----- | ------- |
 | `check_stages.windows` | Would `tolerate:` make it pass?    |     |        | 1     | 1    | 1    |       |         |
-| `danger.failing_times` | At which times does it fail?       |     |        | 2     | 2    | 2    |       |         |
-| `danger.search`        | When is an optional fault worst?   |     |        | 3     | 3    | 3    |       |         |
+| `failing_times`        | At which times does it fail?       |     |        | 2     | 2    | 2    |       |         |
+| `fault_timing.search`  | When is an optional fault worst?   |     |        | 3     | 3    | 3    |       |         |
 | `list_order`           | Does the order of a list decide?   |     |        | 4     | 4    |      |       |         |
 | `slow_end`             | What if starts and stops are slow? | x   | x      | x     | x    | x    | x     | x       |
 | `deciding`, `upgrade`  | Does an assumed setting decide?    | x   | x      | x     | x    |      | x     | x       |

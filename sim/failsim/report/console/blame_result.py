@@ -76,7 +76,7 @@ def _show_no_loss(verdict: Verdict, out: Console) -> None:
 
 def find_masked_writes(verdict: Verdict) -> list[WriteVerdict]:
     """The superseded writes that would have been lost otherwise."""
-    return [write for write in verdict.told if verdict.judged(write.id).masked]
+    return [write for write in verdict.listed_writes if verdict.judged(write.id).masked]
 
 
 def describe_fix_scope(verified: JsonObject) -> str:

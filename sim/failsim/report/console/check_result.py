@@ -183,7 +183,7 @@ def _show_label(label: str, document: Document, expect: Expect, examples: _Examp
 
     for fate, example in fates.items():
         verdict = examples.replay(example["replay"])
-        own = [write for write in verdict.told if verdict.name_source(write.id) == label]
+        own = [write for write in verdict.listed_writes if verdict.name_source(write.id) == label]
         failing = [write for write in own if not write.survives]
         scope = "" if document["schedules"] == 1 and document["complete"] else " in the timings checked"
         if writes["always"] and has_slow_loss(document):

@@ -109,7 +109,7 @@ def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     out.print()
     show_timeline(verdict, out, verbose=verbose)
     out.print()
-    show_writes(verdict.told, out, verbose=verbose)
+    show_writes(verdict.listed_writes, out, verbose=verbose)
 
     for line in account.describe_anomalies(verdict, verbose=verbose):
         print_warning(out, line)

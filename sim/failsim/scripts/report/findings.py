@@ -122,7 +122,7 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
     What a disturbed run does not undo is judged for all runs together (`not-undone`), and is not listed here.
     """
     doubts = warnings.find_write_warnings(verdict.history) if verdict.doubts else {}
-    doubtful = (write for write in verdict.told if write.id in doubts)
+    doubtful = (write for write in verdict.listed_writes if write.id in doubts)
     mistakes = [(write.location, doubts[write.id].text, doubts[write.id].id) for write in doubtful]
     mistakes += [
         (verdict.writes[overwrite.write].location, overwrite.text, rule_ids.STALE_OVERWRITE)

@@ -475,7 +475,11 @@ def _show_fix(verdict: Verdict, context: RunbookContext, out: Console, advised: 
         print_paragraph(out, context.recommended, style="bold", hang=2)
     elif not context.conditions:
         # In reverse, so that the first failing write of each line remains.
-        first = {write.location: write for write in reversed(verdict.told) if not (write.survives or write.suppressed)}
+        first = {
+            write.location: write
+            for write in reversed(verdict.listed_writes)
+            if not (write.survives or write.suppressed)
+        }
         for write in sorted(first.values(), key=lambda write: write.id)[:advised]:
             if write.advice or write.advised.fix:
                 print_paragraph(out, f"For {write.location or write.label}:")

@@ -22,7 +22,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.explore.check_result import Check, Shown
+from failsim.explore.check_result import Check, CheckedOutcome
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
@@ -226,7 +226,7 @@ class _Failure(NamedTuple):
     """A failure's line and example. `window`: None unless it is a loss. `lacks_quorum`: a step waits for it in vain."""
 
     line: str
-    shown: Shown
+    shown: CheckedOutcome
     window: LossWindow | None = None
     lacks_quorum: bool = False
 
@@ -255,7 +255,7 @@ def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
     return without_keys(failures, known)
 
 
-def _list_failures(verdict: Verdict, shown: Shown) -> Iterator[tuple[Loss | str, _Failure]]:
+def _list_failures(verdict: Verdict, shown: CheckedOutcome) -> Iterator[tuple[Loss | str, _Failure]]:
     for failure in verdict.failed:
         line = str(failure)
         if failure.write is None:

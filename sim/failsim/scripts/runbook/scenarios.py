@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import EARLY_POLL
-from failsim.explore.check_result import Check, Shown
+from failsim.explore.check_result import Check, CheckedOutcome
 from failsim.explore.reruns.chance import find_chances
 from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits
 from failsim.explore.runs.job import Job
@@ -78,7 +78,9 @@ def check_all_cases(
     """Return the check of the case that is shown, with the result of all cases."""
     decision = decide(CaseSearch(scenario, RunSettings(policy=policy, until=until)), lambda case: (check(case), ()))
     assert decision.check is not None
-    losses = dict.fromkeys(map(str, _list_quorum_losses(decision)), Shown(schedules=0, replay="", departures=()))
+    losses = dict.fromkeys(
+        map(str, _list_quorum_losses(decision)), CheckedOutcome(schedules=0, replay="", departures=())
+    )
     checked = decision.check
     warnings = _collect_warnings(decision)
     errors = _list_script_errors(decision, warnings)

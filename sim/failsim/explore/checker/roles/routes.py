@@ -17,7 +17,7 @@ from failsim.driver.run import ActiveRun
 from failsim.explore.checker.recovery.graph import Edge, RecoveryGraph
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.symbolic_choices import FAULT, Mark
-from failsim.explore.danger.probes import AimedChoices
+from failsim.explore.fault_timing.probes import AimedChoices
 from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.scenario.model import Period

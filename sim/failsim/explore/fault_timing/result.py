@@ -45,8 +45,11 @@ class WorstDowntime(Frozen):
         return {"downtime": self.downtime / 1e6, "bound": self.bound and self.bound / 1e6, **self.run.to_json()}
 
 
-class Danger(Frozen):
-    """`failing`: a run for each fault and period in which it fails. `complete`: all other periods are proven safe."""
+class FaultImpact(Frozen):
+    """What the optional faults can do, depending on when they occur. In a `Check` and in JSON, its name is `danger`.
+
+    `failing`: a run for each fault and period in which it fails. `complete`: all other periods are proven safe.
+    """
 
     failing: tuple[FaultRun, ...]
     complete: bool

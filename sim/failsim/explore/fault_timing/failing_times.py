@@ -87,8 +87,8 @@ class _FailingTimes:
         # Downtime differs between the runs of one schedule, so a schedule cannot tell where it exceeds a limit.
         self.lines = [
             line
-            for line, shown in checked.failing.items()
-            if shown.replay and not checked.always_fails(line) and not get_failure(line).kind.is_about_outages
+            for line, outcome in checked.failing.items()
+            if outcome.replay and not checked.always_fails(line) and not get_failure(line).kind.is_about_outages
         ]
         self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
         self.is_exact = False

@@ -1,4 +1,4 @@
-"""Adds to a finished check when its optional faults are dangerous.
+"""Adds to a finished check when its optional faults break an expectation or cost the most downtime.
 
 Method:    probes find most periods in which a fault breaks an expectation. The scenario is then checked without faults
            in those periods, which finds another one or proves the rest safe. For the worst downtime, the best probe is
@@ -17,8 +17,8 @@ from failsim.explore.check import recheck
 from failsim.explore.check_result import Check
 from failsim.explore.checker.availability import CLOSE_ENOUGH
 from failsim.explore.checker.search import INTERRUPTED, Progress, run_until_stopped
-from failsim.explore.danger.probes import Placement, Probe, place_faults, run_probe
-from failsim.explore.danger.result import Danger, WorstDowntime
+from failsim.explore.fault_timing.probes import Placement, Probe, place_faults, run_probe
+from failsim.explore.fault_timing.result import FaultImpact, WorstDowntime
 from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.pinned_scenario import ALTERNATIVES
 from failsim.explore.runs.token import decode_token
@@ -33,17 +33,17 @@ SHIFTS = [2**power for power in range(20, -1, -1)]
 """Microseconds by which a fault is moved. Together they reach any time between two heartbeats."""
 
 
-def locate_danger(checked: Check, progress: Progress) -> Check:
+def with_fault_impact(checked: Check, progress: Progress) -> Check:
     """Return the check with its `danger`, if it has optional faults and a verdict."""
     scenario = checked.scenario
     if not scenario.may or checked.passed is None or scenario.case is not None:
         return checked
-    search = _DangerSearch(checked, progress)
+    search = _ImpactSearch(checked, progress)
     stop_reason = run_until_stopped(search.explore)
     return replace(checked, danger=search.result(), interrupted=stop_reason == INTERRUPTED)
 
 
-class _DangerSearch:
+class _ImpactSearch:
     """It keeps its results if `explore` is stopped. `bounds` has the roles whose worst downtime is wanted."""
 
     def __init__(self, checked: Check, progress: Progress) -> None:
@@ -118,7 +118,7 @@ class _DangerSearch:
         """Repeat the worst and the failing runs of a check, and return the latter."""
         for choices in checked.hints.worst if self.bounds else ():
             self._probe(choices)
-        tokens = distinct(shown.replay for shown in checked.failing.values() if shown.replay)
+        tokens = distinct(outcome.replay for outcome in checked.failing.values() if outcome.replay)
         return [self._probe(decode_token(token, checked.scenario).choices) for token in tokens]
 
     def _probe_periods(self, choices: dict[str, int], others: ChoiceSource = default_choice) -> None:
@@ -150,7 +150,7 @@ class _DangerSearch:
                 taken = self.worst[role][1].result.taken
                 yield from (taken | {name: max(0, taken.get(name, 0) + by)} for by in (-shift, shift))
 
-    def result(self) -> Danger:
+    def result(self) -> FaultImpact:
         worst = {}
         for role, (downtime, probe) in self.worst.items():
             bound = self.bounds[role]
@@ -158,7 +158,7 @@ class _DangerSearch:
             worst[role] = WorstDowntime(downtime, bound, probe.describe(self.work))
         assert not (self.checked.passed and self.failing), "a run fails, although the search has passed"
         needed = (key for key in sorted(self.failing) if not any(set(other) < set(key) for other in self.failing))
-        return Danger(tuple(self.failing[key].describe(self.work) for key in needed), self.is_complete, worst)
+        return FaultImpact(tuple(self.failing[key].describe(self.work) for key in needed), self.is_complete, worst)
 
 
 def _choose_longest(name: str, low: int, high: int) -> int:

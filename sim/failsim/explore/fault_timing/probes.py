@@ -8,7 +8,7 @@ from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitStep, find_period
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.danger.result import FaultRun, Moment
+from failsim.explore.fault_timing.result import FaultRun, Moment
 from failsim.explore.runs.deviations import describe_optional_fault, name_step
 from failsim.explore.runs.rerun import RunResult, collect_result
 from failsim.json_types import Frozen

@@ -7,8 +7,8 @@ from failsim.explore.check import check
 from failsim.explore.check_stages.writes import Searcher
 from failsim.explore.checker.search import ALL, Reduction
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.danger import search
-from failsim.explore.danger.probes import place_faults, run_probe
+from failsim.explore.fault_timing import search
+from failsim.explore.fault_timing.probes import place_faults, run_probe
 from failsim.judge.findings.warnings import drop_repeated_advice
 from failsim.report.availability.explored import describe_explored
 
