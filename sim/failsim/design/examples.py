@@ -11,7 +11,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import HEARTBEATS
 from failsim.design.failures import Combination, Kind, is_outside
 from failsim.design.lost import find_lost_roles, limit_failovers
-from failsim.design.model import Design
+from failsim.design.model import Design, call_once
 from failsim.design.parts import Part, find_quorum_part, split_design
 from failsim.driver.core.choices import ChoiceSource, SeededSource
 from failsim.explore.reruns.deciding import find_deciding
@@ -68,10 +68,11 @@ def build_example(design: Design, combination: Combination) -> Scenario:
 
 def find_parts(design: Design) -> dict[str, Part]:
     """Return the part of each role, and of quorum. The design keeps them, because splitting it is slow."""
-    parts: dict[str, Part] = vars(design).setdefault("parts", {})
-    if not parts:
-        parts.update(split_design(design.scenario) | {QUORUM: find_quorum_part(design.scenario)})
-    return parts
+    return call_once(_split, design)
+
+
+def _split(design: Design) -> dict[str, Part]:
+    return split_design(design.scenario) | {QUORUM: find_quorum_part(design.scenario)}
 
 
 def choose_slowest(plan: ClusterPlan, combination: Combination, role: str, attempt: int = 0) -> ChoiceSource:
@@ -91,14 +92,13 @@ def choose_slowest(plan: ClusterPlan, combination: Combination, role: str, attem
 
 def run_example(design: Design, combination: Combination, slowest_for: str | None = None) -> Example:
     """Return the default run, or the one with the slowest timers for a role. The design keeps it for later calls."""
-    examples: dict[object, Example] = vars(design).setdefault("examples", {})
-    if (key := (combination, slowest_for)) not in examples:
-        scenario = build_example(design, combination)
-        run = run_scenario(
-            scenario, source=choose_slowest(design.plan, combination, slowest_for) if slowest_for else None
-        )
-        examples[key] = Example(combination, scenario, run)
-    return examples[key]
+    return call_once(_run_example, design, combination, slowest_for)
+
+
+def _run_example(design: Design, combination: Combination, slowest_for: str | None) -> Example:
+    scenario = build_example(design, combination)
+    source = choose_slowest(design.plan, combination, slowest_for) if slowest_for else None
+    return Example(combination, scenario, run_scenario(scenario, source=source))
 
 
 def find_deciding_in(examples: Iterable[Example], margins: Margins, known: Sequence[str] = ()) -> ScenarioNotes:

@@ -14,7 +14,7 @@ from failsim.design.edits import KeyEdits
 from failsim.design.examples import Example, Margins, find_deciding_in, run_example
 from failsim.design.failures import Combination, Failure, Kind, Order, expect_recovery, is_accepted, list_components
 from failsim.design.manual_recovery import ManualRecovery, find_manual_recovery
-from failsim.design.model import Design
+from failsim.design.model import Design, call_once
 from failsim.design.ranges import Ranges, SlowRow
 from failsim.explore.reruns.assumed_settings import DURATION_KEYS
 from failsim.history.notes import (
@@ -307,8 +307,7 @@ class Survival(Frozen, dict=True):
 
     def list_slow_rows(self, cells: Iterable[Cell]) -> list[SlowRow]:
         """Return the answers whose downtime depends on unmeasured durations, the longest at the slow end first."""
-        kept = vars(self.design)  # all reviews of a design share the runs
-        ranges: Ranges = kept.get("ranges") or kept.setdefault("ranges", Ranges(self.design))
+        ranges = call_once(Ranges, self.design)  # all reviews of a design share the runs
         rows = (
             ranges.find(answer.placed or cell.combination, role, answer.downtime)
             for cell in cells

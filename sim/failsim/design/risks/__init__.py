@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from failsim.declarations.risks import Risk, Urgency, accept_risks
 from failsim.design.edits import simulate_edits
 from failsim.design.failures import Failure, Kind, Order
-from failsim.design.model import Design
+from failsim.design.model import Design, call_once
 from failsim.design.results import Survival
 from failsim.design.risks.collected import find_collected_risks
 from failsim.design.risks.current import find_current_risks, find_risky_settings
@@ -21,7 +21,6 @@ from failsim.design.risks.dependencies import find_dependency_risks
 from failsim.design.risks.failures import QUORUM, list_failure_risks
 from failsim.design.risks.margins import find_margins
 from failsim.design.risks.remedies import identify, with_remedies
-from failsim.design.risks.sharing import call_once
 from failsim.design.risks.standby import find_blocked_services, find_start_risks
 from failsim.design.search import review
 from failsim.driver.core.budget import Budget

@@ -18,11 +18,10 @@ from failsim.declarations.risks import Evidence, Risk, Urgency
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.design.failures import Combination, Failure, Kind, Order, expect_recovery
 from failsim.design.manual_recovery import ManualRecovery
-from failsim.design.model import Design
+from failsim.design.model import Design, call_once
 from failsim.design.results import Answer, Cell, Survival, Survives
 from failsim.design.risks.blame import NOT_ENOUGH, Blame, find_blame, is_only_network, review_failure
 from failsim.design.risks.remedies import list_repairs
-from failsim.design.risks.sharing import call_once
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.judge.outages.obstacles import list_reasons
