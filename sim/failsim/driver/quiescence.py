@@ -1,6 +1,6 @@
 """Quiescence detection: whether anything in progress can still change the cluster.
 
-Parked effects and beats that would find nothing wrong do not count. Nor do endless or very long timers that change
+Parked effects and ticks that would find nothing wrong do not count. Nor do endless or very long timers that change
 nothing by themselves: the expiry of a failure count, a registry flush, or the retry of a save that cannot succeed.
 """
 
@@ -21,8 +21,10 @@ from failsim.registry import physical
 
 def is_quiescent(world: World, ignored: type | None = None) -> bool:
     """Return whether all activity has finished. Steps that have not started do not count, nor do `ignored` effects."""
-    flights = world.clock.flights
-    return not world.clock.ready and not any(_is_active(world, f) and type(f.effect) is not ignored for f in flights)
+    all_pending = world.clock.pending
+    return not world.clock.ready and not any(
+        _is_active(world, f) and type(f.effect) is not ignored for f in all_pending
+    )
 
 
 def find_unnoticed_fault(cluster: ClusterState) -> str:

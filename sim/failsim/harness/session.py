@@ -74,7 +74,7 @@ class Session:
         self.scenario = scenario
         self.loader = loader
         self.world = start_run(scenario, seed=seed, ledger=Monitor).world
-        self.world.go_on_alone()
+        self.world.disable_copying()
         self.monitor = get_run_monitor(self.world)
         self.steps: list[JsonObject] = []
         self.boots = dict.fromkeys(scenario.cluster.nodes, 0)
@@ -216,7 +216,7 @@ class Session:
         waiting = world.find_pending(operation)
         assert waiting is not None, "a step begins by waiting for its time"
         world.clock.cancel(waiting.running.number)
-        world.land(waiting)
+        world.complete(waiting)
 
         for event in world.recorder.after(before):
             if location is not None and isinstance(event, events.Command):

@@ -7,6 +7,7 @@ Standing:  the writes in effect in each cell. A write is in effect from when it 
            different data replaces it. After a write of equal data, both are in effect.
 Assumed:   the contents of an image that was never read (`Begin.assumed`), wherever it is restored. A write that
            survives only if that assumption is right moves from `standing` to `doubted`.
+Fate:      what becomes of a write in the end, such as kept or lost.
 Invariant: the ledger keeps its own tree for each place, so registry values carry no provenance.
 
 A write is identified by its number, `Write.write`. It enters the `standing` of its node (`_write`). A save copies the
@@ -351,7 +352,7 @@ class Ledger:
         return replace(event, writes=writes) if writes else event
 
     def _saved(self, event: events.Saved) -> AnyEvent:
-        # The version is the one under which it landed: another save of the key may have come between.
+        # The version is the one under which it was stored: another save of the key may have come between.
         image = replace(self._finish_save(event.save), version=event.version)
         checkpoint = event.checkpoint
         before = self.newest.get(checkpoint)

@@ -4,9 +4,8 @@ Transfers queue for the disk, and only the first has a timer. A `PendingEffect` 
 of the world can re-create the timers. Due effects are processed one by one outside SimPy, so ties are an explicit
 choice and do not depend on SimPy's order.
 
-An effect goes through these stages: `launch` adds it to `flights`, the effects that are waiting, and starts its timer.
-When the timer fires, `land` moves it to `ready`. The world takes it from there and resumes its operation. The released
-methods call a pending effect a `flight`.
+An effect goes through these stages: `launch` adds it to `pending`, the effects that are waiting, and starts its timer.
+When the timer fires, `make_ready` moves it to `ready`. The world takes it from there and resumes its operation.
 
 Units: microseconds (SimPy's time is an integer here).
 """
@@ -21,7 +20,7 @@ from simpy.events import Event, Timeout
 from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation
 from failsim.driver.run import RunError
 from failsim.scenario.times import format_time
-from failsim.simulated.beat_timer import BeatTimer
+from failsim.simulated.tick_timer import TickTimer
 
 MAX_EVENTS_PER_INSTANT = 20_000
 """More effects than this at one instant indicate an endless loop that takes no time."""
@@ -30,26 +29,26 @@ MAX_EVENTS_PER_INSTANT = 20_000
 class SimulatedClock:
     """The SimPy implementation of the `Clock` protocol, which documents the methods."""
 
-    __slots__ = ("_beat_timers", "_order", "_steps_at_instant", "_transfers", "env", "flights", "now", "ready")
+    __slots__ = ("_order", "_steps_at_instant", "_tick_timers", "_transfers", "env", "now", "pending", "ready")
 
     def __init__(self, now: int = 0) -> None:
         self.now = now
         self.env = Environment(initial_time=now)
         self._transfers: list[PendingEffect] = []
-        self.flights = PendingEffects()
+        self.pending = PendingEffects()
         self.ready: list[PendingEffect] = []
         self._order = 0  # the last `PendingEffect.order` that was given out
         self._steps_at_instant = 0  # the consecutive calls of `advance` in which no time has passed
-        self._beat_timers: dict[int, BeatTimer] = {}  # by interval
+        self._tick_timers: dict[int, TickTimer] = {}  # by interval
 
     def copy(self, running: dict[int, RunningOperation]) -> SimulatedClock:
         """Return a copy whose timers are re-created in the same order."""
         other = SimulatedClock(self.now)
         other._order = self._order
         # The transfer that has the disk comes first; the others queue in their original order.
-        for original in sorted(self.flights, key=lambda effect: (effect.due is None, effect.order)):
+        for original in sorted(self.pending, key=lambda effect: (effect.due is None, effect.order)):
             pending = original.copy(running[original.running.number])
-            other.flights.add(pending)
+            other.pending.add(pending)
             if pending.on_disk:
                 other._transfers.append(pending)
             if pending.due is not None and not pending.parked:
@@ -58,13 +57,13 @@ class SimulatedClock:
         other.drain()
         return other
 
-    def launch(self, flight: PendingEffect) -> None:
-        flight.order = self._order = self._order + 1
-        self.flights.add(flight)
-        if flight.on_disk:
-            self._transfers.append(flight)
-        elif not flight.parked:
-            self._start_timer(flight, flight.length)
+    def launch(self, pending: PendingEffect) -> None:
+        pending.order = self._order = self._order + 1
+        self.pending.add(pending)
+        if pending.on_disk:
+            self._transfers.append(pending)
+        elif not pending.parked:
+            self._start_timer(pending, pending.length)
 
     def _start_timer(self, pending: PendingEffect, length: int) -> None:
         pending.due = self.now + length
@@ -72,48 +71,48 @@ class SimulatedClock:
         timer.callbacks.append(self._on_timeout)
 
     def _on_timeout(self, timer: Event) -> None:
-        """SimPy's callback. The effect is ready, unless it is a beat that found nothing wrong and waits again."""
+        """SimPy's callback. The effect is ready, unless it is a tick that found nothing wrong and waits again."""
         pending: Any = timer.value
         if pending.timer is not timer:  # SimPy cannot cancel a timer, so a replaced or dropped one still fires
             return
         if pending.matters:
-            self.land(pending)
+            self.make_ready(pending)
         elif pending.again is None:
             self.reschedule(pending, None, 0)
         else:
-            self._get_beat_timer(pending.again).join(pending, self.now)
+            self._get_tick_timer(pending.again).join(pending, self.now)
 
-    def _get_beat_timer(self, interval: int) -> BeatTimer:
-        timer = self._beat_timers.get(interval)
+    def _get_tick_timer(self, interval: int) -> TickTimer:
+        timer = self._tick_timers.get(interval)
         if timer is None:
-            timer = self._beat_timers[interval] = BeatTimer(self.env, interval, self.land)
+            timer = self._tick_timers[interval] = TickTimer(self.env, interval, self.make_ready)
         return timer
 
-    def land(self, flight: PendingEffect) -> None:
+    def make_ready(self, pending: PendingEffect) -> None:
         """End the effect's wait: drop its timer, free the disk if it has it, and move it to `ready`."""
-        flight.timer = None
-        self.flights.remove(flight.running.number)
-        if flight.on_disk:
-            self._transfers.remove(flight)
-        self.ready.append(flight)
+        pending.timer = None
+        self.pending.remove(pending.running.number)
+        if pending.on_disk:
+            self._transfers.remove(pending)
+        self.ready.append(pending)
 
-    def wake(self, flight: PendingEffect, answer: object) -> None:
+    def wake(self, pending: PendingEffect, answer: object) -> None:
         self._order += 1
-        flight.order = self._order
-        flight.answer = answer
-        self.land(flight)
+        pending.order = self._order
+        pending.answer = answer
+        self.make_ready(pending)
 
-    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
-        flight.timer, flight.order, flight.parked = None, order, length is None
+    def reschedule(self, pending: PendingEffect, length: int | None, order: int) -> None:
+        pending.timer, pending.order, pending.parked = None, order, length is None
         if length is not None:
-            self._start_timer(flight, length)
+            self._start_timer(pending, length)
 
-    def abort(self, flight: PendingEffect) -> None:
-        self.wake(flight, None)
+    def abort(self, pending: PendingEffect) -> None:
+        self.wake(pending, None)
 
     def cancel(self, number: int) -> None:
         """Drop the operation's pending effect, and free the disk if it has it."""
-        pending = self.flights.remove(number)
+        pending = self.pending.remove(number)
         if pending is None:
             self.ready = [effect for effect in self.ready if effect.running.number != number]
             return

@@ -1,4 +1,4 @@
-"""Running operations and their pending effects ("flights").
+"""Running operations and their pending effects.
 
 A `PendingEffect` holds the complete state of a wait, so no run state lives in a clock's stack frames.
 
@@ -21,7 +21,7 @@ from failsim.cluster.effects import Operation
 from failsim.history.events import EventIds
 from failsim.json_types import Frozen
 
-IN_FLIGHT = object()
+SUSPENDED = object()
 """Returned by an effect handler when the effect completes later."""
 
 
@@ -85,12 +85,12 @@ class PendingEffect(Struct, eq=False):
     timer: Any = None  # the clock's current timer for it; a replaced timer is ignored when it fires
     keys: tuple[object, ...] = ()  # its index keys in `PendingEffects`
 
-    # Only for an effect that waits for a beat (see `beats`):
-    series: tuple[str, str] | None = None  # the timer and subject of the beats
-    matters: bool = True  # it completes when it is due; False for a beat that would find nothing wrong
-    again: int | None = None  # the time after which such a beat recurs; None: not until it matters
-    first: int = 0  # the time of the next beat
-    counting: int = 0  # the number of beats, from `first` on, that are only counted before it is due
+    # Only for an effect that waits for a tick (see `ticks`):
+    series: tuple[str, str] | None = None  # the timer and subject of the ticks
+    matters: bool = True  # it completes when it is due; False for a tick that would find nothing wrong
+    again: int | None = None  # the time after which such a tick recurs; None: not until it matters
+    first: int = 0  # the time of the next tick
+    counting: int = 0  # the number of ticks, from `first` on, that are only counted before it is due
 
     def copy(self, running: RunningOperation) -> PendingEffect:
         """Return a copy for the copied operation, without a timer."""
@@ -113,7 +113,7 @@ PROGRESS = object()
 class PendingEffects:
     """The pending effects, at most one per operation, in launch order.
 
-    Indexed by operation number, beat series, and the state that a condition reads or else the effect type.
+    Indexed by operation number, tick series, and the state that a condition reads or else the effect type.
     """
 
     __slots__ = ("_all", "_under")
@@ -139,7 +139,7 @@ class PendingEffects:
         return bool(self._under.get(key))
 
     def under(self, key: object) -> tuple[PendingEffect, ...]:
-        """Return the effects indexed by `key`: an effect type, a beat series, or state that a condition reads."""
+        """Return the effects indexed by `key`: an effect type, a tick series, or state that a condition reads."""
         found = self._under.get(key)
         return tuple(map(self._all.__getitem__, found)) if found else ()
 
@@ -152,20 +152,20 @@ class PendingEffects:
         found = list(map(self._all.__getitem__, numbers))
         return sorted(found, key=due_order) if len(found) > 1 else found
 
-    def add(self, flight: PendingEffect) -> None:
-        number = flight.running.number
-        assert number not in self._all, f"two effects of operation {number} are in flight"
-        self._all[number] = flight
-        condition = flight.condition
-        keys: tuple[object, ...] | None = (type(flight.effect),) if condition is None else condition.reads
+    def add(self, pending: PendingEffect) -> None:
+        number = pending.running.number
+        assert number not in self._all, f"two effects of operation {number} are pending"
+        self._all[number] = pending
+        condition = pending.condition
+        keys: tuple[object, ...] | None = (type(pending.effect),) if condition is None else condition.reads
         if keys is None:
             name = condition and condition.concerns
             keys = (ROLE, (ROLE, name), PROGRESS) if name else (ANY_CHANGE, PROGRESS)
         elif condition is not None and MEMBERSHIP in keys and condition.reads_progress:
             keys += (PROGRESS,)
-        if flight.series is not None:
-            keys += (flight.series,)
-        flight.keys = keys
+        if pending.series is not None:
+            keys += (pending.series,)
+        pending.keys = keys
         for key in keys:
             self._under[key][number] = None
 

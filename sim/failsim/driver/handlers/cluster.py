@@ -16,7 +16,7 @@ from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_move, note_client_waits, note_situation
 from failsim.driver.core.copies import force_storage
 from failsim.driver.core.moves import note_move
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
+from failsim.driver.core.pending_effects import SUSPENDED, PendingEffect, RunningOperation
 from failsim.driver.core.witness_holder import CORE_GROUP, choose_next_holder
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import isolation, nodes, polls
@@ -46,28 +46,28 @@ def _sleep(world: World, running: RunningOperation, effect: effects.Sleep) -> ob
     span = timer_span(world, running, effect.timer)
     length = world.draw(f"{effect.timer}/{effect.subject}", span)
     if effect.timer in LOCAL_CLOCK_TIMERS:
-        length = world.counted(running.operation.host or effect.subject, length)
+        length = world.to_true_time(running.operation.host or effect.subject, length)
     if effect.is_futile and length and isinstance(span, int):
         length *= max(1, (world.quiet_time - 1) // length)  # every attempt fails silently until something else happens
-    return world.fly(running, effect, length) if length else None
+    return world.suspend(running, effect, length) if length else None
 
 
-def _await_beat(world: World, running: RunningOperation, effect: effects.AwaitBeat) -> object:
-    """Wait for the first beat at which the condition holds."""
+def _await_tick(world: World, running: RunningOperation, effect: effects.AwaitTick) -> object:
+    """Wait for the first tick at which the condition holds."""
     series = (effect.timer, effect.subject)
     matters = effect.condition.holds(world.cluster)
     pending = PendingEffect(running, effect, series=series, condition=effect.condition, matters=matters)
-    world.beats.launch(pending, world.cluster)
-    return IN_FLIGHT
+    world.ticks.launch(pending, world.cluster)
+    return SUSPENDED
 
 
-def _beat(world: World, _: RunningOperation, pending: PendingEffect) -> effects.ElapsedBeats:
-    return effects.ElapsedBeats(world.cluster, pending.counting + 1, due=True)
+def _tick(world: World, _: RunningOperation, pending: PendingEffect) -> effects.ElapsedTicks:
+    return effects.ElapsedTicks(world.cluster, pending.counting + 1, due=True)
 
 
 def _lapse(world: World, running: RunningOperation, effect: effects.Lapse) -> object:
-    length = world.counted(running.operation.host, effect.micros)
-    return world.fly(running, effect, length) if length else None
+    length = world.to_true_time(running.operation.host, effect.micros)
+    return world.suspend(running, effect, length) if length else None
 
 
 def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHour) -> object:
@@ -77,7 +77,7 @@ def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHo
     opened = (local - start) % DAY
     if opened < ((end - start) % DAY or DAY):  # a window from an hour to the same hour is the whole day (assumed)
         return None
-    return world.fly(running, effect, world.counted(effect.node, DAY - opened))
+    return world.suspend(running, effect, world.to_true_time(effect.node, DAY - opened))
 
 
 _SITUATIONS = {
@@ -120,7 +120,7 @@ def _cancel_obsolete_stop(world: World, stop: TakeOffline) -> None:
         return resource is None or (resource.wanted and resource.state is not State.OFFLINE_PENDING)
 
     if stop in world.operations and is_obsolete(stop):
-        for wait in (*world.clock.flights.under(stop.resource), *world.clock.ready):
+        for wait in (*world.clock.pending.under(stop.resource), *world.clock.ready):
             awaits_stop = isinstance(wait.condition, Stopped) and stop.resource in wait.condition.resources
             if awaits_stop and not is_obsolete(wait.running.operation):
                 return
@@ -251,7 +251,7 @@ PERFORMERS: EffectHandlers = {
     effects.Look: _look,
     effects.Await: _await,
     effects.Sleep: _sleep,
-    effects.AwaitBeat: _await_beat,
+    effects.AwaitTick: _await_tick,
     effects.Lapse: _lapse,
     effects.AwaitHour: _await_hour,
     effects.SetState: _set_state,
@@ -270,4 +270,4 @@ PERFORMERS: EffectHandlers = {
     effects.SetLeaving: _set_leaving,
     effects.StopService: _stop_service,
 }
-LANDINGS: CompletionHandlers = {effects.Await: _look, effects.AwaitBeat: _beat}
+COMPLETIONS: CompletionHandlers = {effects.Await: _look, effects.AwaitTick: _tick}

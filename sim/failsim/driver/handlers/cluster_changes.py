@@ -66,7 +66,7 @@ def apply_change(world: World, change: ConfigChange, here: str, because: EventId
             _delete(world, name, because)
     if after.plan.timing["heartbeat"] != before.plan.timing["heartbeat"]:
         for node in after.plan.nodes:
-            world.begin_beats("heartbeat", node, node, longest(after.plan.timing["heartbeat"]))
+            world.begin_ticks("heartbeat", node, node, longest(after.plan.timing["heartbeat"]))
     world.changed(after)
     update_components(world, because)
     if after.votes.held != before.votes.held:
@@ -80,7 +80,7 @@ def finish_config_change(world: World, change: object, because: EventIds) -> Non
     """Act on a change once every member has it: an evicted node that is up or joining leaves gracefully (fact 165)."""
     if isinstance(change, reconfiguration.EvictNode) and world.cluster.nodes[change.node].state is not NodeStatus.DOWN:
         world.start(LeaveCluster(change.node, change.node), because)
-    for pending in tuple(world.clock.flights.under(AwaitHour)):  # a failback that is waiting follows its new window
+    for pending in tuple(world.clock.pending.under(AwaitHour)):  # a failback that is waiting follows its new window
         failback = pending.running.operation
         window = (pending.effect.start, pending.effect.end)
         if failback.subject in world.plan.groups and failback_window(world.plan, failback.subject) != window:

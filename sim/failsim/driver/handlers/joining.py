@@ -60,7 +60,7 @@ def _form(world: World, running: RunningOperation, effect: effects.FormDatabase)
     cluster_changes.adopt_database(world, node, running.because)
     if not world.cluster.counts_votes:
         database_disk.checkpoint(world, "formed", running.because)
-        world.begin_beats(*database_disk.INTERVAL, node)
+        world.begin_ticks(*database_disk.INTERVAL, node)
 
 
 def _list_witness_sources(world: World, forming: NodeNames) -> list[str]:
@@ -107,4 +107,4 @@ def _log_unusable(world: World, running: RunningOperation, node: str, unusable: 
 
 
 PERFORMERS: EffectHandlers = {effects.JoinDatabase: _join, effects.FormDatabase: _form}
-LANDINGS: CompletionHandlers = {effects.JoinDatabase: perform_again(_join)}
+COMPLETIONS: CompletionHandlers = {effects.JoinDatabase: perform_again(_join)}

@@ -64,7 +64,7 @@ def begin(world: World) -> None:
     """Start reservation renewals on the initial owner of the quorum disk."""
     before = world.cluster
     assert before.quorum_owner is not None
-    world.cluster = world.with_lots_drawn(before)
+    world.cluster = world.with_vote_removed(before)
     if world.cluster is not before:
         _report_votes(world, ())
     _renew(world, before.quorum_owner, ())
@@ -165,10 +165,10 @@ def _with_witness(cluster: ClusterState, node: str) -> ClusterState:
 
 
 def _renew(world: World, node: str, because: EventIds) -> None:
-    world.begin_beats("reservation_renewal", node, node)
+    world.begin_ticks("reservation_renewal", node, node)
     world.start(RenewReservation(None, node), because)
     if world.cluster.counts_votes:
-        world.begin_beats("witness_check", node, node)
+        world.begin_ticks("witness_check", node, node)
         world.start(WatchWitness(None, node), because)
 
 
@@ -302,9 +302,12 @@ def _apart(world: World, running: RunningOperation, effect: effects.Apart) -> No
     cluster = world.cluster
     world.kill(lambda each: each.host == node and not isinstance(each, SaveOnChange | Flush))
     hosted = [name for name in cluster.resources if cluster.owner(name) == node]
-    clings = {*cluster.nodes[node].clings, *(name for name in hosted if cluster.resources[name].process)}
+    split_brain_resources = {
+        *cluster.nodes[node].split_brain_resources,
+        *(name for name in hosted if cluster.resources[name].process),
+    }
     cluster = transitions.with_resources_reset(cluster, hosted)
-    world.changed(with_node(cluster, node, clings=tuple(sorted(clings))), running.because)
+    world.changed(with_node(cluster, node, split_brain_resources=tuple(sorted(split_brain_resources))), running.because)
 
 
 def _log_on(world: World, running: RunningOperation, effect: effects.LogOn) -> None:
@@ -357,7 +360,7 @@ def _set_node(world: World, running: RunningOperation, effect: effects.SetNode) 
     world.changed(with_node(world.cluster, node, state=effect.state, waits=False))
     if joined:
         world.change_progress((node,), quarantine=0)  # it has formed a cluster with others
-        world.begin_beats("heartbeat", node, node)
+        world.begin_ticks("heartbeat", node, node)
 
 
 PERFORMERS: EffectHandlers = {

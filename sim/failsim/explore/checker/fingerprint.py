@@ -4,8 +4,8 @@ Runs with equal fingerprints and equal times behave identically. A set of runs c
 with the same fingerprint includes all of its times.
 
 Start with `Fingerprints.of`. It walks the world, and turns it into a nested tuple that is only compared and hashed.
-A new field of `World`, of one of its parts or of any struct is included by itself. Only `_flight` and `_machine`
-pick fields by hand, and must be extended when their type gets one.
+A new field of `World`, of one of its parts or of any struct is included by itself. Only `_pending_effect` and
+`_machine` pick fields by hand, and must be extended when their type gets one.
 
 Included: every field reachable from the world, except `IGNORED_FIELDS`. Omitting a relevant field is unsound; including
           an irrelevant one only costs time.
@@ -28,7 +28,7 @@ from typing import Any
 import msgspec
 
 from failsim.cluster.components.copies import Resynchronize
-from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
+from failsim.cluster.effects import Await, AwaitTick, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import FailBack, LiveMigration, MoveGroup, OnlineGroup
 from failsim.cluster.membership import GoOn, HearNode, RenewReservation, RetryWitness, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
@@ -38,11 +38,11 @@ from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, Recover, TakeOffline
 from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import VoteAssignment
-from failsim.driver.core.beats import Beats
 from failsim.driver.core.databases import AwaitUpdate, Databases, UpdatePurpose
 from failsim.driver.core.mutable import Mutable
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.scripting.running_script import RunningScript
+from failsim.driver.core.ticks import Ticks
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.core.world_parts import Checkpoints, Operations, Processes, StepProgress, WorldSettings
 from failsim.driver.execution.results import IssuedCommand
@@ -86,7 +86,7 @@ IGNORED_FIELDS: dict[type, frozenset[str]] = {
     StepProgress: frozenset({"done", "replies"}),  # see `of` and `_world`
     Checkpoints: frozenset({"saves"}),  # see `_world`
     Processes: frozenset({"blockers_checked"}),  # only a run that defers polls sets it
-    Beats: frozenset({"clock", "_series", "_ranked"}),  # see `_beats`; a rank only orders the beats of an instant
+    Ticks: frozenset({"clock", "_series", "_ranked"}),  # see `_ticks`; a rank only orders the ticks of an instant
     QuorumDisk: frozenset({"_plan", "_cache", "files"}),  # the same in all runs of a search; see `_disk`
     Databases: frozenset({"setup_plan"}),  # what is read from it is the same in all runs of a search
     RunningScript: frozenset(
@@ -109,8 +109,8 @@ COMMAND_ID_FIELDS: dict[type, frozenset[str]] = {
 }
 """Fields that hold a command's event id, which is normalized to its position within its step."""
 
-RESET_BY_BEAT = (HearNode, RenewReservation, WatchWitness)
-"""Operations that reread the state after each beat, so their earlier answers are irrelevant."""
+RESET_BY_TICK = (HearNode, RenewReservation, WatchWitness)
+"""Operations that reread the state after each tick, so their earlier answers are irrelevant."""
 
 RESET_BY_WAIT = (BringOnline, TakeOffline, MoveGroup, LiveMigration, OnlineGroup, TakeGroup, FailBack, RetryWitness)
 """Operations that reread the cluster after each wait, and use only the plan of an earlier snapshot."""
@@ -127,8 +127,8 @@ TIMES = frozenset({"at", "stamp", "because"})
 PLAIN = frozenset(
     {int, str, bool, bytes, float, type, type(msgspec.Struct), type(None)}
     | {NodeRecord, Group, Resource, MembershipView, VoteAssignment, DiskReservation}
-    | {AwaitBeat, Await, Sleep, AwaitStep}
-    | {*RESET_BY_BEAT, BringOnline, TakeOffline, Flush, RunStep}
+    | {AwaitTick, Await, Sleep, AwaitStep}
+    | {*RESET_BY_TICK, BringOnline, TakeOffline, Flush, RunStep}
 )
 """Types that are compared as they are, because they contain no time and no event id."""
 
@@ -145,12 +145,12 @@ Times = tuple[Instant, ...]
 class Fingerprint(Frozen):
     """The state that a set of runs shares, its symbolic times, and the bounds between those times.
 
-    `key`: the state's id in this search; with equal keys, the times correspond one to one. `gist`: the id of the state
-    without the flushes that will never be read.
+    `key`: the state's id in this search; with equal keys, the times correspond one to one. `core_key`: the id of the
+    state without the flushes that will never be read.
     """
 
     key: int
-    gist: int
+    core_key: int
     times: Times
     bounds: Bounds
 
@@ -215,7 +215,7 @@ class Fingerprints:
             issued[command.step] = issued.get(command.step, 0) + 1
             self._commands[number] = command.step, issued[command.step]
 
-        # The gist: everything except the flushes that no later event can read.
+        # The core_key: everything except the flushes that no later event can read.
         step_ends = [(index, time) for index, time in world.progress.done.items() if index < len(run.scenario.steps)]
         # The `may:` faults that occur are appended to the steps, so the same index can mean another fault.
         optional = range(len(run.scenario.steps), len(world.steps))
@@ -228,14 +228,14 @@ class Fingerprints:
             self._world(world),
             self._list([world.steps[index].act for index in optional if index not in world.progress.done]),
             tuple([self._running(clock, task) for task in running if task not in harmless_flushes]),
-            tuple([self._operation(flight.running) for flight in clock.queue]),
+            tuple([self._operation(pending.running) for pending in clock.queue]),
             # Without `until`, the run ends a fixed time after its last step.
             None if run.limit.until is not None or not step_ends else self._timer(*step_ends[-1]),
             run.limit.is_overtime,
             self._timer(clock, clock.now) if clock.ready or (run.limit.is_overtime and is_quiescent(world)) else None,
             world.choices.to_come,
         )
-        gist = self._state_ids[key]
+        core_key = self._state_ids[key]
 
         # The full key adds those flushes, and the grids.
         flushes = tuple([self._running(clock, flush) for flush in harmless_flushes])
@@ -250,8 +250,8 @@ class Fingerprints:
         bounds = tuple(
             [rows[i][j] + offset - other_offset for i, offset in self._times for j, other_offset in self._times]
         )
-        number = self._state_ids[gist, flushes, grids]
-        return Fingerprint(number, gist, tuple(self._times), bounds)
+        number = self._state_ids[core_key, flushes, grids]
+        return Fingerprint(number, core_key, tuple(self._times), bounds)
 
     def _time(self, variable: int, offset: int) -> int:
         """Record a symbolic time, and return the position that stands for it in the key."""
@@ -259,7 +259,7 @@ class Fingerprints:
         return len(self._times)
 
     def _timer(self, owner: object, time: int) -> object:
-        """Return the key of the time of a flight, of the clock, or of the end of the step with this index."""
+        """Return the key of the time of a pending effect, of the clock, or of the end of the step with this index."""
         return self._walk(time)
 
     def _list_running(self, world: World) -> Collection[RunningOperation]:
@@ -344,7 +344,7 @@ class Fingerprints:
 
         A generator cannot be compared, so the results of its earlier effects (`answers`) stand for its state.
         """
-        flight = clock.flights.of(running.number)
+        pending = clock.pending.of(running.number)
         answers = running.answers
         kind = type(running.operation)
         if kind in RESET_BY_WAIT:
@@ -357,7 +357,7 @@ class Fingerprints:
             )
         elif kind is RunStep:  # the start time of a step that has started is not read again
             answers = [answer.act if type(answer) is Step else answer for answer in answers]
-        elif kind is LeaveCluster and flight is not None and type(flight.effect) is AwaitOthers:
+        elif kind is LeaveCluster and pending is not None and type(pending.effect) is AwaitOthers:
             answers = []  # all that remains is to stop
         elif kind is LeaveCluster:  # it waits for the groups that it had at first, and its current wait tells for which
             first = next((answer for answer in answers if type(answer) is ClusterState), None)
@@ -371,46 +371,46 @@ class Fingerprints:
             answers = [_describe_side(each, side.nodes) if type(each) is ClusterState else each for each in answers]
         elif kind is Resynchronize:  # its current wait tells how far it is
             answers = []
-        elif flight is not None and issubclass(kind, RESET_BY_BEAT) and type(flight.effect) is AwaitBeat:
-            return self._flight(flight)
+        elif pending is not None and issubclass(kind, RESET_BY_TICK) and type(pending.effect) is AwaitTick:
+            return self._pending_effect(pending)
 
-        if flight is not None:
-            return self._flight(flight), self._list(answers)
-        due = [landed for landed in clock.ready if landed.running is running]
+        if pending is not None:
+            return self._pending_effect(pending), self._list(answers)
+        due = [each for each in clock.ready if each.running is running]
         return self._operation(running), self._list(due), self._list(answers)
 
     def _running_script(self, script: RunningScript) -> object:
         shadow_files = script.shadow and script.shadow.machine.disks.files
         return self._object(script), self._list((script.machine.key(), shadow_files)), script.inquiry.key()
 
-    def _flight(self, flight: PendingEffect) -> object:
+    def _pending_effect(self, pending: PendingEffect) -> object:
         """Return the key of a pending effect. See `PendingEffect` for the fields."""
-        due = flight.due
-        is_periodic = flight.series is not None
+        due = pending.due
+        is_periodic = pending.series is not None
         may_be_times = (
-            flight.effect,
-            flight.answer,
+            pending.effect,
+            pending.answer,
             # Once the timer has started, the due time replaces the length, unless the length is read later.
-            # A wait for a beat has no length of its own.
-            flight.length if (due is None and not is_periodic) or type(flight.effect) in MEASURED else None,
-            flight.again if is_periodic else None,
+            # A wait for a tick has no length of its own.
+            pending.length if (due is None and not is_periodic) or type(pending.effect) in MEASURED else None,
+            pending.again if is_periodic else None,
         )
         return (
-            self._operation(flight.running),
+            self._operation(pending.running),
             self._list(may_be_times),
-            None if flight.parked or due is None else self._timer(flight, due),
-            flight.condition,
-            (flight.series, flight.matters, flight.counting) if is_periodic else None,
-            flight.on_disk,
-            flight.parked,
+            None if pending.parked or due is None else self._timer(pending, due),
+            pending.condition,
+            (pending.series, pending.matters, pending.counting) if is_periodic else None,
+            pending.on_disk,
+            pending.parked,
         )
 
-    def _beats(self, beats: Beats) -> object:
+    def _ticks(self, ticks: Ticks) -> object:
         counted: list[object] = []
-        series = beats._series
+        series = ticks._series
         for name in sorted(filter(self._is_read, series)):
             counted += *name, series[name].since, series[name].interval
-        return self._part(beats), self._list(counted)
+        return self._part(ticks), self._list(counted)
 
     def _is_read(self, series: tuple[str, str]) -> bool:
         """Return whether the phase of this timer and subject can still matter."""
@@ -536,8 +536,8 @@ _WALKS: dict[type, Walk] = {
     list: Fingerprints._list,
     RunningScript: Fingerprints._running_script,
     RunningOperation: Fingerprints._operation,
-    PendingEffect: Fingerprints._flight,
-    Beats: Fingerprints._beats,
+    PendingEffect: Fingerprints._pending_effect,
+    Ticks: Fingerprints._ticks,
     Databases: lambda self, databases: self._databases(databases),  # a subclass overrides it
     SimulatedMachine: Fingerprints._machine,
 }

@@ -57,7 +57,7 @@ class _ReplayingChoices(Choices):
         return max(low, min(high, self._pinned.get(name, low)))  # the full cluster may have a narrower range
 
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
-        operations = [flight.running.operation for flight in tied]
+        operations = [pending.running.operation for pending in tied]
         kept = [operation for operation in operations if group_of(world.plan, operation) not in self._removed]
 
         # If a kept operation is first by default and ties with other kept ones, the slice's winner goes first instead.
@@ -72,7 +72,7 @@ class _ReplayingChoices(Choices):
 def _repeat(work: CheckJob, sliced: Slice, full: RunCache, choices: dict[str, int]) -> RunResult:
     """Return a run of the full cluster that resembles this schedule of the slice."""
     if not choices:
-        return full.made({})
+        return full.get_run({})
     pinned = {**work.scenario.choices, **choices}
     winners = Winners()
     if any(name.startswith("order/") for name in choices):

@@ -8,7 +8,7 @@ from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitStep, find_period
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.danger.result import FaultRun, Moment
+from failsim.explore.fault_timing.result import FaultRun, Moment
 from failsim.explore.runs.deviations import describe_optional_fault, name_step
 from failsim.explore.runs.rerun import RunResult, collect_result
 from failsim.json_types import Frozen
@@ -87,7 +87,7 @@ class AimedChoices(Choices):
 
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
         count = world.ledger.run_setup.step_count
-        is_fault = [isinstance(flight.effect, AwaitStep) and flight.effect.index == count for flight in tied]
+        is_fault = [isinstance(pending.effect, AwaitStep) and pending.effect.index == count for pending in tied]
         if self.aim is not None and any(is_fault) and len(tied) > 1:
             name = f"{subject}/{self._counts.get(subject, 0) + 1}"
             self.source = PinnedSource({name: is_fault.index(find_period(world) == self.aim)}, self.source)
@@ -111,7 +111,7 @@ def run_probe(
         ledger=Monitor,
     )
     world = run.world
-    world.go_on_alone()
+    world.disable_copying()
     starts = {find_period(world): 0}
     progress = 0
     while run.step():
