@@ -21,7 +21,7 @@ from tests.judge.two_nodes import (
     sharing,
     split,
 )
-from tests.support.builder import fault
+from tests.support.builder import fault, nodes
 
 ONLY_A = {"possible_owners": ["A"]}
 NO_AUTO_START = {"properties": {"Priority": 0}}
@@ -341,3 +341,12 @@ def test_an_offline_witness_is_not_counted(quorum, change):
     steps = (*change, at(5, fault("witness-offline")), at(9, crash("ABC")))
     (outage,) = run(case(*steps, nodes="ABCD", quorum=quorum)).availability.to_json()["roles"]["G"]["outages"]
     assert outage["reason"].endswith("1 of 5 votes (the witness is offline)")
+
+
+def test_a_failover_limit_that_has_lapsed_is_not_blamed():
+    steps = fault("block-start", resource="Ledger", at="10s"), fault("fail", resource="Ledger", at="30s")
+    cluster = nodes("A", "B", release=2022, quorum={"witness": r"\\FS\W"}).resource("Billing", "Ledger")
+    verdict = cluster.steps(*steps, fault("crash", "A", at="3min")).having(until="7h").run()
+    reason = verdict.availability.roles["Billing"].outages[-1].reason
+    assert "no other possible owner is up" in reason
+    assert "failover limit" not in reason

@@ -186,8 +186,13 @@ def _is_stopped_instance(timeline: Timeline, failed: ResourceState) -> bool:
     )
 
 
+def _list_after(context: OutageContext, failed: ResourceState) -> list[AnyEvent]:
+    """Return the outage's events after this failure."""
+    return [event for event in context.during if event.id > failed.id]
+
+
 def _is_paused_after(context: OutageContext, failed: ResourceState) -> bool:
-    later = (event for event in select_instances(NodeState, context.during) if event.id > failed.id)
+    later = select_instances(NodeState, _list_after(context, failed))
     return any(event.state == "Paused" and event.node == failed.node for event in later)
 
 
@@ -211,7 +216,7 @@ def _explain_limit(context: OutageContext, failed: ResourceState, *, is_stuck: b
     if action not in (NO_RESTART, RESTART_OR_FAIL_OVER):
         rules.append(Phrase.NO_FAILOVER)
     elif action == RESTART_OR_FAIL_OVER and is_stuck:
-        if _has_failover_limit(context.role, context.during):
+        if _has_failover_limit(context.role, _list_after(context, failed)):
             rules.append(Phrase.FAILOVER_LIMIT)
             limits["FailoverThreshold"] = effective_value(snapshot, "FailoverThreshold", context.role)
         elif not (obstacles := find_failure_obstacles(context)):
@@ -235,7 +240,7 @@ def find_failure_obstacles(context: OutageContext) -> list[Obstacle]:
     failed = _find_decisive_failure(context)
     if not failed:
         return []
-    following = [event for event in context.during if event.id > failed.id]
+    following = _list_after(context, failed)
     has_failed_over = not all(map(context.timeline.is_requested, select_instances(GroupOwner, following)))
     if has_failed_over or _may_restart(context.timeline, failed):
         return []
@@ -257,7 +262,7 @@ def find_failure_obstacles(context: OutageContext) -> list[Obstacle]:
 def _has_awaited_failover(context: OutageContext, failed: ResourceState) -> bool:
     """Whether the role failed over late, to a node that was a member and could have taken it all along."""
     snapshot = context.timeline.snapshot(failed)
-    later = [event for event in context.during if event.id > failed.id]
+    later = _list_after(context, failed)
     move = next(iter(select_instances(GroupOwner, later)), None)
     may_fail_over = effective_value(snapshot, "RestartAction", failed.resource) == RESTART_OR_FAIL_OVER
     if not (move and may_fail_over) or context.timeline.is_requested(move) or _has_failover_limit(context.role, later):
