@@ -1,12 +1,18 @@
 """`--strict`, and the timings that `report` tries."""
 
 import errno
+import pickle
+import time
 from pathlib import Path
+from types import SimpleNamespace
 from xml.etree import ElementTree
 
 import pytest
 
-from failsim import api
+from failsim import ScenarioError, api
+from failsim.gate import suite
+from failsim.gate.scenario_tests import RunSettings
+from failsim.limits import memory_limit
 from tests.support.command_line import called
 
 SCENARIO = """\
@@ -53,6 +59,37 @@ def test_a_report_says_which_timings_it_tried(call):
 def test_an_incomplete_check_is_no_pass_in_any_report(call):
     code, text = call(f"{REPORT} --check --at-most 1", "steps: [{wait: 1min}]\nmay: [{fault: crash, node: N2}]")
     assert (code, "the check is incomplete" in text, is_in_every_report("the check is incomplete")) == (3, True, True)
+    assert "the check is incomplete: --at-most 1" in text
+
+
+@pytest.mark.parametrize(("receiver", "elapsed"), [("here", 1005), ("elsewhere", 5)])
+def test_a_worker_on_another_computer_does_not_compare_clocks(monkeypatch, receiver, elapsed):
+    monkeypatch.setattr(suite, "gethostname", lambda: "here")
+    sent = pickle.dumps(suite._StartTime(time.time() - 5))
+    later = time.time() + 1000
+    monkeypatch.setattr(suite, "gethostname", lambda: receiver)
+    monkeypatch.setattr(suite, "time", SimpleNamespace(time=lambda: later))
+    assert later - pickle.loads(sent) == pytest.approx(elapsed, abs=100)
+
+
+def test_the_memory_of_a_shared_worker_counts_from_the_start_of_a_task(monkeypatch):
+    monkeypatch.setattr(memory_limit, "_measure", lambda _: 8 * 2**30)
+    reasons = []
+    monkeypatch.setattr(
+        suite, "_run_test", lambda _test, _forms, _settings, limits: reasons.append(limits._memory_reason())
+    )
+    for is_shared in (True, False):
+        suite._run_tests(
+            [SimpleNamespace(number=0)], RunSettings(), forms=(), within=None, started=0, is_shared=is_shared
+        )
+    assert [bool(reason) for reason in reasons] == [False, True]
+
+
+@pytest.mark.parametrize("key", ["roles", "Groups"])
+def test_too_many_roles_are_refused_in_one_line(monkeypatch, key):
+    monkeypatch.setattr("failsim.scenario.spelling.MAX_ROLES", 2)
+    with pytest.raises(ScenarioError, match="the cluster has 3 roles; failsim simulates at most 2"):
+        api.loads(f"cluster: {{nodes: [A, B], {key}: {{P: {{}}, Q: {{}}, R: {{}}}}}}")
 
 
 def test_junit_has_a_case_for_the_expectations_in_steps(call):

@@ -148,7 +148,8 @@ class ReportedRun(Run):
             return *self.run.undecided, f"no failure in one timing, but {self._unchecked}"
         if self.run.undecided or self.check is None or self.check.passed is not None:
             return self.run.undecided
-        return f"no failure in {self.check.schedules:,} timings, but the check is incomplete", *self.check.left
+        incomplete = f"no failure in {self.check.schedules:,} timings, but the check is incomplete"
+        return ": ".join((incomplete, *self.check.left[:1])), *self.check.left[1:]
 
     @property
     def passed(self) -> bool | None:

@@ -13,7 +13,8 @@ from concurrent.futures import Executor
 from contextlib import closing
 from functools import partial
 from itertools import chain
-from typing import NamedTuple
+from socket import gethostname
+from typing import Any, NamedTuple
 
 from failsim.driver.core.budget import use_budget
 from failsim.driver.run import RunError
@@ -27,6 +28,7 @@ from failsim.gate.scenario_tests import (
 )
 from failsim.gate.suite_parts import Shared, SharedPart, choose_examples, judge_test, share_results
 from failsim.judge.findings.upgrade_notes import UPGRADE
+from failsim.limits.memory_limit import measure_memory
 from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import log_long_check
 from failsim.report.folder import MAX_SELF_CONTAINED, RenderedRun, ReportFormat, render_missing, render_run
@@ -95,13 +97,14 @@ def run_suite(
             example = ""
         test = _Test(number, scenario, part, name, example, is_large, len(scenarios) > 1)
         groups.setdefault(part.alike if isinstance(part, SharedPart) else part or number, []).append(test)
-    started = time.time() - (time.monotonic() - limits.since)  # a worker may be on another computer
+    started = _StartTime(time.time() - (time.monotonic() - limits.since))
+    run_tests = partial(_run_tests, forms=forms, within=limits.within, started=started, is_shared=executor is not None)
 
     def run(settings: RunSettings, numbers: Collection[int]) -> Generator[tuple[int, Finished], None, None]:
         selected = list(filter(None, ([test for test in each if test.number in numbers] for each in groups.values())))
         size = 1 if settings.check and not settings.unchecked else 1 + len(selected) // _MAX_BRIEF_TASKS
         tasks = [
-            partial(_run_tests, [*chain(*selected[start : start + size])], forms, settings, limits.within, started)
+            partial(run_tests, [*chain(*selected[start : start + size])], settings)
             for start in range(0, len(selected), size)
         ]
         # Only a process of its own can be stopped at the time limit.
@@ -131,11 +134,30 @@ def run_suite(
     yield from sorted(unproven.items())
 
 
+class _StartTime(float):
+    """When the command began. Another computer's clock can differ, so a worker there counts from the time elapsed."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _receive_start_time, (gethostname(), float(self), time.time() - self)
+
+
+def _receive_start_time(sender: str, started: float, elapsed: float) -> float:
+    return started if sender == gethostname() else time.time() - elapsed
+
+
 def _run_tests(
-    tests: Sequence[_Test], forms: Collection[ReportFormat], settings: RunSettings, within: int | None, started: float
+    tests: Sequence[_Test],
+    settings: RunSettings,
+    *,
+    forms: Collection[ReportFormat],
+    within: int | None,
+    started: float,
+    is_shared: bool,
 ) -> list[tuple[int, Finished]]:
-    """Run the tests that can begin within the time limit."""
+    """Run the tests that can begin within the time limit. `is_shared`: the worker also holds other people's data."""
     limits = Limits(within, settings.max_memory, since=time.monotonic() - (time.time() - started))
+    if is_shared:
+        limits.foreign_memory = measure_memory()
     return [(test.number, _run_test(test, forms, settings, limits)) for test in tests if not limits.is_over()]
 
 

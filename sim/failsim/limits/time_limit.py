@@ -36,6 +36,7 @@ class Limits:
         self.within = within
         self.max_memory = max_memory or memory_limit.default_limit(jobs)
         self.since = time.monotonic() if since is None else since
+        self.foreign_memory = 0  # what a shared worker already used for others
         self._measured = float("-inf")
 
     def applied(self, *, reserve: bool = False) -> AbstractContextManager[None]:
@@ -77,7 +78,7 @@ class Limits:
     def _memory_reason(self) -> str:
         if time.monotonic() - self._measured < MEMORY_INTERVAL:
             return ""
-        if memory_limit.measure_memory() > self.max_memory:
+        if memory_limit.measure_memory() - self.foreign_memory > self.max_memory:
             size = memory_limit.format_size(self.max_memory)
             return with_arguments(f"--max-memory {size} was reached", is_memory_full=True)
         self._measured = time.monotonic()

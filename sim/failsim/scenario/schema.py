@@ -35,6 +35,9 @@ RELEASES = {release: profile for profile, generation in GENERATIONS.items() for 
 
 MAX_NODES = 64
 
+MAX_ROLES = 50_000
+"""Far more than the 8,000 that Windows Server supports."""
+
 TEXT: Schema = {"type": "string"}
 INTEGER: Schema = {"type": "integer"}
 NULL: Schema = {"type": "null"}

@@ -15,6 +15,7 @@ from failsim.scenario.property_spelling import normalize_properties
 from failsim.scenario.schema import (
     ABSENT,
     CLUSTER,
+    MAX_ROLES,
     NETWORK,
     NODE_PROPERTIES,
     PLAIN_VALUE,
@@ -32,7 +33,7 @@ from failsim.scenario.synonyms import BOOLEANS, find_word, fold
 from failsim.scenario.times import normalize_time, suggest_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import parse_dependency_expression
-from failsim.syntax.yaml_document import YamlNode, compose, quoted
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose, quoted
 
 MAIN_KEYS = ("state", "model", "type")
 """Keys whose value can stand for its mapping, as in `quorum: NodeMajority`. No two of them take the same word.
@@ -59,7 +60,19 @@ _WITNESS_KINDS = {
 @lru_cache(2)
 def read_document(data: bytes, file: str) -> YamlNode:
     """Parse and normalize a scenario or cluster file. The result is shared: do not change it. Raises ScenarioError."""
-    return normalize(compose(data, file))
+    document = compose(data, file)
+    _refuse_too_many_roles(document, file)
+    return normalize(document)
+
+
+def _refuse_too_many_roles(item: YamlNode, file: str) -> None:
+    """This comes before anything that takes time for each role."""
+    for key, child in item.items() if item.is_mapping else ():
+        if key.lower() == "cluster":
+            _refuse_too_many_roles(child, file)
+        elif key.lower() in ("roles", "groups") and child.is_mapping and len(child.value) > MAX_ROLES:
+            problem = f"the cluster has {len(child.value):,} roles; failsim simulates at most {MAX_ROLES:,}"
+            raise ScenarioError(file, child.line, child.column, problem)
 
 
 def parse_scenario_text(text: str, file: str) -> Any:

@@ -5,7 +5,7 @@ Timers that Windows has no property for are named as under `timing:`, except for
 """
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from itertools import combinations
 from operator import attrgetter
@@ -350,7 +350,7 @@ class ClusterOverview:
 
     def _show_similar_roles(self, roles: list[str]) -> None:
         """Print what differs between the roles, of which the first was printed in full."""
-        columns: dict[str, Facts] = {}
+        columns: dict[str, Facts] = defaultdict(lambda: dict.fromkeys(roles, ""))
         for role in roles:
             facts = self._describe_role(self.plan.groups[role])
             seen: Counter[str] = Counter()
@@ -364,7 +364,7 @@ class ClusterOverview:
                 facts |= {f"{label} {name}": text for name, text in own.items()}
             for title, text in facts.items():
                 pattern = re.sub(rf"(?<!\w){re.escape(role)}(?!\w)", "<role>", text)
-                columns.setdefault(title, dict.fromkeys(roles, ""))[role] = pattern
+                columns[title][role] = pattern
 
         print_paragraph(self.out, f"{len(roles)} roles are like this one, with their own name in place of {roles[0]}:")
         # The first columns are the likeliest to fit.
