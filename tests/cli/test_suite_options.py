@@ -2,6 +2,7 @@
 
 import errno
 import pickle
+import re
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -59,7 +60,7 @@ def test_a_report_says_which_timings_it_tried(call):
 def test_an_incomplete_check_is_no_pass_in_any_report(call):
     code, text = call(f"{REPORT} --check --at-most 1", "steps: [{wait: 1min}]\nmay: [{fault: crash, node: N2}]")
     assert (code, "the check is incomplete" in text, is_in_every_report("the check is incomplete")) == (3, True, True)
-    assert "the check is incomplete: --at-most 1" in text
+    assert re.search("the check is incomplete: [^:]*--at-most 1 was reached", text)
 
 
 @pytest.mark.parametrize(("receiver", "elapsed"), [("here", 1005), ("elsewhere", 5)])
