@@ -155,3 +155,30 @@ def test_a_sql_server_update_is_not_sent_to_the_owner(tmp_path):
 )
 def test_a_comment_does_not_hide_a_method_that_controls_a_service(tmp_path, call, passed):
     assert check(tmp_path, f"{EDIT}\n{call} # failsim: harmless", {}, "a.ps1").passed is passed
+
+
+REG_EDIT = f"reg add HKLM\\{KEY} /v Port /d 2 /f"
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.txt", f"Enter-PSSession NODE2; {REG_EDIT}"),
+        ("a.txt", f"Enter-PSSession -ComputerName NODE2 -Credential me ; {REG_EDIT}"),
+        ("a.txt", f"Get-Date; Enter-PSSession NODE2\n{REG_EDIT} & rem"),
+        ("a.txt", f"$x = 1\nEnter-PSSession 'NODE2'; {REG_EDIT}"),
+        ("a.txt", f"PS C:\\> Enter-PSSession NODE2; {REG_EDIT}"),
+        ("a.txt", f"PS C:\\> $x = 1\nPS C:\\> Enter-PSSession NODE2; {REG_EDIT}"),
+        ("a.md", f"# Change\n\nOn NODE1, run the following:\n\n```\nEnter-PSSession NODE1; {REG_EDIT}\n```"),
+        ("a.ps1", f"Enter-PSSession NODE2; {REG_EDIT}"),
+    ],
+)
+def test_a_session_that_shares_its_line_with_a_command_is_inconclusive(tmp_path, name, text):
+    result = check(tmp_path, text, {}, name)
+    assert result.passed is None
+    assert "is for interactive use" in str(result.to_json())
+
+
+@pytest.mark.parametrize("end", [";", "; # passive", " # passive; for now"])
+def test_a_semicolon_without_a_second_command_still_opens_the_session(tmp_path, end):
+    assert check(tmp_path, f"Enter-PSSession NODE2{end}\n{REG_EDIT}", {}, "a.txt").passed is False

@@ -21,9 +21,14 @@ from failsim.syntax.yaml_document import YamlNode
 COMMENT = re.compile_nocase(r"\s*(?:@?rem\b|::|#|//\s)")
 
 SESSION = re.compile_nocase(
-    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*"
+    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"';-][^\s\"';]*)"
+    # Other arguments, a final semicolon and a comment may follow, but no second command.
+    r"(?:(?!\s#|&&|\|\|)[^;\n])*+;?(?:[ \t]*#.*)?"
 )
-"""`etsn NODE1` or `Enter-PSSession -ComputerName NODE1`. The session lasts until SESSION_END."""
+"""`etsn NODE1` or `Enter-PSSession -ComputerName NODE1`. The session lasts until SESSION_END.
+
+A line with a second command does not match in full. It goes to the PowerShell interpreter, which reports it.
+"""
 
 SESSION_END = re.compile_nocase(r"(?P<before>[^#\n]*; *)?exit(?: 0|-PSSession)?(?: +#.*)?")
 """A line that leaves a session, with the commands `before` that."""
