@@ -182,3 +182,17 @@ def test_a_session_that_shares_its_line_with_a_command_is_inconclusive(tmp_path,
 @pytest.mark.parametrize("end", [";", "; # passive", " # passive; for now"])
 def test_a_semicolon_without_a_second_command_still_opens_the_session(tmp_path, end):
     assert check(tmp_path, f"Enter-PSSession NODE2{end}\n{REG_EDIT}", {}, "a.txt").passed is False
+
+
+@pytest.mark.parametrize(
+    ("name", "line"),
+    [
+        ("a.cmd", "net user svc S3cret /add"),
+        ("a.cmd", "certutil -p S3cret -importpfx a.pfx"),
+        ("a.ps1", "New-LocalUser svc -Password (ConvertTo-SecureString S3cret -AsPlainText -Force)"),
+    ],
+)
+def test_the_note_for_a_setting_of_one_node_shows_no_password(tmp_path, name, line):
+    shown = str(check(tmp_path, line, {}, name).to_json())
+    assert ON_EACH_NODE in shown
+    assert "S3cret" not in shown

@@ -109,18 +109,21 @@ def _matches_line(pattern: str, words: Sequence[str]) -> bool:
 def find_local_setting(
     words: Sequence[str], text: str, location: Location, replicas: Collection[object]
 ) -> Entry | None:
-    """Return an assumption if a harmless command changes a setting that a failover leaves behind."""
+    """Return an assumption if a harmless command changes a setting that a failover leaves behind.
+
+    If the arguments can contain a password, the assumption shows only the command's name instead of its `text`.
+    """
     name = command_name(words[0])
     arguments = words[1:]
     line = " ".join((name, *arguments)).lower()
     has_replicas = bool(replicas)
     found: dict[str, str] = {}  # the assumption for each command or statement
     if _NODE_SETTING.match(line):
-        found[text] = ON_EACH_NODE
+        found[words[0]] = ON_EACH_NODE
     elif name in ("enable-dbatraceflag", "disable-dbatraceflag"):
         found[text] = UNTIL_RESTART
     elif has_replicas and _INSTANCE_SETTING.match(line):
-        found[words[0]] = ON_EACH_REPLICA  # its arguments can contain a password
+        found[words[0]] = ON_EACH_REPLICA
     elif name in SQL_CLIENTS:
         from failsim.commands.harmless_sql import list_query_settings  # noqa: PLC0415 - it loads the T-SQL parser
 
