@@ -6,8 +6,10 @@ import msgspec
 import pytest
 
 import failsim
+from failsim.cluster.database import initial_database, plan_from_database
 from failsim.history import events
 from failsim.history.jsonl import from_lines, to_lines
+from failsim.registry import Value
 from failsim.simulated.run import run
 from tests.cluster.databases import PORT, STORIES, describe_history, fates
 
@@ -96,3 +98,18 @@ def test_advice_for_reg_exe_database_edit_uses_a_cluster_command() -> None:
     assert fates(msgspec.structs.replace(story, steps=(f"10s on N2 {command}", *story.steps[1:])).scenario()) == (
         "kept",
     )
+
+
+@pytest.mark.parametrize(
+    ("kind", "name"), [("Resources", "RestartAction"), ("Groups", "FailoverThreshold"), ("", "SameSubnetThreshold")]
+)
+def test_a_property_is_read_in_any_letter_case(kind: str, name: str) -> None:
+    cluster = "{release: 2019, nodes: [N1, N2], roles: {G: {resources: {R: {type: Generic Service}}}}}"
+    plan = failsim.loads(f"scenario: x\ncluster: {cluster}\nsteps: [wait: 1s]").cluster
+    tree = initial_database(plan)
+    key = (kind, next(iter(tree.at((kind,)).keys))[0]) if kind else ()
+
+    def read(spelling: str) -> object:
+        return plan_from_database(tree.with_value(key, spelling, Value.dword(7)), plan, plan.resources)
+
+    assert read(name.lower()) == read(name) != read("Unknown")

@@ -94,6 +94,7 @@ LIMITS = {name: each.highest for name, each in SETTINGS.items() if each.highest 
 """The largest value of a number, where it is documented."""
 
 _PRIVATE_NAMES = {name.lower(): name for name in (*PRIVATE, *MORE_PRIVATE)}
+_COMMON_NAMES = {name.lower(): name for name in COMMON | GROUP_COMMON | CLUSTER_COMMON}
 
 
 def spell_private(typed: str) -> str:
@@ -274,7 +275,9 @@ def _resolve_ids(ids: Iterable[str], names: Mapping[str, str]) -> tuple[str, ...
 
 
 def _select_values(key: KeyTree, names: Mapping[str, str]) -> dict[str, Value]:
-    return {name: value for name, value in key.values.items() if name in names and _is_valid(name, value.plain())}
+    """Return the valid values with these names, in their documented spelling. The registry ignores case."""
+    values = ((_COMMON_NAMES.get(typed.lower(), typed), value) for typed, value in key.values.items())
+    return {name: value for name, value in values if name in names and _is_valid(name, value.plain())}
 
 
 def _is_valid(name: str, data: object) -> bool:
