@@ -2,7 +2,7 @@
 
 import pytest
 
-from failsim.commands.transcript import count_open_braces
+from failsim.commands.source_lines import count_open_braces
 
 
 @pytest.mark.parametrize(

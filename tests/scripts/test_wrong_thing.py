@@ -211,3 +211,14 @@ def test_the_note_for_a_setting_of_one_node_shows_no_password(tmp_path, name, li
 )
 def test_a_net_command_that_changes_a_service_is_not_harmless(tmp_path, name, line, passed):
     assert check(tmp_path, f"{REG_EDIT}\n{line}", {}, name).passed is passed
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"$x = 1\nEnter-PSSession NODE1\nGet-Date\nEnter-PSSession NODE2\n{REG_EDIT}",
+        f"PS C:\\> $x = 1\n[NODE1]: PS C:\\> Get-Date\nPS C:\\> Enter-PSSession NODE2\n{REG_EDIT}",
+    ],
+)
+def test_a_second_session_replaces_the_first(tmp_path, text):
+    assert check(tmp_path, text, {}, "a.txt").passed is False

@@ -1,24 +1,30 @@
-"""Extraction of commands, with their source positions, from terminal transcripts and scripts.
+r"""Converts text that was typed at a prompt into a script with the same behavior and the same line numbers.
 
-Supports: comments, line continuation with `^` or a backtick, and multi-line blocks for remote nodes.
-Sources:  about_Line_Editing and about_Comments of Windows PowerShell 5.1; cmd.exe's `help cmd`.
+A *transcript* is a copy of a terminal, with prompts, commands and output. A *session* is the commands that run on
+another node after `Enter-PSSession`. A script cannot enter a session, so each becomes an `Invoke-Command` block, which
+also has its own variables:
+
+    PS C:\> Enter-PSSession NODE2
+    [NODE2]: PS C:\> $port = 80          Invoke-Command NODE2 { $port = 80
+    [NODE2]: PS C:\> exit
+    PS C:\> Get-ClusterGroup             }; Get-ClusterGroup
+
+`strip_prompts` and `rewrite_sessions` decide where each line runs, as a `_ScriptLine`. Only `_render` writes the
+blocks. `source_lines` joins continued lines.
+
 Errors:   `ScenarioError` for binary data, and for an unsupported format (`formats`).
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from functools import lru_cache
+from typing import NamedTuple
 
 from failsim.commands.hints import CONSOLE_COMMANDS, PROMPT
 from failsim.commands.parse import PROGRAMS
-from failsim.files.text import WESTERN_CODE_PAGE, measure_indent
+from failsim.commands.source_lines import CONTINUATION_PROMPT, SourceLine
+from failsim.files.text import WESTERN_CODE_PAGE
 from failsim.syntax import lazy_re as re
-from failsim.syntax.code_text import TOKENS
 from failsim.syntax.procedure_file import read_procedure_file
-from failsim.syntax.yaml_document import YamlNode
-
-COMMENT = re.compile_nocase(r"\s*(?:@?rem\b|::|#|//\s)")
 
 SESSION = re.compile_nocase(
     r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"';-][^\s\"';]*)"
@@ -41,13 +47,6 @@ _LOOP = re.compile_nocase(r"\bfor\s+(?:/[a-z]\s+)?(?:\"[^\"]*\"\s+)?%[a-z]\s+in\
 # The single `%` of `%i` or `%~nxi`
 _LETTER = re.compile_nocase(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))")
 
-# The end of a line that continues: PowerShell's backtick after a blank, or cmd.exe's caret
-_CONTINUATION_MARK = re.compile(r"(?:(?<=\s)`|\^)\Z")
-CONTINUATION_PROMPT = re.compile(r"(?:>>|More\?) ?")
-
-_BLOCK = re.compile_nocase(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b")
-"""A command whose braces may hold several lines."""
-
 _STARTS = (
     *("ping", "timeout", "sleep", "etsn", "icm", "psexec", "winrs", "ssh", "shutdown", "cmd", "powershell", "pwsh"),
     *("certutil", "msiexec"),
@@ -57,26 +56,13 @@ _STARTS = (
 _CMDLET = re.compile_nocase(r"[a-z]+-[a-z]+\b")
 
 
-class SourceLine(YamlNode):
-    """A logical line. `parts`: the offset, line and column of each physical line in it."""
+class _ScriptLine(NamedTuple):
+    """One physical line of the script."""
 
-    __slots__ = ("parts",)
-
-    def __init__(self, text: str, parts: Sequence[tuple[int, int, int]]) -> None:
-        _, line, column = parts[0]
-        super().__init__(text, line, column)
-        self.parts = tuple(parts)
-
-    def place(self, offset: int) -> tuple[int, int]:
-        start, line, column = next(part for part in reversed(self.parts) if part[0] <= max(0, offset))
-        return line, column + max(0, offset) - start
-
-    def cut(self, start: int, end: int | None = None) -> SourceLine:
-        """Return a stripped slice that keeps its source positions."""
-        text = self.value[start:end]
-        start += measure_indent(text)
-        later = [(offset - start, line, column) for offset, line, column in self.parts if offset > start]
-        return SourceLine(text.strip(), [(0, *self.place(start)), *later])
+    text: str
+    node: str | None = None  # where it runs; "" is the local node, and None is wherever the line above runs
+    indent: int = 0  # the width of the removed prompt
+    ends_session: bool = False  # the session ends after `text`
 
 
 def decode_transcript(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> str:
@@ -84,90 +70,38 @@ def decode_transcript(data: bytes | str, file: str, code_page: int = WESTERN_COD
     return read_procedure_file(data, file, code_page).text
 
 
-def join_continued_lines(text: str) -> Iterator[SourceLine]:
-    """Yield the non-blank lines, each joined with its continuation lines."""
-    joined = ""
-    parts: list[tuple[int, int, int]] = []
-    lines = re.split(r"\r\n|\r|\n", text)
-    for number, line in enumerate(lines, 1):
-        # Drop a continuation prompt, or an indent that would only repeat a blank.
-        start = 0
-        if parts and (prompt := CONTINUATION_PROMPT.match(line)):
-            start = prompt.end()
-        elif joined.endswith((" ", "\t")):
-            start = measure_indent(line)
-        parts.append((len(joined), number, start + 1))
-        joined += line[start:]
-
-        if not COMMENT.match(joined) and (mark := _CONTINUATION_MARK.search(joined)):
-            joined = joined[: mark.start()]
-        elif PROMPT.match(joined) and number < len(lines) and CONTINUATION_PROMPT.match(lines[number]):
-            # The next line begins with `>>` or `More?`.
-            joined += " " if joined.rstrip().endswith(("|", ",")) else "\n"
-        elif _BLOCK.match(joined) and count_open_braces(joined) > 0:
-            joined += "\n"
-        else:
-            if joined.strip():
-                yield SourceLine(joined, parts).cut(0)
-            joined = ""
-            parts = []
-
-    if joined.strip():
-        yield SourceLine(joined, parts).cut(0)
-
-
-@lru_cache(16)
-def list_compound_lines(text: str) -> tuple[tuple[int, ...], ...]:
-    """Return the physical line numbers of each logical line that may run several commands, such as `a & b`."""
-    compound = (line for line in join_continued_lines(text) if re.search(r"[;{|,]|(?<!>)&", line.value))
-    return tuple(tuple(number for _, number, _ in line.parts) for line in compound)
-
-
 def strip_prompts(text: str) -> str:
-    """Convert a transcript to a script by removing prompts and output. Line numbers are preserved."""
-    script: list[str] = []
-    open_session: str | None = None  # the node of the `Invoke-Command` block that is open
+    """Convert a transcript to a script by removing prompts and output."""
+    script: list[_ScriptLine] = []
     key = ""  # the registry key that is the script's current location, if any
-    entered = ""  # the node of a session that no prompt has shown yet
+    entered = None  # the node of the session that the last prompt's command entered, if any
     for line in text.split("\n"):
-        prompt = PROMPT.match(line)
-        if prompt is None:
-            if continuation := CONTINUATION_PROMPT.match(line):
-                script.append(" " * continuation.end() + line[continuation.end() :])
-            else:
-                is_command = is_command_line(SourceLine(line.strip() or " ", [(0, 1, 1)]))
-                is_continued = bool(script) and script[-1].rstrip().endswith(("^", "`"))
-                if is_command and entered and not open_session:
-                    line = f"Invoke-Command {entered} {{ {line}"
-                    open_session = entered
-                script.append(line if is_command or is_continued else "")
-            continue
-
-        # The prompt shows the node, so the commands that enter and leave a session are not needed.
-        typed = line[prompt.end() :]
-        node = prompt["node"]
-        entered = session["nodes"] if (session := SESSION.fullmatch(typed.strip())) else ""
-        if entered:
-            typed = ""
-        elif node and (end := SESSION_END.fullmatch(typed.strip())):
-            typed = end["before"] or ""
-        typed, key = apply_prompt_location(prompt, typed, key)
-
-        if typed.strip() and node != open_session:
-            # A session has its own variables, like a remote script block.
-            if node:
-                typed = f"Invoke-Command {node} {{ {typed}"
-            if open_session:
-                typed = "}; " + typed
-            open_session = node
-        script.append(" " * prompt.end() + typed if typed else "")
-    return _join_lines(script, is_open=bool(open_session))
+        if prompt := PROMPT.match(line):
+            typed, entered = _drop_session_command(line[prompt.end() :], prompt["node"])
+            typed, key = apply_prompt_location(prompt, typed, key)
+            # A prompt without a command needs no block.
+            script.append(_ScriptLine(typed, prompt["node"] or "", prompt.end()) if typed.strip() else _ScriptLine(""))
+        elif continuation := CONTINUATION_PROMPT.match(line):
+            script.append(_ScriptLine(line[continuation.end() :], indent=continuation.end()))
+        elif is_command_line(SourceLine(line.strip() or " ", [(0, 1, 1)])):
+            script.append(_ScriptLine(line, entered))
+        else:
+            # This is output, unless it continues the command above.
+            is_continued = script and script[-1].text.rstrip().endswith(("^", "`"))
+            script.append(_ScriptLine(line if is_continued else ""))
+    return _render(script)
 
 
-def _join_lines(script: list[str], *, is_open: bool) -> str:
-    """Join the lines, and close the block of an open session where no comment hides the brace."""
-    closing = "\n}" if "#" in script[-1] else " }"
-    return "\n".join(script) + (closing if is_open else "")
+def _drop_session_command(typed: str, node: str | None) -> tuple[str, str | None]:
+    """Remove a command that enters or leaves a session. Return the rest, and the node that it enters, if any.
+
+    `node`: the node that the prompt shows.
+    """
+    if session := SESSION.fullmatch(typed.strip()):
+        return "", session["nodes"]
+    if node and (end := SESSION_END.fullmatch(typed.strip())):
+        typed = end["before"] or ""
+    return typed, None
 
 
 def apply_prompt_location(prompt: re.Match[str], typed: str, key: str) -> tuple[str, str]:
@@ -180,17 +114,41 @@ def apply_prompt_location(prompt: re.Match[str], typed: str, key: str) -> tuple[
 
 
 def rewrite_sessions(text: str) -> str:
-    """Rewrite each `Enter-PSSession` session as an `Invoke-Command` block."""
-    script, closing = [], ""  # `closing` is the brace that the open session still needs
+    """Rewrite each session of a text without prompts as an `Invoke-Command` block."""
+    script = []
+    in_session = False
     for line in text.split("\n"):
         if session := SESSION.fullmatch(line.strip()):
-            line = f"{closing}Invoke-Command {session['nodes']} {{"
-            closing = "} "
-        elif closing and (end := SESSION_END.fullmatch(line.strip())):
-            line = (end["before"] or "") + closing
-            closing = ""
-        script.append(line)
-    return _join_lines(script, is_open=bool(closing))
+            script.append(_ScriptLine("", session["nodes"]))
+            in_session = True
+        elif in_session and (end := SESSION_END.fullmatch(line.strip())):
+            script.append(_ScriptLine(end["before"] or "", ends_session=True))
+            in_session = False
+        else:
+            script.append(_ScriptLine(line))
+    return _render(script)
+
+
+def _render(script: list[_ScriptLine]) -> str:
+    """Join the lines, with an `Invoke-Command` block around those that run on another node."""
+    lines = []
+    block_node = ""  # the node of the open block, if any
+    for text, node, indent, ends_session in script:
+        prefix = " " * indent
+        if node is not None and node != block_node:
+            if block_node:
+                prefix += "}; "
+            if node:
+                prefix += f"Invoke-Command {node} {{ " if text else f"Invoke-Command {node} {{"
+            block_node = node
+        lines.append(prefix + text)
+        if ends_session:
+            lines[-1] += "} "
+            block_node = ""
+
+    if block_node:
+        lines[-1] += "\n}" if "#" in lines[-1] else " }"  # a comment would hide the brace
+    return "\n".join(lines)
 
 
 def to_batch_syntax(text: str) -> str:
@@ -208,10 +166,3 @@ def is_command_line(line: SourceLine) -> bool:
     if re.fullmatch(r"[A-Z][a-z]+|\w+-click\b.*", line.value):
         return False  # `Timeout` above a column, `Right-click ...`
     return parse_command_name(line) in (*PROGRAMS, *_STARTS, *CONSOLE_COMMANDS) or _CMDLET.match(line.value) is not None
-
-
-def count_open_braces(text: str) -> int:
-    """Return the number of unclosed braces in PowerShell code, outside its comments and strings."""
-    comment, string = TOKENS["powershell"]
-    bare = re.sub(f"(?m){comment}|{string}", "", text)
-    return bare.count("{") - bare.count("}")

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from failsim.cluster.profile import Span, Window
 from failsim.commands.arguments import find_name
-from failsim.commands.transcript import SourceLine
+from failsim.commands.source_lines import SourceLine
 from failsim.json_types import JsonObject
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import Inputs

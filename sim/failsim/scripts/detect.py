@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from failsim.commands import transcript
 from failsim.commands.hints import PROMPT
+from failsim.commands.source_lines import COMMENT, SourceLine, join_continued_lines
 from failsim.registry import EMPTY
 from failsim.scenario.script_protocol import SHELL_BY_SUFFIX
 from failsim.scripts.environment import ScriptEnvironment
@@ -134,7 +135,7 @@ def is_tsql_text(text: str) -> bool:
 
 def is_transcript(text: str) -> bool:
     """Return whether any line starts with a shell prompt."""
-    return any(PROMPT.match(line.value) for line in transcript.join_continued_lines(text))
+    return any(PROMPT.match(line.value) for line in join_continued_lines(text))
 
 
 def is_powershell_script(text: str) -> bool:
@@ -148,7 +149,7 @@ def _is_pasted_session(text: str, form: ProcedureForm) -> bool:
     """Whether a file that is named like a script has a prompt where a statement would begin."""
     if form not in _NO_CODE or not is_transcript(text):
         return False
-    prompts = (PROMPT.match(line.value) for line in transcript.join_continued_lines(_NO_CODE[form].sub(" _ ", text)))
+    prompts = (PROMPT.match(line.value) for line in join_continued_lines(_NO_CODE[form].sub(" _ ", text)))
     return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
 
 
@@ -191,7 +192,7 @@ def shell_for_text(text: str, surroundings: ScriptEnvironment) -> str | None:
         return needed
 
     # A text of nothing but commands is a ticket only if it also has instructions, or a shutdown or restart.
-    typed = list(transcript.join_continued_lines(text))
+    typed = list(join_continued_lines(text))
     if all(map(_is_command_or_filler, typed)) and (needed or not any(RESTARTS.match(line.value) for line in typed)):
         return needed or ("prose" if _has_instructions(text, surroundings) else None)
     try:
@@ -216,11 +217,11 @@ def _has_instructions(text: str, surroundings: ScriptEnvironment) -> bool:
     )
 
 
-def _is_command_or_filler(line: transcript.SourceLine) -> bool:
+def _is_command_or_filler(line: SourceLine) -> bool:
     """Return whether a line is a command, shell logic, a comment or a label."""
     line = line.cut(1) if line.value.startswith("@") else line
     if re.match(r"\w+[,:]\s", line.value):
         return False  # `Timeout: 30 -> 60`
     is_logic = any(pattern.match(line.value) for pattern in _SHELL_LOGIC.values())
-    is_filler = transcript.COMMENT.match(line.value) is not None or line.value.startswith(":")
+    is_filler = COMMENT.match(line.value) is not None or line.value.startswith(":")
     return is_logic or is_filler or transcript.is_command_line(line)

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from failsim.commands import transcript
 from failsim.commands.arguments import find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import SourceLine
+from failsim.commands.source_lines import COMMENT, CONTINUATION_PROMPT, SourceLine, join_continued_lines
 from failsim.history.names import NodeNames
 from failsim.scenario.script_protocol import ScriptMachine
 from failsim.scripts.detect import (
@@ -113,7 +113,7 @@ def split_into_blocks(text: str) -> tuple[Block, ...]:
 
 def read_typed_lines(text: str) -> Iterator[TypedLine]:
     """Yield the commands of a plain list, each with the session that it is typed in."""
-    lines = list(transcript.join_continued_lines(_blank_block_comments(text)))
+    lines = list(join_continued_lines(_blank_block_comments(text)))
     has_prompts = any(PROMPT.match(line.value) for line in lines)
     sessions: list[SourceLine] = []  # the open sessions; the innermost is last
     is_shown = False  # the last prompt has named a node
@@ -130,7 +130,7 @@ def read_typed_lines(text: str) -> Iterator[TypedLine]:
             is_shown = shown is not None
         elif has_prompts and not transcript.is_command_line(line):
             continue
-        if transcript.COMMENT.match(command.value) and not _REQUIRES.match(command.value):
+        if COMMENT.match(command.value) and not _REQUIRES.match(command.value):
             continue
 
         node = shown or (sessions[-1] if sessions else None)
@@ -178,7 +178,7 @@ def _cut_from_source(command: SourceLine, source: list[str]) -> list[str]:
     if len(command.parts) == 1:
         return [" " * (command.column - 1) + command.value]
     first, *more = source[command.line - 1 : command.parts[-1][1]]
-    prompts = map(transcript.CONTINUATION_PROMPT.match, more)
+    prompts = map(CONTINUATION_PROMPT.match, more)
     rest = (line[prompt.end() :] if prompt else line for line, prompt in zip(more, prompts, strict=True))
     return [" " * (command.column - 1) + first[command.column - 1 :], *rest]
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise
 
-from failsim.commands.transcript import COMMENT
+from failsim.commands.source_lines import COMMENT
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import TOKENS, blank_prose
 from failsim.syntax.errors import ParseError

@@ -17,7 +17,7 @@ from functools import partial
 from itertools import pairwise
 
 from failsim.commands.arguments import ClusterNames
-from failsim.commands.transcript import COMMENT
+from failsim.commands.source_lines import COMMENT
 from failsim.scripts.tickets.cluster_actions import has_cluster_action
 from failsim.scripts.tickets.context import ParsedTicket
 from failsim.scripts.tickets.document.layout import TicketLayout

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from failsim.commands.arguments import ClusterNames
-from failsim.commands.transcript import COMMENT
+from failsim.commands.source_lines import COMMENT
 from failsim.scripts.tickets.commentary import is_greeting_or_signature
 from failsim.scripts.tickets.document.layout import TicketLayout
 from failsim.scripts.tickets.document.outline import strip_prompt

@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import COMMENT, count_open_braces
+from failsim.commands.source_lines import COMMENT, count_open_braces
 from failsim.files.text import measure_indent
 from failsim.registry import EMPTY, KeyTree
 from failsim.scripts.tickets import items

@@ -464,7 +464,7 @@ def _rest(world: World, running: RunningOperation, effect: AwaitPace) -> object:
 
 def _find_compound_line(text: str, number: int) -> tuple[int, ...]:
     """Return the numbers of the lines that are entered together with this one, if they may have several commands."""
-    from failsim.commands.transcript import list_compound_lines  # noqa: PLC0415 - few scenarios need it
+    from failsim.commands.source_lines import list_compound_lines  # noqa: PLC0415 - few scenarios need it
 
     return next((lines for lines in list_compound_lines(text) if number in lines), ())
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from failsim.cluster.plan import ClusterPlan
 from failsim.commands.arguments import CommandError
 from failsim.commands.cluster_names import collect_cluster_names
-from failsim.commands.transcript import SourceLine
+from failsim.commands.source_lines import SourceLine
 from failsim.history.account import REJECTED, STOPPED, UNKNOWN_VALUE, Entry
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader

@@ -11,7 +11,7 @@ from itertools import accumulate
 from operator import xor
 
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import CONTINUATION_PROMPT
+from failsim.commands.source_lines import CONTINUATION_PROMPT
 from failsim.files.text import collapse_spaces
 from failsim.scripts.tickets.document import markup
 from failsim.scripts.tickets.document.outline import (

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import CONTINUATION_PROMPT, join_continued_lines
+from failsim.commands.source_lines import CONTINUATION_PROMPT, join_continued_lines
 from failsim.scripts.tickets.document.outline import FENCE, STEP_MARKER
 from failsim.scripts.tickets.items import find_changes
 

@@ -8,7 +8,7 @@ Sources:  the English output of reg.exe, cluster.exe, net.exe, sc.exe, PsExec an
 from collections.abc import Iterator, Sequence
 
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import CONTINUATION_PROMPT
+from failsim.commands.source_lines import CONTINUATION_PROMPT
 from failsim.scripts.tickets.commentary_classifier import is_english
 from failsim.scripts.tickets.document.outline import FENCE, get_step_marker, heading_level
 from failsim.scripts.tickets.items import find_changes, is_shell_line, starts_with_command

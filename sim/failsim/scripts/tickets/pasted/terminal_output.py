@@ -9,7 +9,8 @@ from itertools import pairwise, takewhile
 
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import SourceLine, is_command_line
+from failsim.commands.source_lines import SourceLine
+from failsim.commands.transcript import is_command_line
 from failsim.scripts.tickets.entities import Entity
 from failsim.scripts.tickets.lexicon import make_word_set
 from failsim.syntax import lazy_re as re

@@ -8,7 +8,7 @@ Any other backout:     after the whole change, wherever the ticket has it.
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from failsim.commands.transcript import count_open_braces
+from failsim.commands.source_lines import count_open_braces
 from failsim.json_types import Frozen
 from failsim.scripts.tickets.cluster_actions import has_cluster_action
 from failsim.scripts.tickets.command_text import is_performed_by

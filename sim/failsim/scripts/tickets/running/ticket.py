@@ -28,7 +28,8 @@ from failsim.commands.reasons import CORRECT_NAME
 from failsim.commands.requests import Request
 from failsim.commands.requests import Shell as Tool
 from failsim.commands.side_effects import is_read_only
-from failsim.commands.transcript import SESSION, SESSION_END, count_open_braces, to_batch_syntax
+from failsim.commands.source_lines import count_open_braces
+from failsim.commands.transcript import SESSION, SESSION_END, to_batch_syntax
 from failsim.history.account import (
     IDLE_BACKOUT,
     IN_BACKOUT,
