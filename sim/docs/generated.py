@@ -19,6 +19,7 @@ import command_reference
 import scenario_index
 from failsim.cluster.profile import GENERATIONS
 from failsim.commands import catalog, cluster_exe, reg_exe, side_effects
+from failsim.commands.argument_rules import ALWAYS
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.hints import ALTERNATIVES
 from failsim.declarations.durations import MIGRATION, SECOND, Duration
@@ -279,11 +280,11 @@ def _listed(words: Iterable[str]) -> str:
 
 def harmless() -> str:
     """The allow-list."""
-    always = [name for name, rule in side_effects.PROGRAMS.items() if rule is side_effects.ALWAYS]
+    always = [name for name, rule in side_effects.PROGRAMS.items() if rule is ALWAYS]
     conditional = {
         name: rule
         for name in (*side_effects.ALLOWED, *(entry.name for entry in catalog.load_catalog().values()))
-        if (rule := side_effects.find_rule(name)) and rule is not side_effects.ALWAYS
+        if (rule := side_effects.find_rule(name)) and rule is not ALWAYS
     }
     lines = [
         "# Harmless commands",

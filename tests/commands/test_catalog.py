@@ -9,6 +9,7 @@ from click.testing import CliRunner
 
 from failsim.cli.explain import explain
 from failsim.commands import catalog, side_effects
+from failsim.commands.argument_rules import ALWAYS
 from failsim.commands.catalog import CHANGES, HARMLESS, MEANINGS, RUNS_CODE, load_catalog
 from failsim.commands.reasons import DECLARE_KEY, MARK_HARMLESS, REWRITE_EDIT, SHOW_CODE, choose_last_remedy
 from failsim.commands.side_effects import can_change_state, suggest_harmless_remedy
@@ -36,7 +37,7 @@ def test_95_percent_of_the_reading_cmdlets_are_harmless():
 
 def test_the_catalog_agrees_with_the_interpreter():
     for name, rule in side_effects.CMDLETS.items():
-        assert (load_catalog()[name.lower()].effect == HARMLESS) == (rule is side_effects.ALWAYS), name
+        assert (load_catalog()[name.lower()].effect == HARMLESS) == (rule is ALWAYS), name
     changing = [name for name in CMDLETS if can_change_state(name) and side_effects.find_rule(name) is None]
     assert [name for name in changing if load_catalog()[name].effect not in (CHANGES, RUNS_CODE)] == []
 

@@ -6,10 +6,15 @@ Their meaning is never guessed: each is rejected at its position, with a suggest
 Sources: about_Quoting_Rules and about_Aliases of Windows PowerShell 5.1; cmd.exe's `&`, `&&` and `||`.
 """
 
-from failsim.commands.side_effects import CONSOLE_COMMANDS
 from failsim.syntax import lazy_re as re
 
-__all__ = ["ALTERNATIVES", "CONSOLE_COMMANDS", "PROMPT", "TYPOGRAPHIC"]
+CONSOLE_COMMANDS = (
+    *("rem", "#", "echo", "write-host", "write-output", "write-verbose", "write-warning", "read-host", "pause"),
+    *("cls", "title", "color", "chcp", "setlocal", "endlocal", "cd", "chdir", "pushd", "popd", "set-location"),
+    *("import-module", "hostname", "whoami", "get-date", "start-transcript", "stop-transcript"),
+    *("exit", "exit-pssession"),
+)
+"""First words of pasted lines that concern only the console or the session, so that `do:` does not need them."""
 
 PROMPT = re.compile(
     r"\s*(?:"

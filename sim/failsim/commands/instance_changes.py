@@ -1,6 +1,6 @@
 """Reads which logins, jobs and options a command changes, and on which servers (fact 258).
 
-`failsim.commands.harmless_sql` and `failsim.commands.side_effects` decide what counts as such a command.
+`failsim.commands.harmless_sql` and `failsim.commands.local_settings` decide what counts as such a command.
 
 Sources:  the Transact-SQL reference, and the help of the dbatools and SqlServer cmdlets.
 """
@@ -9,9 +9,11 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import takewhile
 
+from failsim.commands.argument_rules import read_parameters
 from failsim.commands.harmless_cmdlets import ON_EACH_REPLICA
 from failsim.commands.harmless_sql import list_local_settings
-from failsim.commands.side_effects import SQL_CLIENTS, command_name, list_queries, read_parameters
+from failsim.commands.local_settings import SQL_CLIENTS, list_queries
+from failsim.commands.side_effects import command_name
 from failsim.history.instance_changes import (
     CREATE,
     DROP,

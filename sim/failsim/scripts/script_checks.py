@@ -15,9 +15,9 @@ from importlib import import_module
 
 from msgspec.structs import replace
 
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import ImportFile, RegistryRequest, RestoreKey, SetValue
-from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import CHANGED_NOTHING
 from failsim.history.inquiry import Inquiry

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from failsim.cluster.components.calls import Call
 from failsim.cluster.conditions import AllHosted, Condition, NodeIs, NodeRestarted, NodeStarted
 from failsim.cluster.records import NodeStatus, State
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import (
     FOREVER,
     Command,
@@ -23,7 +24,6 @@ from failsim.commands.requests import (
     Request,
     Shell,
 )
-from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.recorder import to_history_error

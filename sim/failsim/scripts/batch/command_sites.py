@@ -8,7 +8,8 @@ from functools import lru_cache
 from typing import Literal, NamedTuple
 
 from failsim.commands.arguments import CommandError, split_arguments
-from failsim.commands.side_effects import command_name, is_harmless, is_query
+from failsim.commands.read_only import is_query
+from failsim.commands.side_effects import command_name, is_harmless
 from failsim.scripts.batch import parser as batch
 from failsim.scripts.batch.declared import BUILTIN_NAME
 from failsim.scripts.batch.parser import BLANK, SimpleCommand, parse_label

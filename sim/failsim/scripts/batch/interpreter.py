@@ -28,9 +28,10 @@ Assumed:  the user answers confirmation prompts with yes.
 from msgspec.structs import replace
 
 from failsim.commands import certutil_exe
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import NO_ARGUMENTS, SUPPLY_FILE, needs_edit_reason, prefix_reason
 from failsim.commands.requests import CANCELLED, UNANSWERED, CompareKeys, QueryKey, Request
-from failsim.commands.side_effects import is_declared_harmless, is_read_only
+from failsim.commands.side_effects import is_declared_harmless
 from failsim.history.account import DECLARED, REPORTED, Entry, Location, Status
 from failsim.registry import Win32
 from failsim.registry.placeholders import PLACEHOLDER, UNKNOWN_TEXT

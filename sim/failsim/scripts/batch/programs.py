@@ -21,16 +21,13 @@ from msgspec.structs import replace
 from failsim.cluster.generation import SECOND
 from failsim.commands import certutil_exe, reasons, requests
 from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, Word, find_name, split_arguments
+from failsim.commands.exit_codes import QUERY_PROGRAMS
+from failsim.commands.local_settings import find_local_setting
 from failsim.commands.parse import PROGRAMS, name_program, normalize_program_name, parse_program
+from failsim.commands.read_only import is_query, is_read_only
 from failsim.commands.reasons import effect_reason, needs_edit_reason
 from failsim.commands.requests import Shell as Tool
-from failsim.commands.side_effects import (
-    QUERY_PROGRAMS,
-    find_local_setting,
-    is_declared_harmless,
-    is_query,
-    is_read_only,
-)
+from failsim.commands.side_effects import is_declared_harmless
 from failsim.commands.unsupported import explain_unsupported
 from failsim.files.text import collapse_spaces
 from failsim.history.account import DECLARED

@@ -4,8 +4,9 @@ Any change, export or remote call may fail, even in a nested PowerShell script. 
 whether that case counts. Whether a start works is a question of its own.
 """
 
+from failsim.commands.exit_codes import FAILURE_CODES, STATE_CODES, may_fail
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import Command, Shell
-from failsim.commands.side_effects import FAILURE_CODES, STATE_CODES, is_read_only, may_fail
 from failsim.registry import Win32
 from failsim.scenario.script_protocol import NOT_FOUND_ERROR
 from failsim.scripts import questions

@@ -2,8 +2,9 @@
 
 from failsim.commands.arguments import CommandError, CommandErrorCode, FileReaders, Word, split_arguments
 from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
+from failsim.commands.read_only import is_query, is_read_only
 from failsim.commands.requests import Request
-from failsim.commands.side_effects import is_harmless, is_query, is_read_only
+from failsim.commands.side_effects import is_harmless
 from failsim.scripts.batch import unknown_writes, unknowns
 from failsim.scripts.batch.state import BatchState
 

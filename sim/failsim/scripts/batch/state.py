@@ -20,9 +20,9 @@ from typing import Protocol, Self
 
 from msgspec.structs import replace
 
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import DESCRIBE_INPUT, NEEDS_EDIT, get_reason_code, stopped_reason
 from failsim.commands.requests import Command, CompareKeys, QueryKey, Request
-from failsim.commands.side_effects import is_read_only
 from failsim.files.text import TextError
 from failsim.history.account import NO_ELEMENTS, Entry, Location, Statement, Status
 from failsim.json_types import Frozen

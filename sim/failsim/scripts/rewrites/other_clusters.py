@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from failsim.commands.arguments import ClusterNames, show
 from failsim.commands.cluster_names import OTHER_CLUSTER_REMEDY, explain_other_cluster, is_simulated_cluster
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import RegistryRequest, Shell
-from failsim.commands.side_effects import is_read_only
 from failsim.history.account import UNKNOWN_NAME, Entry, Location, Status
 from failsim.json_types import Frozen
 from failsim.scenario.script_protocol import Answer, Execute, Note, Query, ShellRequest, Skipped

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from failsim.cluster import database
 from failsim.commands.arguments import LOCALHOST_NAMES
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import NodeVerb, OnNode, OnService, ReadEventLog, RegistryRequest, Shell
-from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Location
 from failsim.json_types import Frozen
 from failsim.scenario.script_protocol import Answer, Execute, Query, ShellRequest, Skipped

@@ -15,8 +15,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profiles.common import RESTART_TIME
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import Command, NodeVerb, OnNode, Shell, Shutdown
-from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.json_types import Frozen
 from failsim.registry import Win32

@@ -21,7 +21,7 @@ from failsim.cluster import database
 from failsim.cluster.conditions import Hosted
 from failsim.cluster.records import State
 from failsim.commands import requests
-from failsim.commands.side_effects import is_read_only
+from failsim.commands.read_only import is_read_only
 from failsim.declarations.service_values import SERVICES
 from failsim.driver.core.world import World
 from failsim.history.trail import (

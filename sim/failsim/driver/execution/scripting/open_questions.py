@@ -7,9 +7,10 @@ from fnmatch import fnmatchcase
 
 from msgspec.structs import replace
 
+from failsim.commands.exit_codes import may_fail
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import MARK_HARMLESS, MISSING_FILE, REPLACE_CHECK, REWRITE_EDIT
 from failsim.commands.requests import Listing, Nothing, QueryKey, RegistryRequest, SetValue, Shell
-from failsim.commands.side_effects import is_read_only, may_fail
 from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.history.account import SEARCH_CASES, UNKNOWN_VALUE, Entry, Location, Status, may_write_registry
 from failsim.scenario.script_protocol import Execute, Query, ShellRequest

@@ -12,6 +12,7 @@ Sources:  the documentation of Invoke-Command: it opens up to 32 concurrent conn
 from collections.abc import Iterator
 
 from failsim.cluster.records import State
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import (
     AddCheckpoints,
@@ -27,7 +28,6 @@ from failsim.commands.requests import (
     Request,
     ResourceVerb,
 )
-from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.scripting.running_script import Action, RoleAccess, RunningScript, Subject
 from failsim.driver.core.world import World
 from failsim.driver.execution.name_resolution import resolve_network_names

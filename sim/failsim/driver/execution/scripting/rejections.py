@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.records import NodeStatus, State
 from failsim.commands import requests
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import GroupVerb, NodeVerb, RegistryRequest, Request, ResourceVerb, ServiceVerb
-from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import is_running
 from failsim.driver.handlers.scripting.start_failures import list_failing_groups

@@ -39,6 +39,7 @@ from failsim.cluster.group import LateMove
 from failsim.cluster.profile import Span, Window, longest
 from failsim.cluster.records import State
 from failsim.commands import requests
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import (
     FOREVER,
     NodeVerb,
@@ -49,7 +50,6 @@ from failsim.commands.requests import (
     ResourceVerb,
     ServiceVerb,
 )
-from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.scripting.running_script import RunningScript
 from failsim.driver.core.world import World

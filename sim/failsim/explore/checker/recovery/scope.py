@@ -4,8 +4,8 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster import database
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.records import Mode
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import GroupVerb, OnGroup, OnNode, OnResource, Request, SetValue
-from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.driver.core.world import World
 from failsim.explore.checker.recovery.stages import NODE_FAILURES, SEPARATIONS

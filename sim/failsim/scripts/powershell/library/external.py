@@ -3,8 +3,10 @@
 from collections.abc import Sequence
 
 from failsim.commands import certutil_exe, side_effects
+from failsim.commands.argument_rules import Arguments
 from failsim.commands.arguments import CommandError, CommandErrorCode, Word
 from failsim.commands.parse import PROGRAMS, name_program, parse_program
+from failsim.commands.read_only import is_query, is_read_only
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import Shell
 from failsim.history.account import DECLARED, Entry, Status
@@ -79,7 +81,7 @@ def list_known_arguments(words: Sequence[PSValue]) -> list[str | None]:
     return [None if type(word) is Unknown else to_ps_string(word) for word in words[1:]]
 
 
-def is_harmless(shell: PSState, name: str, arguments: side_effects.Arguments, *, piped: bool = False) -> bool:
+def is_harmless(shell: PSState, name: str, arguments: Arguments, *, piped: bool = False) -> bool:
     """Return whether a command is known or declared to be harmless. A declaration is noted for the final report."""
     if side_effects.is_declared_harmless(name, shell.surroundings.inputs.harmless):
         note = Note(Entry(Status.ASSUMED, shell.location(), quote_argument(name), DECLARED))
@@ -97,7 +99,7 @@ def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -
     known = list_known_arguments(words)
     if tool not in PROGRAMS:
         return not is_harmless(shell, texts[0], known, piped=piped)
-    if tool in ("sc", "cluster") and None in known and side_effects.is_query(tool, known):
+    if tool in ("sc", "cluster") and None in known and is_query(tool, known):
         return False  # parsing would reject the unknown name
     # A modelled program is parsed, with "0" in place of an argument of which nothing is known.
     parts = [Word(text or "0", 0, bare=" " not in text) for text in texts]
@@ -106,7 +108,7 @@ def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -
         command = parse_program(" ".join(texts), parts, shell.names, readers, answered=False)
     except CommandError as error:
         return first_unknown(words) is not None or not is_unrelated_service(error)
-    return not side_effects.is_read_only(command)
+    return not is_read_only(command)
 
 
 def is_unrelated_service(error: CommandError) -> bool:

@@ -13,8 +13,8 @@ from fnmatch import fnmatchcase
 
 from msgspec.structs import replace
 
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import get_remedy, needs_edit_reason
-from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.script_protocol import Execute, Note, Pause, Skipped
 from failsim.scripts.powershell.library.analysis import polling

@@ -24,8 +24,10 @@ from types import ModuleType
 
 from msgspec.structs import replace
 
-from failsim.commands import certutil_exe, requests, side_effects
+from failsim.commands import certutil_exe, read_only, requests, side_effects
 from failsim.commands.arguments import CommandError, Word, split_arguments
+from failsim.commands.exit_codes import FAILURE_CODES, STATE_CODES
+from failsim.commands.local_settings import find_local_setting
 from failsim.commands.parse import PROGRAMS, name_program, parse_program
 from failsim.commands.reasons import (
     effect_reason,
@@ -145,7 +147,7 @@ def _run_with_unknowns(shell: PSState, stage: PipelineStage, words: Sequence[str
     """Run a harmless command. A query or a search for something unknown has an unknown output and exit code."""
     tool = side_effects.command_name(words[0])
     readings = words[1:], external.list_known_arguments(stage.get_list("Known"))
-    is_query = tool in ("reg", "sc", "cluster") and any(side_effects.is_query(tool, each) for each in readings)
+    is_query = tool in ("reg", "sc", "cluster") and any(read_only.is_query(tool, each) for each in readings)
     is_export = tool == "reg" and words[1].lower() in ("export", "save")  # a later command may need its file
     if is_export or not (is_query or tool in ("find", "findstr")):
         run(shell, stage, words)
@@ -218,7 +220,7 @@ def run(shell: PSState, stage: PipelineStage, given: Sequence[str], line: str = 
         try:
             command = _parse_command(shell, stage, line, given)
         except CommandError as error:
-            if not (side_effects.is_query(tool, given[1:]) or external.is_unrelated_service(error)):
+            if not (read_only.is_query(tool, given[1:]) or external.is_unrelated_service(error)):
                 _reject(shell, stage, line, rejected_reason(error))
                 return
         else:
@@ -253,9 +255,7 @@ def _run_unmodelled_cmdlet(shell: PSState, stage: PipelineStage, line: str, word
         shell.prove()
         if shell.fails(stage):
             return
-        if entry := side_effects.find_local_setting(
-            words, stage.text, stage.call.location, shell.names.replica_services
-        ):
+        if entry := find_local_setting(words, stage.text, stage.call.location, shell.names.replica_services):
             shell.send(make_setting_note(entry, words, shell.here))
     shell.emit(stage, external.unknown_output(name))
 
@@ -368,8 +368,8 @@ def _returned_then(shell: PSState, stage: PipelineStage, command: requests.Comma
     tool = command.shell
     shell.status = answer.status
     if answer == external.ASSUMED_FAILURE or answer.status == Win32.RESOURCE_FAILED:
-        codes = tuple(code for code in external.list_exit_codes(shell) if code not in side_effects.STATE_CODES)
-        shell.status = side_effects.FAILURE_CODES.get(tool, 1) or external.unknown_exit_code(stage, codes)
+        codes = tuple(code for code in external.list_exit_codes(shell) if code not in STATE_CODES)
+        shell.status = FAILURE_CODES.get(tool, 1) or external.unknown_exit_code(stage, codes)
     if answer.output == requests.CANCELLED:
         report_stage(shell, stage, requests.UNANSWERED)
     if answer.status:

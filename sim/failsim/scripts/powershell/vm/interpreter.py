@@ -12,8 +12,8 @@ When no frame is left, `_close` sends the coverage report (see `account`), and t
 
 from msgspec.structs import replace
 
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import effect_reason, get_remedy, needs_edit_reason
-from failsim.commands.side_effects import is_read_only
 from failsim.history.account import STOPPED, Entry, Location, Status
 from failsim.scenario.script_protocol import (
     SUCCESS_CODES,

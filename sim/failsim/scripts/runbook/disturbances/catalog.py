@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import Command, GroupVerb, OnGroup, RegistryRequest, Shell
-from failsim.commands.side_effects import is_read_only
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history import events

@@ -28,8 +28,8 @@ from msgspec import Struct, field
 from msgspec.structs import replace
 
 from failsim.commands import requests
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import Command, Target
-from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.scripting.tracing import TraceRecord
 from failsim.history import events
 from failsim.history.fates import Fate

@@ -24,10 +24,10 @@ from msgspec.structs import replace
 
 from failsim.commands import requests
 from failsim.commands.arguments import ClusterNames, CommandError, find_name
+from failsim.commands.read_only import is_read_only
 from failsim.commands.reasons import CORRECT_NAME
 from failsim.commands.requests import Request
 from failsim.commands.requests import Shell as Tool
-from failsim.commands.side_effects import is_read_only
 from failsim.commands.source_lines import count_open_braces
 from failsim.commands.transcript import SESSION, SESSION_END, to_batch_syntax
 from failsim.history.account import (

@@ -9,8 +9,9 @@ each command to `decide_change` before it sends it. `outcomes` asks the question
 `scripts.runbook.failures` decides whether that case counts.
 """
 
+from failsim.commands.exit_codes import may_fail
+from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import Command, Shell
-from failsim.commands.side_effects import is_read_only, may_fail
 from failsim.scenario.script_protocol import NOT_FOUND_ERROR, Answer, Execute
 from failsim.scripts.powershell.library import external, outcomes
 from failsim.scripts.powershell.library.analysis import isolation
