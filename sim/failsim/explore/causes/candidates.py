@@ -1,6 +1,15 @@
-"""The events and obstacles of a run that may be the causes of a failure. None of them is tested yet."""
+"""The events and obstacles of a run that may be the causes of a failure. None of them is tested yet.
+
+`problem.py` defines a *problem*, a *cause* and its kinds of reasons. The package's `__init__` tests them with reruns.
+
+An *outage* is a time in which the role is down, and its *parts* are the things that happened in it.
+An *obstacle* keeps a node from taking the role, such as a pause or a list of possible owners.
+A *placement* is the way in which a running role reached its owner node. The *expected* nodes are those on which the
+expectation wants it.
+"""
 
 from collections.abc import Iterator, Sequence
+from enum import StrEnum
 
 from failsim.cluster.components import health
 from failsim.driver.core.witness_holder import SPLITTING
@@ -23,8 +32,19 @@ from failsim.syntax.sequences import distinct, has_instance, select_instances
 NEW_WITNESS = Change("witness")
 
 _FAILBACK = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd")
+# The parts that say why a resource failed.
 _ORIGINS = (Phrase.COMPONENT, Phrase.BLOCKED, Phrase.BAD_VALUE, Phrase.HUNG, Phrase.NOT_NOTICED, *TIMEOUTS)
+# The parts that say why a role was not started again.
 _HELD_BACK = (Phrase.NO_OWNER, Phrase.NEVER_STARTED, Phrase.NO_AUTO_START, Phrase.RESOLVING, Phrase.RIVALS)
+
+
+class _Placement(StrEnum):
+    """How a role reached its owner node. `_explain_choice` puts the value between the role and that node."""
+
+    START = "started on"  # and no fault or command has occurred since
+    FAILOVER = "moved to"  # after a failure or a drain, to a node that the cluster chose
+    FAILBACK = "failed back to"
+    COMMAND = "was moved to"  # the command is the whole cause, so `_explain_owner` quotes that move instead
 
 
 def list_candidates(problem: Problem) -> Iterator[Cause]:
@@ -97,44 +117,64 @@ def _explain_membership(problem: Problem) -> Iterator[Cause]:
         )
 
 
-def _explain_owner(problem: Problem) -> Iterator[Cause]:
-    plan = problem.current_plan
-    role = plan.groups.get(problem.role, problem.plan.groups[problem.role])  # a step may have removed it
-    snapshot = ClusterSnapshot(problem.past, plan.defaults)
-    wanted = [node for node in plan.nodes if node in problem.unmet.expected]
-
-    # The settings place a role at the start, and when the cluster moves it to a node of its own choice.
-    # Only a failback explains a number of failovers, or a place while the expected node is down.
-    move = problem.last_move.kind if problem.last_move else None
-    if move:
-        is_chosen = move in (Phrase.FAILED_OVER, Phrase.DRAINED)
-    else:
-        is_chosen = not has_instance(Fault | Command, problem.past)
+def _classify_placement(problem: Problem, *, is_expected_up: bool) -> _Placement | None:
+    """Return how the role reached its owner, or None if that does not explain the failure."""
     if problem.outages:
-        return
-    if move is Phrase.MOVED and wanted:
-        yield Cause(f"{problem.role} was {problem.last_move}")
-    elif move is Phrase.FAILED_BACK or (is_chosen and "Up" in map(snapshot.states.get, wanted)):
-        owner = snapshot.owners[problem.role]
-        how = {None: "started on", Phrase.FAILED_BACK: "failed back to"}.get(move, "moved to")
-        first = next((node for node in role.preferred_owners if node in (owner, *wanted)), None)
-        order = [f"its preferred owners are {', '.join(role.preferred_owners)}"] if first == owner else []
-        if wanted and not first:
-            order.append(f"its preferred owners do not include {wanted[0]}")
-        cause = Cause(f"{problem.role} {how} {owner} and stayed there", order, suspects=problem.select(_FAILBACK))
-        # A stated owner or anti-affinity outranks the list. A rerun would not test a list that a step sets.
-        is_stated = role.preferred_owners == problem.plan.groups[problem.role].preferred_owners
-        if order and is_stated and move is not Phrase.FAILED_BACK:
-            cause = cause._replace(reasons=(), claims=[_blame_order(problem, order, wanted[0], role.preferred_owners)])
-        yield cause
+        return None
+    move = problem.last_move and problem.last_move.kind
+    if move is Phrase.FAILED_BACK:
+        return _Placement.FAILBACK
+    if move is Phrase.MOVED:
+        return _Placement.COMMAND
+
+    # The cluster's own choice is to blame only if it could have chosen an expected node.
+    if not is_expected_up:
+        return None
+    if move in (Phrase.FAILED_OVER, Phrase.DRAINED):
+        return _Placement.FAILOVER
+    return None if move or has_instance(Fault | Command, problem.past) else _Placement.START
 
 
-def _blame_order(problem: Problem, reasons: Sequence[str], node: str, others: Sequence[str]) -> Claim:
+def _explain_owner(problem: Problem) -> Iterator[Cause]:
+    """Say why a running role is on an unexpected node, or has failed over too often."""
+    plan = problem.current_plan
+    snapshot = ClusterSnapshot(problem.past, plan.defaults)
+    expected = [node for node in plan.nodes if node in problem.unmet.expected]  # empty for a limit on failovers
+    placement = _classify_placement(problem, is_expected_up="Up" in map(snapshot.states.get, expected))
+    if placement is _Placement.COMMAND:
+        if expected:
+            yield Cause(f"{problem.role} was {problem.last_move}")
+    elif placement:
+        yield _explain_choice(problem, placement, snapshot.owners[problem.role], expected)
+
+
+def _explain_choice(problem: Problem, placement: _Placement, owner: str | None, expected: Sequence[str]) -> Cause:
+    """Name the owner that the cluster chose, and the preferred owners if they favor it over the expected nodes."""
+    stated = problem.plan.groups[problem.role]
+    preferred = problem.current_plan.groups.get(problem.role, stated).preferred_owners  # a step may remove the role
+    cause = Cause(f"{problem.role} {placement} {owner} and stayed there", suspects=problem.select(_FAILBACK))
+
+    favorite = next((node for node in preferred if node in (owner, *expected)), None)
+    if favorite == owner:
+        reason = f"its preferred owners are {', '.join(preferred)}"
+    elif expected and not favorite:
+        reason = f"its preferred owners do not include {expected[0]}"
+    else:
+        return cause
+
+    # A failback always follows the list, and a rerun would not test a list that a step sets.
+    if placement is _Placement.FAILBACK or preferred != stated.preferred_owners:
+        return cause._replace(reasons=[reason])
+    # A stated owner or anti-affinity outranks the list, so a rerun must confirm the reason.
+    return cause._replace(claims=[_blame_order(problem, reason, expected[0], preferred)])
+
+
+def _blame_order(problem: Problem, reason: str, node: str, others: Sequence[str]) -> Claim:
     """Put the node first in the list, or after a first owner that the role left. A return also needs failback."""
     left = [problem.plan.first_owner(problem.role)] if problem.begun else []
     order = Change("preferred_owners", holders=(problem.role, *distinct((*left, node, *others))))
     failback = [each for each in problem.select(("AutoFailbackType",)) if node in left and not each.value]
-    return Claim([*reasons, *failback], (order, *(each.change_to(1) for each in failback)))
+    return Claim([reason, *failback], (order, *(each.change_to(1) for each in failback)))
 
 
 def _explain_state(problem: Problem) -> Iterator[Cause]:
