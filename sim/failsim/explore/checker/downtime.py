@@ -19,6 +19,7 @@ from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.fingerprint import Fingerprints
 from failsim.explore.checker.outage_bounds import BoundedRole, Figures, bound_ended, list_figures
+from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import PathSearch
 from failsim.explore.checker.state_merging import Aspect, MergingSearch
 from failsim.explore.checker.symbolic_time import Instant, instant
@@ -110,7 +111,7 @@ EXCEPTIONS[AvailabilityMonitor] = {"service has_lost_quorum limited edges outage
 class AvailabilityFingerprints(Fingerprints):
     """Fingerprints that also keep the state of each role, and the times of its outages."""
 
-    def _world(self, world: World) -> object:
+    def _world(self, world: World, region: PathRegion) -> object:
         monitor = get_monitor(world)
         # A count of failovers is read only to compare it with a limit.
         limited = [role for role, expected in monitor.begin.expect.roles.items() if expected.max_failovers is not None]
@@ -119,7 +120,7 @@ class AvailabilityFingerprints(Fingerprints):
             frozenset(value.items()) if isinstance(value, dict) else self._walk(value)
             for value in (vars(monitor.service) | {"failovers": failovers}).values()
         ]
-        return super()._world(world), monitor.has_lost_quorum, *state, self._outages(monitor)
+        return super()._world(world, region), monitor.has_lost_quorum, *state, self._outages(monitor)
 
     def _outages(self, monitor: AvailabilityMonitor) -> object:
         others = [(role, edges) for role, edges in monitor.outages.items() if edges != monitor.edges.get(role, ())]

@@ -225,7 +225,7 @@ class Fingerprints:
             task for task in running if type(task.operation) is Flush and task.operation.node in self._never_reverting
         ]
         key = (
-            self._world(world),
+            self._world(world, region),
             self._list([world.steps[index].act for index in optional if index not in world.progress.done]),
             tuple([self._running(clock, task) for task in running if task not in harmless_flushes]),
             tuple([self._operation(pending.running) for pending in clock.queue]),
@@ -295,7 +295,8 @@ class Fingerprints:
 
     # --- types whose ids or order must be normalized ---
 
-    def _world(self, world: World) -> object:
+    def _world(self, world: World, region: PathRegion) -> object:
+        """Return the key of the world. A subclass can add to it, also the times that the `region` has drawn."""
         # Add the fields that `IGNORED_FIELDS` leaves to this method, without their event ids and operation numbers.
         # Replies are kept only for the steps that have not ended.
         open_steps = frozenset([index + 1 for index in range(len(world.steps)) if index not in world.progress.done])

@@ -123,17 +123,14 @@ class _MapFingerprints(Fingerprints):
         super().__init__(assumptions)
         self._drawing = drawing
 
-    def of(self, run: ActiveRun, region: PathRegion) -> Fingerprint:
-        self._windows = self._drawing.list_windows(region)
-        return super().of(run, region)
-
     def is_new(self, found: Fingerprint, departures: int) -> bool:
         return super().is_new(found, 0)  # a map has no use for the shortest schedule
 
-    def _world(self, world: World) -> object:
+    def _world(self, world: World, region: PathRegion) -> object:
         assert isinstance(world.choices, SymbolicChoices)
-        times = tuple((each.name, self._time(each.variable, 0), self._time(*each.since)) for each in self._windows)
-        return super()._world(world), times, world.choices.count_until(self._drawing.names)
+        windows = self._drawing.list_windows(region)
+        times = tuple((each.name, self._time(each.variable, 0), self._time(*each.since)) for each in windows)
+        return super()._world(world, region), times, world.choices.count_until(self._drawing.names)
 
 
 class _MapMerging(MergingSearch):
