@@ -1,4 +1,19 @@
-"""A failed expectation as data. Its phrases are in `failure_wording`, and no decision reads them."""
+"""A failed expectation as a record (`Failure`), and as the text that results contain.
+
+A *line* is a failure as text. Its parts have these names:
+
+    writes: edit: expected kept, found lost (offline-edit), if the crash comes first
+    `heading`     `why`                                   `condition`
+
+`why` is the phrase for the `kind` of expectation, followed by the phrase for the `finding`. `failure_wording` has both.
+
+Decide by a record's fields, not by its words. Three things do depend on the words:
+- `Failure.key` contains the phrase for the expectation. Users store keys, so that phrase must not change.
+- `Failure.when` removes the punctuation from `condition`, which exists only as text.
+- A failure that has only words (`is_message`) is compared by them. `stored_failures` reads such lines from files.
+
+`FailureLine` and `Failure` construct each other, so they share this module.
+"""
 
 from __future__ import annotations
 
@@ -34,35 +49,46 @@ class Subject(StrEnum):
 
 
 class Failure(Frozen, omit_defaults=True):
-    """One expectation that does not hold. Make it with `of`, which words `why` and `expectation` from the rest."""
+    """One expectation that does not hold. A field that its `kind` and `finding` do not use keeps its default.
+
+    Make it with `of`, and change it with `with_facts`. Both derive `why` and `expectation` from the other fields.
+    """
 
     subject: Subject
-    name: str  # the label, resource, node or step that it is about, if any
-    why: str
+    name: str  # the label, role, resource, node or step that it is about, if any
+    why: str  # derived: the words for what was expected and what was found
     location: Location | None = None  # where the command is written, if there is one
     write: int | None = None  # the id of the write that fails it, if one does
-    expectation: str = ""  # `why` without what the run found instead
-    at: int | None = None  # when a step found it, in microseconds
+    expectation: str = ""  # derived: `why` without the finding; empty for a write, and for the kind COMPLETION
+    at: int | None = None  # when a step found it, in microseconds since the start of the run
 
-    # What was expected.
+    # What was expected. The names in capitals are members of `Wanted`.
     kind: Wanted = Wanted.OTHER
-    expected: tuple[str, ...] = ()  # the alternatives, such as fates or nodes
-    limit: int = 0  # a number of failovers or outages, or a time in microseconds
-    target: tuple[str, ...] = ()  # what continues `name`: the subject and name that a step checks, or a registry value
-    step: int = 0  # the step that expects it; 0 for the end of the run
-    within: float = 0  # the seconds for which that step waits
+    expected: tuple[str, ...] = ()
+    """VALUE, FINAL_STATE: the accepted values, states or fates. OWNER: the accepted nodes. CAUSE: the accepted causes.
 
-    # What was found instead.
+    COMPLETION: the step. NO_ANOMALY: the kind of the anomaly. NO_WARNING: the code of the warning.
+    """
+    limit: int = 0
+    """DOWNTIME, OUTAGE: a time in microseconds. FAILOVERS, OUTAGES: a count."""
+    target: tuple[str, ...] = ()  # what continues `name`: the subject and name that a step checks, or a registry value
+    step: int = 0  # the step that expects it, counted from 1; 0 for the end of the run
+    within: float = 0  # how long that step waits for it, in seconds
+
+    # What was found instead. The names in capitals are members of `Found`.
     finding: Found = Found.NOTHING
     found: str = ""
-    amount: int = 0  # a downtime in microseconds, or a number of steps
-    fate: Fate | None = None
-    cause: Cause | None = None
-    detail: str = ""  # a command, a resource, or the message of an anomaly or a warning
+    """VALUE, MEMBER, EXIT_CODE: the value or state. OWNER, OWNER_WHILE_DOWN: the node. REJECTION: the Win32 error."""
+    amount: int = 0
+    """DOWNTIME: a time in microseconds. LATER_STEPS: a count."""
+    fate: Fate | None = None  # FATE, CAUSE: what became of the write
+    cause: Cause | None = None  # FATE, CAUSE: the reason for that fate
+    detail: str = ""
+    """REJECTION: the command. MEMBER: the role's resource. MESSAGE: the text of the anomaly or the warning."""
 
     # What a search or a report adds.
-    condition: str = ""  # the end of the line, which says in which runs it occurs
-    other_owners: tuple[Failure, ...] = ()
+    condition: str = ""  # the runs in which it occurs, as the end of the line: `, if ...` or ` (in 3 of 10 runs, ...)`
+    other_owners: tuple[Failure, ...] = ()  # the same failure with another wrong owner, for a line that names them all
 
     @staticmethod
     def of(subject: Subject, name: str, kind: Wanted, finding: Found = Found.VALUE, **facts: object) -> Failure:
@@ -90,9 +116,11 @@ class Failure(Frozen, omit_defaults=True):
         """The object that is checked, whether by a step or at the end, such as `("roles", "Shop")`."""
         return self.target if self.step and self.target else self.heading + self.target
 
+    # --- the forms as text, which users' files contain ---
+
     @property
     def key(self) -> str:
-        """Identifies the expectation in every run that fails it, such as `writes: line 7`. It is not for display."""
+        """Identifies the expectation in every run that fails it, such as `writes: line 7`. It must not change."""
         if self.name and self.subject in (Subject.WRITES, Subject.COMMANDS, Subject.SETTINGS):
             return ": ".join(self.heading)
         return ": ".join((*self.heading, word_key(self) or self.expectation or self.why))
@@ -116,6 +144,9 @@ class Failure(Frozen, omit_defaults=True):
 
     def __str__(self) -> str:
         return FailureLine(self)
+
+
+# --- a line that keeps its record ---
 
 
 class FailureLine(str):
@@ -165,6 +196,9 @@ def fail_warnings(notes: Iterable[ScenarioNote], *, advice: bool = True) -> tupl
     )
 
 
+# --- from a record to its words ---
+
+
 def word_reason(failure: Failure) -> tuple[str, str]:
     """Return a failure's `expectation` and `why`."""
     expectation = _word_expectation(failure)
@@ -172,7 +206,7 @@ def word_reason(failure: Failure) -> tuple[str, str]:
 
 
 def word_key(failure: Failure) -> str:
-    """Return the released end of `Failure.key`. Keys are only compared, so any distinct phrases would do."""
+    """Return the end of `Failure.key`: the expectation, and also the finding if the scenario does not state one."""
     is_unstated = failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING)
     return _word_expectation(failure) + (_word_finding(failure) if is_unstated else "")
 
