@@ -155,3 +155,70 @@ def test_a_sql_server_update_is_not_sent_to_the_owner(tmp_path):
 )
 def test_a_comment_does_not_hide_a_method_that_controls_a_service(tmp_path, call, passed):
     assert check(tmp_path, f"{EDIT}\n{call} # failsim: harmless", {}, "a.ps1").passed is passed
+
+
+REG_EDIT = f"reg add HKLM\\{KEY} /v Port /d 2 /f"
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.txt", f"Enter-PSSession NODE2; {REG_EDIT}"),
+        ("a.txt", f"Enter-PSSession -ComputerName NODE2 -Credential me ; {REG_EDIT}"),
+        ("a.txt", f"Get-Date; Enter-PSSession NODE2\n{REG_EDIT} & rem"),
+        ("a.txt", f"$x = 1\nEnter-PSSession 'NODE2'; {REG_EDIT}"),
+        ("a.txt", f"PS C:\\> Enter-PSSession NODE2; {REG_EDIT}"),
+        ("a.txt", f"PS C:\\> $x = 1\nPS C:\\> Enter-PSSession NODE2; {REG_EDIT}"),
+        ("a.md", f"# Change\n\nOn NODE1, run the following:\n\n```\nEnter-PSSession NODE1; {REG_EDIT}\n```"),
+        ("a.ps1", f"Enter-PSSession NODE2; {REG_EDIT}"),
+    ],
+)
+def test_a_session_that_shares_its_line_with_a_command_is_inconclusive(tmp_path, name, text):
+    result = check(tmp_path, text, {}, name)
+    assert result.passed is None
+    assert "is for interactive use" in str(result.to_json())
+
+
+@pytest.mark.parametrize("end", [";", "; # passive", " # passive; for now"])
+def test_a_semicolon_without_a_second_command_still_opens_the_session(tmp_path, end):
+    assert check(tmp_path, f"Enter-PSSession NODE2{end}\n{REG_EDIT}", {}, "a.txt").passed is False
+
+
+@pytest.mark.parametrize(
+    ("name", "line"),
+    [
+        ("a.cmd", "net user svc S3cret /add"),
+        ("a.cmd", "certutil -p S3cret -importpfx a.pfx"),
+        ("a.ps1", "New-LocalUser svc -Password (ConvertTo-SecureString S3cret -AsPlainText -Force)"),
+    ],
+)
+def test_the_note_for_a_setting_of_one_node_shows_no_password(tmp_path, name, line):
+    shown = str(check(tmp_path, line, {}, name).to_json())
+    assert ON_EACH_NODE in shown
+    assert "S3cret" not in shown
+
+
+@pytest.mark.parametrize("name", ["a.cmd", "a.ps1"])
+@pytest.mark.parametrize(
+    ("line", "passed"),
+    [
+        ("net continue Spooler", None),
+        ("net config server /autodisconnect:5", None),
+        ("net time /setsntp:clock", None),
+        ("net config server", True),
+        ("net time", True),
+    ],
+)
+def test_a_net_command_that_changes_a_service_is_not_harmless(tmp_path, name, line, passed):
+    assert check(tmp_path, f"{REG_EDIT}\n{line}", {}, name).passed is passed
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"$x = 1\nEnter-PSSession NODE1\nGet-Date\nEnter-PSSession NODE2\n{REG_EDIT}",
+        f"PS C:\\> $x = 1\n[NODE1]: PS C:\\> Get-Date\nPS C:\\> Enter-PSSession NODE2\n{REG_EDIT}",
+    ],
+)
+def test_a_second_session_replaces_the_first(tmp_path, text):
+    assert check(tmp_path, text, {}, "a.txt").passed is False
