@@ -165,7 +165,7 @@ REG_EDIT = f"reg add HKLM\\{KEY} /v Port /d 2 /f"
     [
         ("a.txt", f"Enter-PSSession NODE2; {REG_EDIT}"),
         ("a.txt", f"Enter-PSSession -ComputerName NODE2 -Credential me ; {REG_EDIT}"),
-        ("a.txt", f"Get-Date; Enter-PSSession NODE2\n{REG_EDIT} & rem"),
+        ("a.txt", f"Enter-PSSession NODE2 & {REG_EDIT}"),
         ("a.txt", f"$x = 1\nEnter-PSSession 'NODE2'; {REG_EDIT}"),
         ("a.txt", f"PS C:\\> Enter-PSSession NODE2; {REG_EDIT}"),
         ("a.txt", f"PS C:\\> $x = 1\nPS C:\\> Enter-PSSession NODE2; {REG_EDIT}"),
@@ -179,8 +179,17 @@ def test_a_session_that_shares_its_line_with_a_command_is_inconclusive(tmp_path,
     assert "is for interactive use" in str(result.to_json())
 
 
-@pytest.mark.parametrize("end", [";", "; # passive", " # passive; for now"])
-def test_a_semicolon_without_a_second_command_still_opens_the_session(tmp_path, end):
+@pytest.mark.parametrize(
+    "end",
+    [
+        ";",
+        "; # passive",
+        " # passive; for now",
+        "; Import-Module FailoverClusters; cls",
+        " -Credential (Get-Credential -Message 'a; b')",
+    ],
+)
+def test_a_line_without_a_second_change_still_opens_the_session(tmp_path, end):
     assert check(tmp_path, f"Enter-PSSession NODE2{end}\n{REG_EDIT}", {}, "a.txt").passed is False
 
 

@@ -27,13 +27,14 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.procedure_file import read_procedure_file
 
 SESSION = re.compile_nocase(
-    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"';-][^\s\"';]*)"
-    # Other arguments, a final semicolon and a comment may follow, but no second command.
-    r"(?:(?!\s#|&&|\|\|)[^;\n])*+;?(?:[ \t]*#.*)?"
+    r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"';-][^\s\"';]*)[\"']?"
+    r"(?:'[^'\n]*'|\"[^\"\n]*\"|(?!\s#|\|\|)[^;&\n])*+"  # other arguments
+    r"(?:; *(?:Get-\w+|Import-Module|hostname|whoami|cd|cls)\b[^;|&(){}>#\n]*)*"  # commands that change nothing
+    r";?(?:[ \t]*#.*)?"
 )
 """`etsn NODE1` or `Enter-PSSession -ComputerName NODE1`. The session lasts until SESSION_END.
 
-A line with a second command does not match in full. It goes to the PowerShell interpreter, which reports it.
+A line with any other second command does not match in full. It goes to the PowerShell interpreter, which reports it.
 """
 
 SESSION_END = re.compile_nocase(r"(?P<before>[^#\n]*; *)?exit(?: 0|-PSSession)?(?: +#.*)?")

@@ -292,13 +292,9 @@ def _query_other_server(shell: PSState, stage: PipelineStage, block: ScriptBlock
         shell.emit(stage, unknown_output(f"Invoke-Command on {name}"))
 
 
-_SESSION_BESIDE_COMMAND = re.compile_nocase(r";[ \t]*(?:Enter-PSSession|etsn)\b|\b(?:Enter-PSSession|etsn)\b.*; *\S")
-"""`Enter-PSSession` on a line with another command. The session could be meant for lines that this text lacks."""
-
-
 def enter_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
-    if skipped.find_next_change(shell, stage.line) or _SESSION_BESIDE_COMMAND.search(shell.source.bare):
+    if skipped.find_next_change(shell, stage.line - 1):  # also on the same line
         piped = "NODE" if item is NOTHING else to_ps_string(item)
         there = next((name for name, _ in _list_machines(stage)), piped)
         fix = f"put them in 'Invoke-Command {there} {{ ... }}'"
