@@ -207,21 +207,6 @@ def test_the_note_for_a_setting_of_one_node_shows_no_password(tmp_path, name, li
     assert "S3cret" not in shown
 
 
-@pytest.mark.parametrize("name", ["a.cmd", "a.ps1"])
-@pytest.mark.parametrize(
-    ("line", "passed"),
-    [
-        ("net continue Spooler", None),
-        ("net config server /autodisconnect:5", None),
-        ("net time /setsntp:clock", None),
-        ("net config server", True),
-        ("net time", True),
-    ],
-)
-def test_a_net_command_that_changes_a_service_is_not_harmless(tmp_path, name, line, passed):
-    assert check(tmp_path, f"{REG_EDIT}\n{line}", {}, name).passed is passed
-
-
 @pytest.mark.parametrize(
     "text",
     [

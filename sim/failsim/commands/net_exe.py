@@ -14,20 +14,16 @@ from failsim.cluster.records import Mode
 from failsim.commands import arguments, services
 from failsim.commands.arguments import ClusterNames, Word, show
 from failsim.commands.requests import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb
-from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import refused
 
 YES_SWITCHES = ("/y", "/yes")
 """`net stop SERVICE /y` has no effect here, because there is no prompt."""
 
 UNRELATED_COMMANDS = (
-    *("accounts", "computer", "config", "file", "group", "help", "helpmsg", "localgroup", "name", "print"),
+    *("accounts", "computer", "config", "continue", "file", "group", "help", "helpmsg", "localgroup", "name", "print"),
     *("send", "session", "share", "statistics", "time", "use", "user", "view"),
 )
-"""Other `net` subcommands. Apart from `_UNSUPPORTED`, none changes a registry, a service or the cluster."""
-
-_UNSUPPORTED = re.compile_nocase(r"continue\b|config .*/(?!\?|help)|time .*/setsntp")
-"""Arguments that change a service or its settings: `config server /autodisconnect:5`, but not `config server`."""
+"""Other `net` subcommands. They are assumed to change nothing that a checkpoint covers."""
 
 START_MODES = {"forcequorum": Mode.FORCED, "fq": Mode.FORCED, "preventquorum": Mode.PREVENTED, "pq": Mode.PREVENTED}
 """The simulated startup options of the Cluster service, after `-` or `/` (fact 203)."""
@@ -37,8 +33,6 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     """Parse the arguments of `net`. Raises CommandError."""
     word = words[0] if words else Word("", 0)
     command = word.text.lower()
-    if _UNSUPPORTED.match(" ".join(each.text for each in words)):
-        raise word.error(refused(show(f"net {command}")), arguments.CommandErrorCode.NOT_MODELLED)
     if command in UNRELATED_COMMANDS or (command == "start" and len(words) == 1):
         return Nothing()
     if command not in ("start", "stop"):

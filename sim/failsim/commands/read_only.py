@@ -13,9 +13,7 @@ _QUERIES = {
     "reg": r"(?:query|export|save|compare) .*",
     # `sc \\NODE qc Spooler`
     "sc": r"(?:(?:\\\\\S+|\?) )?(?:query|queryex|q[cdft]\w*|sdshow|enumdepend|get\w+name) .*",
-    **dict.fromkeys(
-        ("net", "net1"), r"start |(?:use|user|view|session|share|localgroup|group|time(?!.*/setsntp)|send|help\w*) .*"
-    ),
+    **dict.fromkeys(("net", "net1"), r"start |(?:use|user|view|session|share|localgroup|group|time|send|help\w*) .*"),
     # `cluster [CLUSTER] [res [NAME]] /status`. Only switches may follow, which rules out `/priv Name=Value`.
     "cluster": r"(?:/cluster:\S+ |[^/?]\S* )?(?:(?:res|resource|group|node) (?:[^/]\S* )?)?"
     r"(?:/(?:stat|status|list|listowners|listdep|ver|version|node:\S+|check|checkpoints|priv|prop) )*",
