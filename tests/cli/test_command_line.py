@@ -302,7 +302,7 @@ WRONG = [
     (("profile", "--release", "2016"), "--release requires a profile"),
     (("run", EDIT, EDIT, "--history", "x"), "accepts only one scenario"),
     (("run", EDIT, "--history", "/no/such/folder/x"), "cannot be written"),
-    (("run", EDIT, "--history", "x", "--stream", "y"), "cannot be used with --history"),
+    (("run", EDIT, "--history", "x", "--stream", "y"), "cannot be used with --figure, --history"),
     (("run", EDIT, EDIT, "--stream", "x"), "accepts only one scenario"),
     (("run", EDIT, "--stream", "/no/such/folder/x"), "cannot be written"),
     (("run", "no-such.yaml"), "file not found"),

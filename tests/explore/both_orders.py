@@ -83,7 +83,7 @@ class Orders:
                 due = {each.running.operation: each for each in clock.ready}
                 pending = due[choose(sorted(due, key=repr))]
                 clock.ready.remove(pending)
-                copy.make_ready(pending)
+                copy.complete(pending)
                 clock.drain()
             run: Any = SimpleNamespace(world=copy, scenario=self.scenario, limit=TimeLimit.create(self.scenario, None))
             found = self.prints.of(run, path.region)

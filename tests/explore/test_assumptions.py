@@ -103,5 +103,5 @@ def test_check_covers_every_run_of_unusual_scenarios() -> None:
 @pytest.mark.slow
 def test_assumption_can_be_violated_in_another_process() -> None:
     scenario = failsim.loads(CLUSTER + KILLED_IF_LATE)
-    with patch.dict(check.__wrapped__.__globals__, ALONE=1):
+    with patch("failsim.explore.check_stages.writes.ALONE", 1):
         assert answers(check(scenario, jobs=2)) == answers(check(scenario))

@@ -144,7 +144,7 @@ def test_an_unmeasured_window_is_not_tolerated(monkeypatch):
     def stop(*_):
         raise StopSearch("no time")
 
-    monkeypatch.setitem(check.__wrapped__.__globals__, "search_windows", stop)
+    monkeypatch.setattr("failsim.explore.check_stages.windows.search_windows", stop)
     checked = check(scenario(tolerate="1s"))
     assert checked.passed is False
     assert "no loss is tolerated" in checked.left[0]

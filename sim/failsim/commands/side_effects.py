@@ -14,6 +14,7 @@ Assumed:  no resource checkpoints the firewall rules, certificate stores, shares
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection
 from functools import lru_cache
 
@@ -33,7 +34,6 @@ from failsim.commands.argument_rules import (
 )
 from failsim.commands.catalog import HARMLESS, load_catalog
 from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS
-from failsim.syntax import lazy_re as re
 from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import HarmlessOffer
 
