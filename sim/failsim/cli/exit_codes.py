@@ -12,7 +12,6 @@ import click
 
 from failsim.cli.streams import prepared_streams
 from failsim.files.overwrite_guard import OverwriteError, protecting
-from failsim.files.text import collapse_spaces
 from failsim.gate.internal_errors import describe_internal_error, print_requested_traceback
 from failsim.judge.result import exit_code
 from failsim.log_text import make_log_safe
@@ -186,7 +185,7 @@ def print_errors(message: str) -> None:
 
 def print_stderr(line: str) -> None:
     """Print one line that is safe for a log."""
-    print(make_log_safe(collapse_spaces(line), sys.stderr.encoding), file=sys.stderr, flush=True)
+    print(make_log_safe(" ".join(line.split()), sys.stderr.encoding), file=sys.stderr, flush=True)
 
 
 def exit_code_for_runs(verdicts: Sequence[Verdict]) -> int:
