@@ -81,6 +81,7 @@ def test_a_check_without_writes_is_drawn_with_its_answers(tmp_path, ax):
     drawn = texts(failsim.check(design(tmp_path, "A", "B", "C")).plot(ax))
     assert drawn[0] == "MARCH1: always online at the end?"
     assert (drawn[1], drawn[2][:4]) == ("✖", "no: ")
+    assert ax.has_data()
 
 
 def test_a_sweep_counts_an_open_outage_until_the_end(tmp_path, ax):

@@ -8,7 +8,7 @@ from failsim.json_types import Document
 from failsim.judge.wording import summarize_names
 from failsim.report.availability.document import without_placeholders
 from failsim.report.availability.explored import format_downtime
-from failsim.report.colors import GREEN, GREY, VERMILLION
+from failsim.report.colors import FAINT, GREEN, GREY, VERMILLION
 from failsim.report.figures.canvas import into, set_title
 from failsim.report.figures.sketch import Sketch
 
@@ -44,7 +44,8 @@ def guarantees(
         sketch = Sketch(ax, 120, 10 * len(rows))
         for box, (question, always, detail) in zip(sketch.box.rows(*[1] * len(rows)), rows, strict=True):
             marker, color, answer = _LOOKS[always]
-            left, middle, right = box.columns(35, 5, 60)
+            sketch.frame(box.inset(0, 0.3), facecolor=FAINT, linewidth=0)
+            left, middle, right = box.inset(1).columns(35, 5, 60)
             sketch.write(left, question, 2, ha="left")
             sketch.write(middle, marker, 3.5, color=color)
             sketch.write(right, f"{answer}: {detail}" if detail else answer, 2, ha="left")
