@@ -37,7 +37,7 @@ CHANGES = {
     "slower start": ("online: 10s", "online: 70s"),
     "faster start": ("online: 10s", "online: 1s"),
     "renamed role": ("Shop:", "Store:"),
-    "replaced role": ("Lab01:", "Payroll:"),
+    "replaced role": ("Lab01: {", "Payroll: {Priority: Low, "),  # with the same settings, it would be renamed
     "removed role": ("    Lab01: {type: Virtual Machine}\n", ""),
     "new role": ("  roles:\n", "  roles:\n    Caf\xe9: {service: Menu}\n"),
     "changed address": ("10.0.0.5", "10.0.0.6"),

@@ -132,7 +132,7 @@ def suite(tmp_path_factory: pytest.TempPathFactory) -> str:
 @pytest.mark.long
 def test_a_suite_starts_with_its_block_and_its_worst_outage(suite: str, opened: Opened) -> None:
     there = opened(suite)
-    assert there.inner_text("h1").endswith("Web is down for 28 s.")
+    assert "Web is down for 28\xa0s. 1 of 4" in there.inner_text("h1")
     assert f"simulated by failsim {failsim.__version__}" in there.inner_text(".origin")
     assert there.inner_text(".costs tbody").split()[-4:] == ["5", "s", "28", "s"]
     assert "FAIL Web: down for 28 s" in there.inner_text("#picture .outage-bar")
