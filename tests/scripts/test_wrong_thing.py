@@ -216,3 +216,26 @@ def test_the_note_for_a_setting_of_one_node_shows_no_password(tmp_path, name, li
 )
 def test_a_second_session_replaces_the_first(tmp_path, text):
     assert check(tmp_path, text, {}, "a.txt").passed is False
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "'a  b c'.Split(' ', 3, [StringSplitOptions]::RemoveEmptyEntries)[1] -eq 'b'",
+        "([Collections.ArrayList]@('a', 'b')).LastIndexOf('b') -eq 1",
+        "$($l = [Collections.ArrayList]@('a'); $l.RemoveAt(-1); $l.Contains('a'))",
+    ],
+)
+def test_a_method_does_not_hide_the_branch_that_powershell_takes(tmp_path, condition):
+    script = f"if ({condition}) {{ Invoke-Command NODE2 {{ {EDIT} }} }}\n{EDIT.replace('Port', 'Other')}"
+    assert check(tmp_path, script, {}, "a.ps1").passed is not True
+
+
+@pytest.mark.parametrize(
+    ("between", "passed"),
+    [("Check that the role is online on the other node.", None), ("Log on to the active node.", True)],
+)
+def test_the_operator_does_not_follow_a_role_to_the_other_node(tmp_path, between, passed):
+    steps = "Log on to the active node.", "Move the role to the other node.", between, f"Set Port to 2 in HKLM\\{KEY}."
+    ticket = "\n".join(f"{number}. {step}" for number, step in enumerate(steps, 1))
+    assert check(tmp_path, ticket, {}, "a.txt").passed is passed

@@ -307,7 +307,9 @@ def summarize_notes(results: Sequence[Survival]) -> Summary:
 def _list_defaults(design: Design) -> Iterator[str]:
     yield "Nothing is repaired. Roles begin on their owners. Timings that the cluster does not set are defaults."
     yield from list_default_design(design.scenario)
-    if any(0 < len(group.preferred_owners) < len(design.plan.nodes) - 1 for group in design.plan.groups.values()):
+    plan = design.plan
+    lacks_ids = len(plan.stated_ids) < len(plan.nodes)
+    if lacks_ids and any(0 < len(group.preferred_owners) < len(plan.nodes) - 1 for group in plan.groups.values()):
         yield "After its preferred owners, a role tries the other nodes by ID, which is taken to be their listed order."
 
 

@@ -94,6 +94,7 @@ class ReportedRun(Run):
 
     is_other_timing = False  # only the check found the failure
     is_part = False
+    has_overrides = False  # --policy or --until
     budget: int | None = None
 
     def __init__(self, run: Run, scenario: Scenario, check: Check | None = None, unchecked: str = "") -> None:
@@ -262,6 +263,7 @@ def judge_scenario(
             shown = _find_losing_run(scenario, run, checked)
     reported = ReportedRun(shown, scenario, checked, settings.unchecked)
     reported.is_other_timing, reported.budget = shown is not run and not shown.passed, settings.budget
+    reported.has_overrides = settings.policy is not None or settings.until is not None
     reported = reported.as_strict() if settings.strict else reported
     # The run that is shown may lack a failure of another timing, but that must not excuse the first run.
     if is_excused:
@@ -336,12 +338,16 @@ def _list_costs(scenario: Scenario, result: ReportedRun) -> Iterator[Cost]:
         limit = waits.get(topic) if expected.max_outage is None else expected.max_outage
         if fails_anyway(name, known):
             continue
+        limited = role.outages
+        deadlines = [each.at or 0 for each in result.failed if each.within and each.topic == topic]
+        if deadlines and expected.max_outage is None:  # `within:` limits only the outage that it waits for
+            limited = tuple(each for each in limited if any(0 <= at - each.start <= each.length for at in deadlines))
+        longest = max(limited, key=lambda outage: outage.length, default=None)
         any_limit = expected.max_downtime if limit is None else limit
         if (expected.online or any_limit is not None) and not role.serves_clients:
             yield Cost(name, None, any_limit, trigger=_name_triggers(role.outages[-1:]))
-        elif limit is not None and role.longest_outage > limit:
-            longest = max(role.outages, key=lambda outage: outage.length)
-            yield Cost(name, role.longest_outage, limit, trigger=_name_triggers([longest]))
+        elif limit is not None and longest and longest.length > limit:
+            yield Cost(name, longest.length, limit, trigger=_name_triggers([longest]))
         elif expected.max_downtime is not None and role.downtime > expected.max_downtime:
             yield Cost(name, role.downtime, expected.max_downtime, len(role.outages) > 1, _name_triggers(role.outages))
 
@@ -359,7 +365,7 @@ def explain_result(result: ReportedRun) -> list[str]:
         return [f"inconclusive: {unresolved[0]}", *unresolved[1:]]
 
     hint = f"For the full timeline: failsim run {quote_path(result.file)}"
-    if result.is_other_timing or result.begin.seed is not None:
+    if result.is_other_timing or result.begin.seed is not None or result.has_overrides:
         hint = f"To repeat this run: failsim replay {result.replay}"
     advice = filter(None, (summary.next_step, result.suggest_accepting(), hint))
     lines = [*explain_failures(result, result.failure_lines), *unresolved, ""]

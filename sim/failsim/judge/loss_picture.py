@@ -123,9 +123,8 @@ class LossPicture(Frozen):
         owner = PictureRow(
             "State on the owner", tuple(tuple(sorted(each - {PASSIVE, DOWN} or each)) for each in active)
         )
-        tables = [(each, each.format_table(width)) for each in (self, replace(self, rows=(owner, *fates)))]
-        if len(states) <= 1:
-            tables.pop()
+        pictures = (self, replace(self, rows=(owner, *fates))) if states[1:] else (self,)
+        tables = [(each, each.format_table(width)) for each in pictures]
         fitting = [(each, len(lines)) for each, lines in tables if max(map(len, lines)) <= width]
         shortest, length = min(fitting, key=lambda each: each[1], default=(self, MAX_LINES + 1))
         if length + len(wrap(self.note, width)) <= MAX_LINES:

@@ -240,7 +240,9 @@ class PhaseSearch:
         """Return how long after its value the first step first acts, and how long it then continues to write."""
         axis = max(self.axes, key=lambda axis: axis.high)
         times = [write.at for write in verdict.writes if write.step == axis.step]
-        if times and times[-1] - times[0] > SLIVER:
+        values = {each.step: min(max(value, each.low), each.high) for each in self.axes}
+        leads = [write.at - values[write.step] for write in verdict.writes if write.step in values]
+        if leads and max(leads) - min(leads) > SLIVER:
             raise NoPhasesError
         if times:
             return times[0] - value, times[-1] - times[0]

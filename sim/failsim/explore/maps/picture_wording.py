@@ -114,7 +114,8 @@ def list_notes(columns: Columns, rows: Collection[PictureRow]) -> Iterator[str]:
 
     if len({row.label for row in rows}) > 1 and len(search.axes) > 1:
         yield "Each edit is shown within its own time range."
-    if any(isinstance(search.job.scenario.steps[axis.step - 1].act, Script) for axis in search.axes):
+    acts = (search.job.scenario.steps[axis.step - 1].act for axis in search.axes)
+    if search.has_write_times and any(isinstance(act, Script) for act in acts):
         yield "The times are when the script writes, not when it begins."
 
 

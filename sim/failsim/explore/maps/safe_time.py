@@ -123,7 +123,8 @@ class _Trial:
 
 def _is_safe(writes: Sequence[WriteVerdict], run: Verdict, calm: Verdict) -> bool:
     if any(write.fate is Fate.UNPROTECTED for write in writes):  # whenever it is made, if it has no checkpoint
-        return all(write.survives or write.fate is Fate.UNPROTECTED for write in writes)
+        protected = [write for write in writes if write.fate is not Fate.UNPROTECTED]
+        return bool(protected) and all(write.survives for write in protected)
     has_new_failure = {each.key for each in run.failed} - {each.key for each in calm.failed}
     return bool(writes) and all(write.survives for write in writes) and not has_new_failure
 

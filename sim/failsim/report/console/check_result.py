@@ -145,7 +145,7 @@ def describe_bounds(within: Document) -> Iterator[str]:
 
     yield from (f"set under 'choices:': {name} = {value}" for name, value in fixed_choices.items())
     if "until" in within:
-        yield DEFAULT_END if within["until"] is None else f"each run ends at {within['until']:g} s"
+        yield DEFAULT_END if within["until"] is None else f"each run ends at {format_seconds(within['until'])}"
 
 
 def suggest_smaller_search(within: Document, roles: int = 0, *, has_commands: bool = True) -> Iterator[str]:

@@ -275,7 +275,9 @@ class TicketContext:
         moves = [command.line for command in self.commands if is_performed_by("move", command.text)]
         if not moves:
             return False
-        return not any(map(node_mentions.has_owner_or_passive_ref, self.page.lines[moves[-1] - 1 : at + 1]))
+        # Only a line that sends the operator to the active or passive node counts, not one that just mentions it.
+        since = filter(node_mentions.has_owner_or_passive_ref, map(self.page.step, range(moves[-1] - 1, at + 1)))
+        return not any(node_mentions.find_target_nodes(line, self.names) for line in since)
 
     @property
     def last_item(self) -> ParsedStep | None:

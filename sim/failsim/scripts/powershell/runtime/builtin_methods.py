@@ -168,7 +168,7 @@ def _check_table(table: Hashtable, method: str, given: list[PSValue]) -> None:
 
 def _call_each(of: list[PSValue], name: str, given: list[PSValue]) -> PSValue:
     """Call a method on each element of an array (member-access enumeration)."""
-    if not of or name.lower() in _ARRAY_LIST:  # an array has these, but its size is fixed
+    if not of or name.lower() in (*_ARRAY_LIST, "lastindexof"):  # an array has these, but its size is fixed
         raise missing_method_error(get_full_type_name(of), name)
     return collected([result for item in of for result in unroll(call(item, name, given))])
 
@@ -190,12 +190,16 @@ def _split(text: str, *arguments: PSValue) -> Array:
     parts = re.split(f"[{re.escape(chars)}]" if chars else r"\s", text)
 
     max_parts = next((option for option in options if isinstance(option, int)), 0)
-    if 0 < max_parts < len(parts):
+    is_cut = 0 < max_parts < len(parts)
+    has_empty = not all(parts)
+    if is_cut:
         start = sum(len(part) + 1 for part in parts[: max_parts - 1])
         parts[max_parts - 1 :] = [text[start:]]
 
     flags = (option for option in options if not isinstance(option, int) or option != max_parts)
     if any("removeempty" in to_lower_string(flag) or flag == 1 for flag in flags):
+        if is_cut and has_empty:
+            raise TypeError  # .NET does not count the empty parts
         parts = [part for part in parts if part]
     return Array(parts, "string")
 
@@ -243,7 +247,7 @@ def fold_case(text: PSValue, more: tuple[PSValue, ...]) -> str:
 
 def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
     """Numbers are the start and the count; a StringComparison may follow."""
-    limits = [to_int(argument) for argument in more if _is_number(argument)]
+    limits = [to_int(each) for each in more if _is_number(each) or (type(each) is str and each.isdigit())]
     comparison = more[len(limits) :]
     start = limits[0] if limits else 0
     end = start + limits[1] if len(limits) > 1 else None
@@ -328,7 +332,7 @@ def _add(items: ArrayList, item: PSValue) -> int | Nothing:
 def _insert(items: ArrayList, place: int, item: PSValue) -> Nothing:
     if not 0 <= place <= len(items):
         raise IndexError
-    items.insert(place, item)
+    items.insert(place, item if not items.of or type(item) is Unknown else convert(items.of, item))
     return NOTHING
 
 
@@ -368,7 +372,7 @@ _ARRAY_LIST: dict[str, PSMethod] = {
     "add": _add,
     "addrange": _add_range,
     "remove": _remove_item,
-    "removeat": lambda items, place: items.__delitem__(place) or NOTHING,
+    "removeat": lambda items, place: items.__delitem__(place if place >= 0 else len(items)) or NOTHING,
     "insert": _insert,
     "clear": lambda items: items.clear() or NOTHING,
     "toarray": lambda items: Array(items, items.of or "object"),
