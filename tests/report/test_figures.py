@@ -217,7 +217,7 @@ def test_check_is_plotted_with_times_instead_of_shares() -> None:
     assert "edit: always survives?" in text
     assert "rejected, only if step 2 (crash NODE1) comes within 29 s before" in text
     assert "lost, only if step 2 (crash NODE1) comes within 0.3 s after" in text
-    assert not ax.patches
+    assert not ax.containers, "bars would show shares"
 
 
 @pytest.mark.slow
