@@ -17,8 +17,8 @@ from failsim.judge.verdict import Verdict
 from failsim.playground.demo_page import build_demo_page
 from failsim.report.console.demo import run_demo
 from failsim.report.console.terminal import console
+from failsim.report.figure_names import STORY_SUFFIXES
 from failsim.report.page import write
-from failsim.report.picture.storyboard import STORY_SUFFIXES
 
 
 @options.command(

@@ -21,9 +21,9 @@ from failsim.report import folder
 from failsim.report.console import exercise
 from failsim.report.console.scenario_result import show_scenario
 from failsim.report.console.terminal import console
+from failsim.report.figure_names import read_suffix
 from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING
 from failsim.scripts.report.file_report import FileReport
-from failsim.syntax.yaml_document import join_with_or
 
 FORMS = tuple(each.value for each in folder.ReportFormat)
 
@@ -109,8 +109,10 @@ def choose_formats(asked: Sequence[str], scenarios: int) -> set[folder.ReportFor
 
 def check_figure(name: str, suffixes: Sequence[str] = (".png", ".svg")) -> None:
     """Exit unless a figure with this name can be drawn."""
-    if Path(name).suffix.lower() not in suffixes:
-        fail(f"{name}: the name of a figure must end in {join_with_or(suffixes)}")
+    try:
+        read_suffix(name, suffixes)
+    except ValueError as error:
+        fail(str(error))
     if not folder.can_draw():
         fail(f"failsim: {MATPLOTLIB_MISSING}")
 

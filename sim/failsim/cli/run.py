@@ -24,10 +24,10 @@ from failsim.report.console.cluster_overview import ClusterOverview
 from failsim.report.console.scenario_result import show_scenario, show_scenario_summary, show_total
 from failsim.report.console.summary import show_mark, show_notes
 from failsim.report.console.terminal import console, print_paragraph
+from failsim.report.figure_names import STORY_SUFFIXES
 from failsim.report.folder import render_reports
 from failsim.report.last_line import mark_run
 from failsim.report.page import page as render_page
-from failsim.report.picture.storyboard import STORY_SUFFIXES
 from failsim.report.result_summary import summarize_run
 from failsim.results import Run
 from failsim.scenario.discovery import NOTHING_TESTED, has_events

@@ -164,7 +164,7 @@ class Check(SearchResult, kw_only=True):
     """When the faults of `may:` break an expectation or cost the most downtime."""
 
     hints: SearchHints = SearchHints()
-    """What the search for `danger` can reuse."""
+    """The work that the search for `danger` can reuse."""
 
     loss_windows: tuple[LossWindow, ...] = ()
     """The windows of the losses, if they were measured. `failing` lacks the tolerated ones."""

@@ -24,7 +24,7 @@ from failsim.syntax.sequences import distinct
 
 
 class JudgedRun(Protocol):
-    """What a write needs of its run's `Verdict`, which imports this module."""
+    """The members that a write needs of its run's `Verdict`, which imports this module."""
 
     monitor: Monitor
     uncertainty: Uncertainty

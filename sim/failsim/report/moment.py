@@ -76,15 +76,17 @@ class Moment:
         """Show the picture as a plain image, which every notebook viewer renders, and the tables if they say more."""
         from IPython.display import display  # noqa: PLC0415 - only IPython calls this
 
-        panel = build_moment_panel(self._verdict, self.at)
-        drawn_values = 1 if can_draw() and panel.picture.value_name else 0
+        needs_tables = True
         if can_draw():
             from failsim.report.figures import render_panel, style  # noqa: PLC0415 - matplotlib is optional
 
+            panel = build_moment_panel(self._verdict, self.at)
             with style(**{"savefig.dpi": 100}):
                 image = b64encode(render_panel(panel)).decode()
             display({"image/png": image, "text/plain": panel.caption}, raw=True)
-        if not can_draw() or sum(len(table.rows) for table in self.tables) > drawn_values:
+            drawn_values = 1 if panel.picture.value_name else 0
+            needs_tables = sum(len(table.rows) for table in self.tables) > drawn_values
+        if needs_tables:
             display({"text/html": render_moment(self), "text/plain": repr(self)}, raw=True)
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":

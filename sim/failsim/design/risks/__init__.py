@@ -62,7 +62,7 @@ def with_risks(
 
 
 class _SharedResults:
-    """What all reviews of one design have in common."""
+    """The results that all reviews of one design share."""
 
     def __init__(self, design: Design) -> None:
         self.edits = tuple(simulate_edits(design))

@@ -8,7 +8,7 @@ import numpy as np
 from matplotlib.patches import Ellipse, Polygon, Rectangle
 
 from failsim.judge.wording import format_count
-from failsim.report.colors import BLUE, FAINT, GREEN, GREY, PALE, VERMILLION
+from failsim.report.colors import AMBER, BLUE, FAINT, GREEN, GREY, PALE, VERMILLION
 from failsim.report.figures.sketch import Box, Sketch
 from failsim.report.picture.model import Copy, Node, Picture, Role, Store
 from failsim.report.picture.storyboard import Panel
@@ -22,7 +22,7 @@ _ROLE_LOOKS: dict[str, dict[str, object]] = {
     "down": {"facecolor": "#F7C9AD", "edgecolor": VERMILLION, "linewidth": 2.5},
 }
 
-_MARK_COLORS = {"edit": "#8A5A00", "save": "#00694C", "restore": BLUE, "revert": "#A63F00"}
+_MARK_COLORS = {"edit": AMBER, "save": "#00694C", "restore": BLUE, "revert": "#A63F00"}
 """Dark enough for text."""
 
 MAX_CARRIED = 7

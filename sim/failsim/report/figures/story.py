@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from functools import partial
 from math import ceil
 from os import PathLike
-from pathlib import Path
 
 import numpy as np
 from matplotlib.axes import Axes
@@ -13,12 +12,12 @@ from msgspec.structs import replace
 from PIL import Image
 
 from failsim.judge.verdict import Verdict
+from failsim.report.figure_names import STORY_SUFFIXES, read_suffix
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, style
 from failsim.report.figures.cluster import draw_cluster
 from failsim.report.figures.sketch import Sketch
 from failsim.report.picture import find_opening
-from failsim.report.picture.storyboard import STORY_SUFFIXES, Panel, list_panels
-from failsim.syntax.yaml_document import join_with_or
+from failsim.report.picture.storyboard import Panel, list_panels
 
 STORYBOARD_PANELS = 6
 ANIMATION_PANELS = 12
@@ -36,9 +35,7 @@ READING_MS_PER_CHARACTER = 30
 
 def render_story(verdict: Verdict, path: str | PathLike[str]) -> bytes:
     """Return the contents of the file, in the format that its suffix names."""
-    suffix = Path(path).suffix.lower()
-    if suffix not in STORY_SUFFIXES:
-        raise ValueError(f"{path}: the name of a figure must end in {join_with_or(STORY_SUFFIXES)}")
+    suffix = read_suffix(path, STORY_SUFFIXES)
     with style(**{"savefig.dpi": 150}):
         if suffix == ".gif":
             return _animate(list_panels(verdict, ANIMATION_PANELS))

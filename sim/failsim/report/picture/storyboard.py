@@ -17,8 +17,6 @@ from failsim.report.picture.opening import find_opening
 from failsim.report.picture.story import Scene, tell
 from failsim.syntax.sequences import distinct
 
-STORY_SUFFIXES = (".png", ".svg", ".gif")
-
 MAX_NODES = 4
 
 _IMPORTANCE = ("revert", "edit", "crash", "fault", "down", "save", "online", "restore", "refused", "note")

@@ -77,7 +77,7 @@ class Correction(Frozen):
 
     @property
     def subject(self) -> str:
-        """What follows "no safe fix"."""
+        """The text that follows "no safe fix"."""
         return f" for {format_line_ranges(self.lines)}" if self.lines else ""
 
     @property

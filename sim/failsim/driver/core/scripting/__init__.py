@@ -1,4 +1,4 @@
-"""What a run stores about its scripts.
+"""The state of a run's scripts.
 
 running_script   a script's interpreter, its current request and the pending answer
 tracing          everything that a script does, for comparing it with its fix
