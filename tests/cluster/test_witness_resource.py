@@ -28,6 +28,14 @@ def test_the_resource_of_a_failed_witness_is_not_confirmed_online(simulate, late
     assert simulate(make("NodeAndDiskMajority", steps, expect)).passed is passed
 
 
+@pytest.mark.parametrize("command", ["Stop-ClusterResource Q", "Stop-ClusterGroup 'Cluster Group'"])
 @pytest.mark.parametrize(("model", "state"), [("DiskOnly", "Online"), ("NodeAndDiskMajority", "Offline")])
-def test_only_a_disk_that_the_cluster_can_run_without_can_be_stopped(model, state):
-    assert failsim.run(make(model, ["Stop-ClusterResource Q"], {"resources": {"Q": state}})).passed
+def test_only_a_disk_that_the_cluster_can_run_without_can_be_stopped(model, state, command):
+    assert failsim.run(make(model, [command], {"resources": {"Q": state}})).passed
+
+
+def test_the_other_resources_of_a_quorum_disks_group_stop():
+    expect = {"resources": {"Q": "Online", "Data": "Offline"}}
+    scenario = make("DiskOnly", ["Stop-ClusterGroup 'Cluster Group'"], expect)
+    scenario["cluster"]["roles"]["Cluster Group"]["resources"]["Data"] = {"type": "Physical Disk"}
+    assert failsim.check(scenario).passed

@@ -389,7 +389,7 @@ def _resource(world: World, request: OnResource, shell: Shell) -> ClusterRespons
         case ResourceVerb.OFFLINE:
             if resource.state is State.ONLINE_PENDING:
                 return ClusterResponse(Win32.INVALID_STATE)
-            if name == world.plan.witness_resource and world.plan.quorum.is_disk_only:
+            if _is_quorum_disk(world, name):
                 return ClusterResponse(Win32.QUORUM_RESOURCE)  # by that error's documented text
             _set_wanted(world, (name,), wanted=False)  # not documented for its dependents (fact 156)
             if resource.state is State.FAILED and not world.plan.since("2008 R2"):  # MSDN offlineclusterresource
@@ -402,6 +402,10 @@ def _resource(world: World, request: OnResource, shell: Shell) -> ClusterRespons
                 processes.end_process(world, owner, name, (), "died")
             return ClusterResponse(start=(HandleFailure(owner, name),))
     raise AssertionError(f"no handler for {request!r}")
+
+
+def _is_quorum_disk(world: World, name: str) -> bool:
+    return name == world.plan.witness_resource and world.plan.quorum.is_disk_only
 
 
 def _until_settled(request: OnResource, group: str, wanted: State, operation: Operation) -> ClusterResponse:
@@ -501,6 +505,8 @@ def _group(world: World, request: OnGroup, shell: Shell) -> ClusterResponse:
         return response
     if online and (obstacle := find_start_obstacle(cluster, name)):
         return ClusterResponse(_START_ERRORS[obstacle.kind])
+    if not online:  # each resource is stopped as by its own command (CMRP 3.1.4.2.51)
+        names = tuple(resource for resource in names if not _is_quorum_disk(world, resource))
     _set_wanted(world, names, wanted=online, group=name)
     start: tuple[Operation, ...] = tuple(
         BringOnline(group.owner, resource) if online else TakeOffline(group.owner, resource) for resource in names
