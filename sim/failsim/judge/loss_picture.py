@@ -34,7 +34,7 @@ MAX_LINES = 18
 
 _TIMES = "times", "earliest", "latest"
 
-NEVER = "or later"
+NOT_REACHED = "or later"
 """The latest time of a phase that some timings do not reach within the range."""
 
 
@@ -91,7 +91,7 @@ class LossPicture(Frozen):
     def headings(self) -> list[str]:
         """When each phase begins, such as `21 s to 40 s`, and when the range ends."""
         times = zip_longest(self._format_earliest(), self._format_latest(), fillvalue="")
-        ends = {"": "", NEVER: " or later"}
+        ends = {"": "", NOT_REACHED: " or later"}
         return [earliest + ends.get(latest, f" to {latest}") for earliest, latest in times]
 
     def _format_earliest(self) -> list[str]:
@@ -99,7 +99,7 @@ class LossPicture(Frozen):
 
     def _format_latest(self) -> list[str]:
         """Empty for a phase that always begins at the same time."""
-        latest = (NEVER if at is None else format_elapsed(at) for at in self.latest)
+        latest = (NOT_REACHED if at is None else format_elapsed(at) for at in self.latest)
         return [
             "" if text == earliest else text for earliest, text in zip(self._format_earliest(), latest, strict=False)
         ]
