@@ -72,6 +72,12 @@ def test_a_restart_that_nothing_waits_for_takes_the_longest_boot_time():
     assert times(result, events.NodeState, state="Up") == [105.03]
 
 
+def test_a_start_of_the_service_during_a_freeze_does_not_cancel_a_shutdown():
+    trouble = fault("freeze", "A", at="11s", for_="3s"), fault("stop-service", "A", at="12s", for_="1s")
+    result = run(do("Restart-Computer -Force", at="10s", on="A"), *trouble, timing=SLOW)
+    assert (times(result, events.Power, node="A", on=False), errors(result)) == ([14], [None])
+
+
 def test_a_shutdown_flushes_the_registry():
     result = run(do(r"reg add HKLM\SOFTWARE\Other /v A /d 1 /f", at="10s", on="C"), fault("reboot", "C", at="11s"))
     assert fates(result) == ["unprotected"]

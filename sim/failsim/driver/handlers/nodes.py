@@ -13,7 +13,7 @@ not. A computer can be on without the service, and the others can remove a node 
     The computer stalls, or resumes     `freeze`, `thaw`    its operations are held, or continue
 
 A shutdown finishes when the service is down and the node is not frozen. Either can come last, so `shut_down`,
-`stop_service` and `thaw` all end with `_finish_shutdown`, which does nothing until then. The calls form a cycle through
+`stop_service` and `thaw` all call `_finish_shutdown`, which does nothing until then. The calls form a cycle through
 `_power_off`, but do not loop: a shutdown gets there with the service already down, and a crash cancels the shutdown.
 
 Invariant: only `_power_off` turns a computer off.
@@ -297,6 +297,7 @@ def thaw(world: World, node: str, because: EventIds) -> None:
             for checkpoint, tree in former.saves:
                 _fail_late_save(world, node, former.tenure, checkpoint, tree, because)
         _log_removal(world, node, because, owned_quorum=former is not None)
+    _finish_shutdown(world, node, because)  # first, because a held start of the service would prevent it
 
     # Resume the node's operations that became due while it was frozen, and keep those of other nodes.
     held = world.operations.held
@@ -315,7 +316,6 @@ def thaw(world: World, node: str, because: EventIds) -> None:
         stalls.stop_timeouts(world, node, name)
     if is_still_up:
         world.start(RenewLate(None, node), because)
-    _finish_shutdown(world, node, because)
 
 
 def _log_removal(world: World, node: str, because: EventIds, *, owned_quorum: bool) -> None:
