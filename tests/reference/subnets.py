@@ -126,6 +126,10 @@ class SubnetModel:
         linked = [set(each) for each in subsets if all(self.networks_to(*pair) for pair in combinations(each, 2))]
         return [side for side in linked if not any(side < other for other in linked)]
 
+    def may_remove_working_nodes(self) -> bool:
+        """[manual]: if sides overlap, a regroup keeps that of the quorum owner. The others stop, and may rejoin."""
+        return any(one & other for one, other in combinations(self.list_sides(), 2))
+
     def list_memberships(self) -> list[set[str]]:
         """[manual]: the sets of nodes that may remain. The side that holds the witness wins an even split."""
         rules = Rules(self.cluster)

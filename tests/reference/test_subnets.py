@@ -40,7 +40,8 @@ def differences(scenario, model_type: type[SubnetModel] = SubnetModel) -> list[s
     healthy, faulty = (model_type(scenario["cluster"], fault) for fault in ({}, *scenario["steps"]))
     before, during = ([each for each in history if each.at < end * 1_000] for end in (FAULT_MS, REPAIR_MS))
     found = [f"before the fault, {each}" for each in compare_state(healthy, before)]
-    found += [f"during the fault, {each}" for each in compare_state(faulty, during)]
+    may_have_moved = faulty.may_remove_working_nodes()
+    found += [f"during the fault, {each}" for each in compare_state(faulty, during, may_have_moved=may_have_moved)]
     found += [f"after the repair, {each}" for each in compare_state(healthy, history, may_have_moved=True)]
 
     regroup = next((each.at // 1_000 for each in during if isinstance(each, events.Regroup)), None)

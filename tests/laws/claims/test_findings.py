@@ -70,7 +70,7 @@ def replay_finding(document, risk, fatal):
         assert WITHOUT_SCENARIO.get(risk.rule, "a warning of the loader"), f"no evidence: {risk}"
         assert not risk.advice, f"untested advice: {risk}"
         return
-    assert can_fail(document | evidence.scenario), f"its scenario passes: {risk}"
+    assert can_fail(document | evidence.scenario, 20 * BUDGET), f"its scenario passes: {risk}"
     yield "scenario"
 
     if evidence.cause:

@@ -28,9 +28,11 @@ def list_events(random, plan, role):
 
     resource = plan.groups[role].resources[-1]
     name = re.escape(resource)
+    # A start that times out also fails, whichever step has led to it.
+    failed = BY_NUMBER if "PendingTimeout" in plan.resources[resource].properties else "failed"
     failures = [
-        ({"fault": "fail", "resource": resource}, f"{name} (failed|ended)"),
-        ({"fault": "unavailable", "resource": resource, **lasting()}, f"{name} (failed|was unavailable)"),
+        ({"fault": "fail", "resource": resource}, f"{name} ({failed}|ended)"),
+        ({"fault": "unavailable", "resource": resource, **lasting()}, f"{name} ({failed}|was unavailable)"),
     ]
     events = [
         on_node(lambda node: {"fault": "crash", "node": node, **lasting()}, "crashed"),
