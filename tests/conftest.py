@@ -121,9 +121,9 @@ def pytest_collection(session: pytest.Session) -> Generator[None, object, object
     gc.disable()
     try:
         config = session.config
-        if hasattr(config, "workerinput") and config.args_source is pytest.Config.ArgsSource.TESTPATHS:
+        if hasattr(config, "workerinput"):
             worker = int(config.workerinput["workerid"].removeprefix("gw"))
-            compile_share(config.rootpath, config.args, worker, config.workerinput["workercount"])
+            compile_share(config, worker, config.workerinput["workercount"])
         return (yield)
     finally:
         gc.freeze()
