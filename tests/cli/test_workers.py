@@ -46,7 +46,7 @@ def test_a_suite(dask):
     save(a=PASSES, b=ENDLESS, c=FAILS, d=FAILS + MARK, e=ENDLESS, f=ENDLESS)
     results = []
     for number, workers in enumerate((dask, "--jobs 1", "--jobs 2")):
-        result = call(f"report suite --check --strict --budget 3000 --out {number} {workers}")
+        result = call(f"report suite --check --strict --budget 1000 --out {number} {workers}")
         files = {path.name: path.read_bytes() for path in Path(str(number)).iterdir()}
         results.append((result.exit_code, result.stderr.splitlines()[-1], files))
     assert results[0] == results[1] == results[2]

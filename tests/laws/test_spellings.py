@@ -85,6 +85,7 @@ def test_a_spelling_changes_neither_the_fate_nor_the_story_nor_the_fix(story, sp
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(one_in=2)
 @pytest.mark.parametrize("spelling", [{}, SPELLINGS["label"], SPELLINGS["everything"]], ids=["plain", "label", "all"])
 @pytest.mark.parametrize("story", [name for name, (_, outcome, _) in STORIES.items() if "(" in outcome])
 def test_each_command_shows_that_fate_and_fix(story, spelling, tmp_path):

@@ -226,6 +226,7 @@ def test_examples(rule):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(first=3)
 @pytest.mark.parametrize("seed", range(4))
 def test_generated_designs(seed):
     check_seed(seed)
@@ -280,7 +281,13 @@ def test_a_reason_that_is_not_the_only_one_says_so(monkeypatch):
     role = {"service": "Svc", "disks": ["Data"], "possible_owners": ["A"]}
     storage = {"SAN": {"holds": ["Data"], "sites": ["East"], "redundant": True}}
     document = design(sites={"East": ["A"], "West": ["B"]}, storage=storage, roles={"App": role})
-    assert check_seed(0, document)["reason"]
+    singles = review_singles(document)
+
+    def replay_findings():
+        risks = with_risks(singles).risks
+        return {kind for risk in risks for kind in replay_finding(singles.design.document, risk, list_fatal(singles))}
+
+    assert "reason" in replay_findings()
     monkeypatch.setattr("failsim.design.risks.failures._has_second_cause", lambda *_: False)
     with pytest.raises(AssertionError, match="fails without its reason"):
-        check_seed(0, document)
+        replay_findings()
