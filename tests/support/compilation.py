@@ -15,9 +15,9 @@ import pytest
 def list_test_modules(config: pytest.Config) -> list[Path]:
     """Return the test modules in the folders that this run collects, relative to the project's root."""
 
-    def find(folders: list[str]) -> set[Path]:
-        here = config.invocation_params.dir
-        return {path for folder in folders for path in (here / folder).resolve().rglob("test_*.py")}
+    def find(arguments: list[str]) -> set[Path]:
+        folders = (config.invocation_params.dir / each for each in arguments if "::" not in each)
+        return {path for folder in folders for path in folder.resolve().rglob("test_*.py")}
 
     root = config.rootpath.resolve()
     collected = find(config.args) - find(config.option.ignore or [])
