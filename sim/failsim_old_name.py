@@ -1,7 +1,7 @@
 """Import hook that makes `import sim` give `failsim`, for programs written against the first release.
 
-The `.pth` file beside it loads this at Python startup, so it imports nothing until needed. Another package named `sim`
-always takes precedence. Moved modules are resolved by `failsim.compat`. PYTEST_DONT_REWRITE
+The `.start` or `.pth` file beside it runs this at Python startup, so it imports nothing until needed. Another package
+named `sim` always takes precedence. Moved modules are resolved by `failsim.compat`. PYTEST_DONT_REWRITE
 """
 
 from __future__ import annotations
@@ -84,4 +84,7 @@ class Old:
         return getattr(find_spec(_to_current_name(name)), "origin", None)
 
 
-sys.meta_path.append(Last)
+def install() -> None:
+    """Add the hook. Python may read a startup file twice."""
+    if Last not in sys.meta_path:
+        sys.meta_path.append(Last)

@@ -26,6 +26,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v7
         with:
-          python-version: '3.11'
+          python-version: '3.15'
       - run: python -m pip install --constraint .ci/constraints.txt -e '.[test,docs]'
       - run: ${{ matrix.command }}

@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ['3.11', '3.14']  # the oldest and the newest supported version
+        python: ['3.14', '3.15']  # the oldest and the newest supported version
     steps:
       - uses: actions/checkout@v7
         with:
@@ -52,7 +52,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v7
         with:
-          python-version: '3.11'
+          python-version: '3.15'
           cache: pip
           cache-dependency-path: .ci/constraints.txt
       - run: python -m pip install --constraint .ci/constraints.txt -e '.[test]'

@@ -28,7 +28,7 @@ jobs:
         timeout-minutes: 5
       - uses: actions/setup-python@v7
         with:
-          python-version: '3.12'
+          python-version: '3.15'
         timeout-minutes: 5
       - name: Install failsim
         id: install
@@ -72,7 +72,7 @@ jobs:
         timeout-minutes: 5
       - uses: actions/setup-python@v7
         with:
-          python-version: '3.12'
+          python-version: '3.15'
         timeout-minutes: 5
       - name: Install failsim
         id: install

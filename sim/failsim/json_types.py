@@ -1,14 +1,14 @@
 """The types of plain data: JSON and YAML documents, and the immutable records that msgspec can encode."""
 
 from collections.abc import Mapping
-from typing import Any, TypeAlias, dataclass_transform
+from typing import Any, dataclass_transform
 
 from msgspec import Struct, field
 
-JsonObject: TypeAlias = dict[str, Any]
+type JsonObject = dict[str, Any]
 """An object in a document. mypy checks its keys but not its values."""
 
-Document: TypeAlias = Mapping[str, Any]
+type Document = Mapping[str, Any]
 """Such an object, for code that only reads it."""
 
 

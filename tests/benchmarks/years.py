@@ -63,7 +63,7 @@ def bare_crashes(count: int) -> None:
     """The simplest SimPy model of three nodes that fail and are repaired in turn."""
     env, down = simpy.Environment(), set()
 
-    def node(number: int) -> Generator[simpy.Event, object, None]:
+    def node(number: int) -> Generator[simpy.Event, object]:
         for _ in range(count // 3):
             yield env.timeout(292 + number)
             down.add(number)

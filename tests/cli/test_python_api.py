@@ -41,7 +41,7 @@ def test_non_path_argument_is_a_one_line_error():
 
 def test_dir_and_help_list_the_api():
     assert set(failsim.__all__) <= set(dir(failsim))
-    assert re.search(r"runbook\(\s*file", pydoc.plain(pydoc.render_doc(failsim)))  # Python 3.13 wraps signatures
+    assert re.search(r"runbook\(\s*file", pydoc.plain(pydoc.render_doc(failsim)))  # pydoc wraps signatures
 
 
 @pytest.mark.slow

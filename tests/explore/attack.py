@@ -218,7 +218,7 @@ def attacked(document: dict[str, Any], runs: int, seed: int) -> tuple[int, str |
         found = failsim.loads(json.dumps(document))
         with patch.object(slicing_plan, "FEWEST", 1):
             checked = explored(found, at_most=SCHEDULES, progress=budget(seed))
-    except (failsim.ScenarioError, RunError):
+    except failsim.ScenarioError, RunError:
         return 0, None
     if not checked.complete:
         return 0, None

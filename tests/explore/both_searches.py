@@ -70,7 +70,7 @@ def check_seed(seed: int, *, bystanders: bool = False) -> Counter[str]:
     seed = scenario_seed(seed, bystanders=bystanders)
     try:
         found = differing_unreduced(seed) if bystanders else differing(failsim.loads(json.dumps(made(seed))))
-    except (TooLongError, failsim.ScenarioError):
+    except TooLongError, failsim.ScenarioError:
         return Counter(["skipped"])
     assert found is None, f"seed {seed}: {found}"
     return Counter(["compared"])

@@ -32,7 +32,7 @@ from failsim.explore.sweep import Share, Sweep
 from failsim.history.jsonl import digest
 from tests.library import NAMES, ROOT, scenario
 
-OLDEST = (3, 11)
+OLDEST = (3, 14)
 """The oldest Python that failsim supports."""
 
 SOME = 8
@@ -227,7 +227,7 @@ def _version(python: str) -> tuple[int, ...] | None:
     command = [python, "-c", "import sys; print(*sys.version_info[:3])"]
     try:
         done = subprocess.run(command, capture_output=True, text=True, check=True)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
     return tuple(map(int, done.stdout.split()))
 

@@ -205,7 +205,7 @@ def test_script_that_can_tell_the_parts_apart_is_searched_as_a_whole(line):
     for part in list_jobs(make_job(run_script(line), NAMED | BOUND)):
         try:
             part.run({})
-        except (NotSeparable, GroupsNeeded):
+        except NotSeparable, GroupsNeeded:
             return
     pytest.fail(f"no part has noticed: {line}")
 

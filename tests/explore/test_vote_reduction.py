@@ -90,7 +90,7 @@ def test_pruned_vote_choices_add_no_outcomes() -> None:
                 check(found, at_most=60, reductions=each)
                 for each in (DEFAULT_REDUCTIONS, DEFAULT_REDUCTIONS - {Reduction.TIES})
             )
-        except (failsim.ScenarioError, RunError):
+        except failsim.ScenarioError, RunError:
             continue
         if least.complete and most.complete:
             compared += 1

@@ -79,7 +79,7 @@ def describe_source(root: Path) -> dict[str, Any]:
 def _git(root: Path, *arguments: str) -> str:
     try:
         return subprocess.check_output(["git", *arguments], cwd=root, stderr=subprocess.PIPE, encoding="utf-8").strip()
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         raise SetupError("cannot read the current commit; install git, and run this in a clone") from None
 
 

@@ -78,7 +78,7 @@ def test_a_service_class_gets_the_simulated_pywin32(counter, monkeypatch, capsys
     assert (capsys.readouterr().out, sys.modules["win32serviceutil"]) == ("serving\n", real)
 
 
-@pytest.mark.filterwarnings("ignore:.*event_loop_policy:DeprecationWarning")  # since Python 3.14
+@pytest.mark.filterwarnings("ignore:.*event_loop_policy:DeprecationWarning")
 def test_only_the_users_code_sees_windows(program):
     text = """
     import asyncio, os, pathlib, platform, sys, tempfile, win32com.client
@@ -229,7 +229,7 @@ def test_a_program_sees_the_separator_of_windows_lists(program):
     assert run(program("import os\nprint(os.pathsep.join('ab'))")).output.strip() == "a;b"
 
 
-@pytest.mark.skipif(sys.version_info >= (3, 14), reason="event loop policies are deprecated")
+@pytest.mark.filterwarnings("ignore:.*event_loop_policy:DeprecationWarning")
 def test_an_event_loop_policy_stays_in_its_program(program):
     text = """
     import asyncio

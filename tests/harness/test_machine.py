@@ -1,7 +1,6 @@
 """`ClusterMachine` fails on a lost update, and its own rules cause none."""
 
 import random
-import sys
 
 import pytest
 from hypothesis import Phase, seed, settings
@@ -156,17 +155,3 @@ def test_it_fails_on_a_stranded_change():
     machine.sim.do("Start-ClusterResource Orders")
     with pytest.raises(AssertionError, match=r"Port = 1 is stranded \(offline-edit\)"):
         machine.check_updates()
-
-
-@pytest.mark.slow
-def test_hypothesis_does_not_trace_the_simulator_after_a_failure():
-    tracers = []
-
-    def fail(self):
-        tracers.append(sys.gettrace())
-        raise AssertionError("always")
-
-    machine = machine_class(teardown=fail, seeds=[None])
-    with pytest.raises(AssertionError, match="always"):
-        run_state_machine_as_test(machine, settings=settings(stateful_step_count=1, deadline=None, database=None))
-    assert set(tracers) == {sys.gettrace()}

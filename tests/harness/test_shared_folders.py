@@ -248,7 +248,6 @@ def test_a_statement_that_returns_rows_commits_when_they_are_read(points):
     assert sum("is killed" in each for each in found) == 2
 
 
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="the argument is new")
 @pytest.mark.parametrize(
     ("text", "commits"),
     [("insert(); db.commit(); db.commit()", 1), ("with db: insert()", 1), ("insert(); db.rollback()", 0)],
@@ -664,7 +663,6 @@ def test_each_row_outside_a_transaction_is_a_crash_point(points, data, text, com
     assert len(rows) == len(set(rows)) == commits
 
 
-@pytest.mark.skipif(sys.version_info < (3, 14), reason="the method is new")
 def test_a_copy_by_pathlib_is_not_synced(start):
     sim = start("if not (Q / 'b').exists(): (Q / 'a').copy(Q / 'b')")
     sim.fault("crash", node="NODE1", lose_unsynced=True)
@@ -797,7 +795,7 @@ def test_a_lock_folder_has_crash_points(points):
     [
         ("isolation_level = None", 1),
         ("isolation_level = 'IMMEDIATE'", 0),
-        ("autocommit = True", int(sys.version_info >= (3, 12))),
+        ("autocommit = True", 1),
     ],
 )
 def test_a_setting_that_commits_is_a_crash_point(points, data, setting, commits):

@@ -70,9 +70,8 @@ AFTER_ONE_ROW = {
     "many": ("wal", "full", "connect('off').executemany(INSERT, [(), ()])", 1),
     "returning": ("wal", "full", "connect('off').execute(INSERT + ', (2) returning n').fetchall()", 1),
     "transaction": ("delete", "full", "with connect('off') as db: db.execute('begin'); add(db)", 1),
+    "no autocommit": ("wal", "full", "db = connect(1); db.autocommit = False; add(db).commit()", 1),
 }
-if sys.version_info >= (3, 12):
-    AFTER_ONE_ROW["no autocommit"] = ("wal", "full", "db = connect(1); db.autocommit = False; add(db).commit()", 1)
 
 
 @pytest.mark.parametrize(("mode", "level", "text", "rows"), AFTER_ONE_ROW.values(), ids=AFTER_ONE_ROW)

@@ -139,7 +139,6 @@ def test_an_open_wait_for_the_threads_own_lock_is_a_warning(service, seconds, wa
         "shutil.unpack_archive(shutil.make_archive('S:/A/all', 'tar', data, 'file'), data / 'new')",
     ],
 )
-@pytest.mark.filterwarnings("ignore:Python 3.14 will:DeprecationWarning")
 def test_the_standard_library_works_in_a_shared_folder(service, text):
     result = run(service(text))
     assert result.passed

@@ -106,7 +106,7 @@ def test_broken_backend_is_detected(broken: str, tmp_path: Path, monkeypatch: py
     def noticed(name: str) -> bool:
         try:
             live = on_wine(scenario(name), tmp_path / name)
-        except (AssertionError, RunError):
+        except AssertionError, RunError:
             return True
         return not same(live, name)
 

@@ -5,7 +5,7 @@ a branch that no generator reaches is where bugs remain.
 
     python -m tests.maintenance.generated_coverage [SEARCH[=COUNT] ...]
 
-It needs the package `coverage`. Python 3.14 measures branches several times faster than earlier versions.
+It needs the package `coverage`.
 """
 
 from __future__ import annotations

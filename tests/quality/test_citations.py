@@ -25,7 +25,7 @@ def kept() -> list[Path]:
     listed = ["git", "ls-files", "--cached", "--others", "--exclude-standard"]
     try:
         names = subprocess.run(listed, cwd=ROOT, capture_output=True, encoding="utf-8", check=True).stdout.splitlines()
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         pytest.skip("no clone: git does not list its files")
     return [ROOT / name for name in names if (ROOT / name).is_file()]
 

@@ -198,7 +198,7 @@ def agrees(seed: int) -> None:
 def breaks(check: Callable[[], object]) -> bool:
     try:
         check()
-    except (AssertionError, HistoryError, KeyError, StopIteration):
+    except AssertionError, HistoryError, KeyError, StopIteration:
         return True
     return False
 

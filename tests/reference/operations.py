@@ -59,12 +59,11 @@ import pickle
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from tests.reference.presence import EITHER, Change
 from tests.reference.timeline import Act, Timeline
 
-T = TypeVar("T")
 Hints = set[tuple[str, str]]
 """Each role with every node that owned it during a step of failsim's run."""
 
@@ -145,7 +144,7 @@ class Pending(NamedTuple):
     target: str | None = None  # of a role that has not left its node yet
 
 
-def copy(value: T) -> T:
+def copy[T](value: T) -> T:
     return pickle.loads(pickle.dumps(value))
 
 
@@ -189,7 +188,7 @@ class Step:
         self.is_overlapped = False
         self.counts_as_started: dict[str, bool] = {}
 
-    def choose(self, options: Sequence[T]) -> T:
+    def choose[T](self, options: Sequence[T]) -> T:
         """A choice that Windows makes, or a point that no source settles."""
         if self.picked == len(self.picks):
             self.alternatives += [[*self.picks, other] for other in range(1, len(options))]

@@ -17,6 +17,9 @@ from tests.registry.strategies import characters, key_names, paths
 
 SPOOLER = KeyPath.parse(r"SOFTWARE\Contoso\Spooler")
 
+NEWER_PAIRS = "\u019b\u0264\u1c8a\ua7cd\ua7cf\ua7d3\ua7d5\ua7db"
+"""These have a capital only since Unicode 16 or 17. The table is older."""
+
 
 def by_the_rule(unit: str) -> str:
     """One unit becomes one, or stays, on this Python's own tables."""
@@ -26,11 +29,10 @@ def by_the_rule(unit: str) -> str:
     return unit
 
 
-@pytest.mark.skipif(sys.version_info >= (3, 14), reason="Unicode 16 has new case pairs; the table is older")
 def test_upcase_table_matches_the_rule_for_the_whole_bmp() -> None:
     units = [chr(code) for code in range(0x10000) if not 0xD800 <= code < 0xE000]
     assert len(units) == 63_488
-    assert [unit for unit in units if upcase(unit) != by_the_rule(unit)] == []
+    assert [unit for unit in units if upcase(unit) != (unit if unit in NEWER_PAIRS else by_the_rule(unit))] == []
     assert len(UPPER) == 1163
 
 

@@ -25,7 +25,7 @@ def compared(case):
     try:
         ran = Alone(case["text"], copies=True)
         output = [to_ps_string(item) for item in ran.output]
-    except (ParseError, UnknownValueError):
+    except ParseError, UnknownValueError:
         return "said"
     if any(isinstance(each, Skipped) for each in ran.asked):
         return "said"

@@ -42,7 +42,7 @@ class Patient:
     def __init__(self, line: int = 0, looks: int = 0) -> None:
         self.line, self.looks = line, looks
 
-    def copy(self) -> "Patient":
+    def copy(self) -> Patient:
         return Patient(self.line, self.looks)
 
     def key(self) -> object:
@@ -122,7 +122,7 @@ class Passer:
     def __init__(self, begun: bool = False) -> None:
         self.begun = begun
 
-    def copy(self) -> "Passer":
+    def copy(self) -> Passer:
         return Passer(self.begun)
 
     def key(self) -> object:

@@ -11,13 +11,12 @@ Each class documents an effect. The function of the same name yields it, and che
 
 from collections.abc import Generator
 from enum import StrEnum
-from typing import Any, TypeVar
+from typing import Any
 
 from failsim.json_types import Frozen
 from failsim.registry import Change, KeyPath, KeyTree, Win32
 
-T = TypeVar("T")
-Op = Generator[Any, Any, T]
+type Op[T] = Generator[Any, Any, T]
 """An operation that yields effects and returns a T."""
 
 

@@ -11,13 +11,11 @@ Contents: values, not bytes. A real disk stores their `image.encode` form, the s
 """
 
 from collections.abc import Callable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from failsim.checkpoint.effects import Op
 from failsim.json_types import Frozen
 from failsim.registry import KeyTree, RegEntry, RegFile, Win32
-
-T = TypeVar("T")
 
 ROOT: Final = ""
 """The store's own folder: `MSCS` on the quorum disk."""
@@ -193,7 +191,7 @@ def _as_error(answer: object) -> Win32 | None:
     return answer
 
 
-def carry_out(operation: Op[T], perform: Callable[[Any], object]) -> T:
+def carry_out[T](operation: Op[T], perform: Callable[[Any], object]) -> T:
     """Run an operation to its end, and return its result. `perform` computes the result of each effect."""
     answer = None
     send = operation.send

@@ -1,7 +1,7 @@
 """`failsim sweep`, `check` and `blame`: many runs of one scenario."""
 
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 from msgspec.structs import asdict, replace
@@ -55,8 +55,6 @@ from failsim.results import replay_failures, to_document
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Fault, Scenario
 from failsim.syntax.sequences import distinct
-
-Result = TypeVar("Result", Check, LossMap)
 
 LONG_SEARCH = 1_000
 """This many branches take several seconds."""
@@ -294,7 +292,7 @@ def check(
     return _conclude(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
 
 
-def _apply_strict(outcome: Result | None, strict: bool) -> Result | None:
+def _apply_strict[Result: (Check, LossMap)](outcome: Result | None, strict: bool) -> Result | None:
     return outcome.as_strict() if strict and outcome is not None else outcome
 
 

@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from itertools import groupby
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import click
 from msgspec.structs import replace
@@ -37,7 +37,6 @@ if TYPE_CHECKING:
     from failsim.gate.suite_lock import Drift
     from failsim.gate.suite_update import SuiteUpdate
 
-Answer = TypeVar("Answer")
 
 _VERSIONS = click.Choice(list(FIRST_BUILDS))
 _SQL_SERVER_ONLY = ("instance", "instance_id", "checkpoints_on", "availability_group", "listener")
@@ -290,7 +289,7 @@ def _create_suite(
 
 def _print_differences(
     file: str,
-    drift: "Drift",
+    drift: Drift,
     applied: list[str],
     remaining: list[str],
     *,
@@ -315,7 +314,7 @@ def _print_differences(
         click.echo(f"{_TABLE} matches the cluster{'' if drift.problem else '; there is nothing to accept'}.")
 
 
-def _measure_tests(update: "SuiteUpdate", file: str, created: list[str]) -> tuple[dict[Path, bytes], int]:
+def _measure_tests(update: SuiteUpdate, file: str, created: list[str]) -> tuple[dict[Path, bytes], int]:
     """Write the missing test files, and measure every test. Return the files to replace, and the number of tests."""
     from failsim.report.console.progress import progress_bar  # noqa: PLC0415
 
@@ -570,7 +569,7 @@ def _complete_service(starter: Starter) -> Starter:
     return replace(starter, checkpoints=tuple(keys))
 
 
-def _ask(option: str, question: str, convert: Callable[[str], Answer], default: str | None = None) -> Answer:
+def _ask[Answer](option: str, question: str, convert: Callable[[str], Answer], default: str | None = None) -> Answer:
     """Ask until the answer is valid. Without a terminal, report the missing option."""
     if not _is_terminal():
         examples = r"--service Spooler --checkpoint 'SOFTWARE\Contoso', or with --sql-server 2022 --network-name SQL1"

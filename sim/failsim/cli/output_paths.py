@@ -12,15 +12,13 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 import click
 
 from failsim.cli.exit_codes import ESCAPED_QUOTE, fail
 from failsim.files.overwrite_guard import announce_output
 from failsim.scenario.wrong_file_hints import SCRIPT_SUFFIXES
-
-Command = TypeVar("Command", bound=Callable[..., Any])
 
 SCENARIOS = (".yaml", ".yml")
 PROCEDURES = (*SCRIPT_SUFFIXES, ".txt", ".md", ".eml")
@@ -39,12 +37,14 @@ _FOLDERS = "failsim.output_folders"
 _FILES = "failsim.output_files"
 
 
-def output_file(*names: str, replaces: tuple[str, ...] = (), **settings: Any) -> Callable[[Command], Command]:
+def output_file[Command: Callable[..., Any]](
+    *names: str, replaces: tuple[str, ...] = (), **settings: Any
+) -> Callable[[Command], Command]:
     """An option that names a file to write. `replaces`: the input suffixes that this kind of output may also have."""
     return click.option(*names, metavar="FILE", callback=partial(_check_file, replaces), **settings)
 
 
-def output_folder(*names: str, **settings: Any) -> Callable[[Command], Command]:
+def output_folder[Command: Callable[..., Any]](*names: str, **settings: Any) -> Callable[[Command], Command]:
     """An option that names a folder to create and fill. It is checked first, because an output file may be in it."""
     return click.option(*names, metavar="DIR", callback=_check_folder, is_eager=True, **settings)
 

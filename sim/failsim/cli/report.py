@@ -186,7 +186,7 @@ def _list_unselected(names: Sequence[str], batch: Batch, profile: str | None) ->
 
 
 def _log_tests(
-    tests: Generator[tuple[int, Finished], None, None], total: int, reports: SpooledReports, verbose: bool
+    tests: Generator[tuple[int, Finished]], total: int, reports: SpooledReports, verbose: bool
 ) -> tuple[dict[int, Finished], bool]:
     """Print each test as it ends. Return the finished ones by number, and whether the command was interrupted."""
     finished: dict[int, Finished] = {}

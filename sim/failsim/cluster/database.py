@@ -12,7 +12,6 @@ Assumed:  the names PreferredOwners, PossibleOwners, DependsOn and DependencyExp
 
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -27,8 +26,6 @@ from failsim.history.names import NodeNames
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.tree import NameMap
 from failsim.registry.values import plain_data
-
-T = TypeVar("T")
 
 ROOT = KeyPath.parse("Cluster")
 
@@ -102,7 +99,7 @@ def spell_private(typed: str) -> str:
     return _PRIVATE_NAMES.get(typed.lower()) or find_setting(typed) or typed
 
 
-def select_private(values: Iterable[tuple[str, T]]) -> dict[str, T]:
+def select_private[T](values: Iterable[tuple[str, T]]) -> dict[str, T]:
     """Return the values below `Parameters` as a plan keeps them. One named like a common property has no effect."""
     return {spell_private(name): value for name, value in values if find_setting(name) not in COMMON}
 

@@ -1,7 +1,6 @@
 """Effects that cluster operations yield to the driver, in addition to those of the checkpoint engine."""
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
@@ -389,10 +388,8 @@ class HandOver(Frozen):
 
 LOOK = Look()
 
-T = TypeVar("T")
 
-
-def _ask(effect: object, kind: type[T]) -> Op[T]:
+def _ask[T](effect: object, kind: type[T]) -> Op[T]:
     """Yield an effect and return its result, which must be of this type."""
     result = yield effect
     assert isinstance(result, kind), f"{effect} answered with {result!r}"

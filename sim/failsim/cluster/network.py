@@ -47,13 +47,13 @@ class NetworkLink(Frozen, order=True, cache_hash=True):
     def networks(self) -> NetworkNames:
         return (self.network, self.far) if self.far else (self.network,)
 
-    def is_broken(self, cuts: frozenset["NetworkLink"], delayed: frozenset[str] = frozenset()) -> bool:
+    def is_broken(self, cuts: frozenset[NetworkLink], delayed: frozenset[str] = frozenset()) -> bool:
         """Faults affect single networks, and a routed link needs both of its own."""
         if not self.far:
             return self in cuts or self.network in delayed
         return any(NetworkLink(self.speaker, self.listener, name).is_broken(cuts, delayed) for name in self.networks)
 
-    def is_cut(self, cuts: frozenset["NetworkLink"]) -> bool:
+    def is_cut(self, cuts: frozenset[NetworkLink]) -> bool:
         """Return whether it is broken in either direction."""
         return self.is_broken(cuts) or NetworkLink(self.listener, self.speaker, *self.networks).is_broken(cuts)
 

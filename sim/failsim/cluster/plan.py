@@ -8,7 +8,7 @@ import re
 import uuid
 from collections.abc import Callable, Container, Sequence
 from functools import cached_property, lru_cache, wraps
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec.structs import force_setattr, replace
@@ -37,7 +37,6 @@ from failsim.syntax.sequences import distinct
 
 __all__ = ["ClusterPlan", "GroupPlan", "Obligations", "Policy", "ResourcePlan", "ResourceType", "guid"]
 
-T = TypeVar("T")
 
 NAMES_OF: dict[str, str] = {ResourceType.NETWORK_NAME: "Name", ResourceType.SQL_SERVER: "VirtualServerName"}
 """The private property that holds a computer name, by the type of the resource."""
@@ -775,7 +774,7 @@ def names_in(properties: dict[str, Value], name: str) -> tuple[str, ...]:
     return tuple(filter(None, plain if isinstance(plain, list | tuple) else [str(plain)]))
 
 
-def per_plan(compute: Callable[[ClusterPlan], T]) -> Callable[[ClusterPlan], T]:
+def per_plan[T](compute: Callable[[ClusterPlan], T]) -> Callable[[ClusterPlan], T]:
     """Like `cached_property`, for a function of a plan in another module. The result must never be modified."""
     name = f"{compute.__module__}.{compute.__name__}"
 

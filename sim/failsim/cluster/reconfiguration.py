@@ -6,8 +6,6 @@ Sources:  section numbers refer to MS-CMRP: 3.1.4.1 is protocol version 2 (`nt4`
 Assumed:  names are identities (a deleted and re-created object gets its old GUID); the error numbers marked below.
 """
 
-from typing import TypeVar
-
 from msgspec.structs import replace
 
 from failsim.cluster.addresses import follow_address
@@ -26,8 +24,6 @@ from failsim.registry import Value, Win32
 from failsim.registry.values import NamedValues
 from failsim.syntax.graphs import find_reachable
 from failsim.syntax.sequences import without_key
-
-T = TypeVar("T")
 
 
 class ConfigChange(Frozen, tag=True):

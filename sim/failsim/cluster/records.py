@@ -74,7 +74,7 @@ class MembershipView(Frozen, cache_hash=True):
     owner: str | None = None
     votes: VoteAssignment = VoteAssignment(frozenset())
 
-    def has_membership_of(self, other: "MembershipView") -> bool:
+    def has_membership_of(self, other: MembershipView) -> bool:
         """Return whether the views differ at most in their votes, which a briefly cut-off member may have missed."""
         return (self.epoch, self.members, self.owner) == (other.epoch, other.members, other.owner)
 

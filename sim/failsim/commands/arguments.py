@@ -9,7 +9,6 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from enum import StrEnum
 from functools import lru_cache
 from pathlib import PureWindowsPath
-from typing import TypeVar
 
 from failsim.commands.hints import TYPOGRAPHIC
 from failsim.commands.lookups import note_lookup
@@ -20,8 +19,6 @@ from failsim.registry import KeyPath, KeyTree, physical, upcase
 from failsim.registry.reg_text import RegFile
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, with_arguments
-
-T = TypeVar("T")
 
 
 class CommandErrorCode(StrEnum):

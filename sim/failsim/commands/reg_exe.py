@@ -12,7 +12,7 @@ import re
 from collections.abc import Callable, Sequence
 
 from failsim.commands import arguments, requests
-from failsim.commands.arguments import CommandError, FileReaders, T, Word, hint, parse_number, parse_target, show
+from failsim.commands.arguments import CommandError, FileReaders, Word, hint, parse_number, parse_target, show
 from failsim.commands.requests import Request
 from failsim.registry import Value, in_view, type_name, type_number
 from failsim.registry.values import Type, encode_utf16
@@ -267,7 +267,7 @@ def import_file(word: Word, files: FileReaders, view: int) -> requests.ImportFil
     return requests.ImportFile(word.text, None if content is None else in_view(content, view), view)
 
 
-def _read(read: Callable[[str], T], word: Word) -> T:
+def _read[T](read: Callable[[str], T], word: Word) -> T:
     """Read a file next to the scenario. Raises CommandError if it is unusable."""
     try:
         return read(word.text)

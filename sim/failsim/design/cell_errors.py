@@ -16,7 +16,7 @@ def try_cell(design: Design, combination: Combination, find: Callable[[], Cell],
     """Return the cell that `find` returns. If that fails, return one with the error, or raise it with a note."""
     try:
         return find()
-    except (StopSearch, MemoryError, OSError, DaskError):  # no bug, and not about this cell
+    except StopSearch, MemoryError, OSError, DaskError:  # no bug, and not about this cell
         raise
     except Exception as error:
         error.add_note(f"in the cell '{combination}'")

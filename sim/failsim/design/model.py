@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -30,8 +30,6 @@ from failsim.scenario.model import Scenario
 from failsim.scenario.operator import UNUSED
 from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import ScenarioError, to_yaml_node
-
-Result = TypeVar("Result")
 
 SECTIONS: tuple[str, ...] = ("cluster", "registry")
 """The sections of a scenario that describe a design."""
@@ -188,7 +186,7 @@ def _list_strings(data: object) -> Iterator[str]:
             yield from _list_strings(item)
 
 
-def call_once(function: Callable[..., Result], design: Design, *arguments: Hashable) -> Result:
+def call_once[Result](function: Callable[..., Result], design: Design, *arguments: Hashable) -> Result:
     """Return `function(design, *arguments)`. The result is kept with the design, and a changed design has its own."""
     results: dict[Hashable, Result] = vars(design).setdefault("results", {})
     key = function, arguments

@@ -56,7 +56,7 @@ class Part:
     """
 
     def __init__(
-        self, scenario: Scenario, groups: frozenset[str], subjects: Sequence[str] = (), proxy_of: "Part | None" = None
+        self, scenario: Scenario, groups: frozenset[str], subjects: Sequence[str] = (), proxy_of: Part | None = None
     ) -> None:
         self.plan = plan = keep_groups(scenario.cluster, groups)
         self.scenario = Scenario(title=scenario.title, cluster=plan, registry=scenario.registry)

@@ -163,7 +163,7 @@ class _Search:
         try:
             scenario = of_document(to_yaml_node(document), self.folder)
             result = run_scenario(scenario)
-        except (ScenarioError, RunError, AssertionError):
+        except ScenarioError, RunError, AssertionError:
             return None
         self.tried += 1
 
@@ -192,7 +192,7 @@ def _get_release(result: RunResult) -> tuple[str, str]:
 def _is_smaller(document: Document, size: Measure) -> bool:
     try:
         return size_key(document) < size
-    except (KeyError, TypeError, AttributeError, ValueError):
+    except KeyError, TypeError, AttributeError, ValueError:
         return False  # malformed; the loader would reject it
 
 

@@ -76,7 +76,7 @@ def _identity(source: Path | IO[str] | IO[bytes]) -> Identity | None:
     """Return a file's identity, or None if it is not a regular file: a terminal or pipe can be read and written."""
     try:
         status = source.resolve().stat() if isinstance(source, Path) else os.fstat(source.fileno())
-    except (OSError, ValueError, RuntimeError, AttributeError):
+    except OSError, ValueError, RuntimeError, AttributeError:
         return None
     if not stat.S_ISREG(status.st_mode):
         return None

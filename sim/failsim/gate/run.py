@@ -17,7 +17,7 @@ from failsim.syntax.sequences import group_by, select_instances
 _load_cluster = cache(load_cluster)
 
 
-def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generator[FileReport, None, None]:
+def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generator[FileReport]:
     """Yield a report for each check. Without `--jobs`, workers start only if the checks so far show that they pay."""
     targets = select_instances(Target, checks)
     for target in targets:
@@ -35,7 +35,7 @@ def run_checks(checks: Sequence[Target | FileReport], detail: Detail) -> Generat
         reports.close()
 
 
-def _check_all(targets: Sequence[Target], detail: Detail, jobs: int | None) -> Generator[FileReport, None, None]:
+def _check_all(targets: Sequence[Target], detail: Detail, jobs: int | None) -> Generator[FileReport]:
     # A check needs only the targets in the same folder, so the others are not sent to a worker.
     neighbors = group_by(targets, _get_folder)
 

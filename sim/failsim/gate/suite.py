@@ -79,7 +79,7 @@ def run_suite(
     jobs: int | None,
     executor: Executor | None = None,
     unselected: Sequence[Scenario] = (),
-) -> Generator[tuple[int, Finished], None, None]:
+) -> Generator[tuple[int, Finished]]:
     """Yield the number and result of each test as it ends, until the time limit.
 
     `names`: those of their reports. `unselected`: the other tests of their files.
@@ -100,7 +100,7 @@ def run_suite(
     started = _StartTime(time.time() - (time.monotonic() - limits.since))
     run_tests = partial(_run_tests, forms=forms, within=limits.within, started=started, is_shared=executor is not None)
 
-    def run(settings: RunSettings, numbers: Collection[int]) -> Generator[tuple[int, Finished], None, None]:
+    def run(settings: RunSettings, numbers: Collection[int]) -> Generator[tuple[int, Finished]]:
         selected = list(filter(None, ([test for test in each if test.number in numbers] for each in groups.values())))
         size = 1 if settings.check and not settings.unchecked else 1 + len(selected) // _MAX_BRIEF_TASKS
         tasks = [

@@ -105,6 +105,6 @@ def _passes(test: Outcome, drift: Drift, changes: list[Change], settings: RunSet
         scenario = with_shared_runs(load_suite_test(source, name, expanded))
         with use_budget(settings.budget or USUAL_BUDGET):
             result = judge_scenario(scenario, settings.run(scenario), settings._replace(check=test.is_other_timing))
-    except (ScenarioError, RunError):
+    except ScenarioError, RunError:
         return None
     return bool(result.expected_failure) or result.passed

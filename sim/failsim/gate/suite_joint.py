@@ -12,7 +12,6 @@ Checked:   `tests/laws/test_joint_tests.py`.
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from functools import reduce
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -23,8 +22,6 @@ from failsim.history.expect import Expect
 from failsim.results import Check
 from failsim.scenario.matrix import split_variant
 from failsim.scenario.model import LimitKinds, Scenario
-
-_Record = TypeVar("_Record", Expect, LimitKinds)
 
 _BY_ROLE = "roles", "resources", "role_states", "whole_roles"
 """The fields of `Expect` that are joined. The others must be equal."""
@@ -100,5 +97,5 @@ def _join(joint: Scenario, test: Scenario) -> Scenario:
     return replace(joint, steps=tuple(steps), expect=add(joint.expect, test.expect), limits=limits)
 
 
-def _unite(old: _Record, new: _Record, fields: Iterable[str]) -> _Record:
+def _unite[Record: (Expect, LimitKinds)](old: Record, new: Record, fields: Iterable[str]) -> Record:
     return replace(old, **{field: getattr(old, field) | getattr(new, field) for field in fields})

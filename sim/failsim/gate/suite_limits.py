@@ -8,7 +8,7 @@ import math
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from itertools import groupby
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -48,8 +48,6 @@ from failsim.scenario.suite.expansion import Test
 from failsim.scenario.suite.rows import CLUSTER, fold
 from failsim.syntax.sequences import distinct
 
-T = TypeVar("T")
-
 MARGIN = 1.25
 """A downtime limit is the longest simulated downtime times this, rounded up to whole seconds."""
 
@@ -88,8 +86,8 @@ class RoleLimits(NamedTuple):
     outage: int = 0
     outages: int = 0
 
-    def widen(self, other: "RoleLimits") -> "RoleLimits":
-        return RoleLimits(*map(max, self, other))
+    def widen(self, other: RoleLimits) -> RoleLimits:
+        return RoleLimits(*map(max, self, other, strict=False))
 
 
 class Measurement(NamedTuple):
@@ -261,7 +259,7 @@ def _may_decide(choice: str, part: ClusterPlan) -> bool:
     return not choice.startswith(QUORUM_SUBJECTS)
 
 
-def _thin(items: Sequence[T], most: int) -> Sequence[T]:
+def _thin[T](items: Sequence[T], most: int) -> Sequence[T]:
     """Return at most this many items, evenly spaced."""
     return items[:: math.ceil(len(items) / most) or 1] if most else ()
 

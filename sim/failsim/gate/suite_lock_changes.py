@@ -31,7 +31,7 @@ class Change:
     before: Any
     after: Any
     text: str = ""
-    parts: tuple["Change", ...] = ()
+    parts: tuple[Change, ...] = ()
 
     @property
     def role(self) -> str:

@@ -139,7 +139,7 @@ def _check_application(name: str, application: Application) -> None:
         raise SimulationError(f"the application of {name} is {application!r}; pass a generator function or a Program")
     try:
         signature(application, follow_wrapped=False).bind(None)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise SimulationError(f"the application of {name} must take one argument, as in 'def run(process):'") from None
 
 
@@ -150,7 +150,7 @@ def _start(application: Application, process: Process) -> Generator[Sleep, None,
     return (yield from code)
 
 
-_owners: dict["Applications", weakref.ref[object]] = {}
+_owners: dict[Applications, weakref.ref[object]] = {}
 """The simulations that have not been closed."""
 
 

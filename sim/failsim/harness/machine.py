@@ -57,16 +57,6 @@ def _rule(when: Callable[[Any], Any] | None = None, **arguments: Any) -> Callabl
     return lambda method: require(declare(method))
 
 
-def _stop_line_tracing() -> None:
-    """Turn off Hypothesis's line tracer for this example, but not a debugger or coverage.py.
-
-    After a failure, it traces every line to find one that explains it. Before Python 3.12, that makes a simulation five
-    times slower, and the line that it finds is one of the simulator's.
-    """
-    if getattr(sys.gettrace(), "__module__", "").startswith("hypothesis."):
-        sys.settrace(None)
-
-
 class ClusterMachine(RuleBasedStateMachine):
     """A state machine that edits values, moves roles, kills processes, and drains, crashes and isolates nodes.
 
@@ -110,7 +100,6 @@ class ClusterMachine(RuleBasedStateMachine):
         callers = (frame.f_globals.get("__name__") for frame, _ in walk_stack(sys._getframe()))
         self._is_example = RuleBasedStateMachine.__module__ in callers
         if self._is_example:
-            _stop_line_tracing()
             restore_files()  # only now, because a test may read those of its last example
             remove_created_files()
             # An `initialize` rule would be too late for subclasses that use `self.sim`.

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from enum import Enum
 from functools import cache, cached_property
 from pathlib import PureWindowsPath
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -18,8 +18,6 @@ from failsim.history.run_facts import Asked, RunContext, RunFacts, RunSetup
 from failsim.json_types import without_empty
 from failsim.registry import KeyPath
 from failsim.syntax.reason import Reason
-
-T = TypeVar("T")
 
 UNSAVED: dict[type, set[str]] = {
     RunSetup: {"paths", "script_texts"},  # these depend on the working directory, or can have passwords
@@ -34,7 +32,7 @@ _REASON = "$reason"
 """The key that marks an object as a `Reason`. Any text field can hold one."""
 
 
-class Deferred(Generic[T]):
+class Deferred[T]:
     """A finding that costs more runs, so it is made only when something reads or saves it."""
 
     def __init__(self, compute: Callable[[], T]) -> None:
@@ -60,7 +58,7 @@ def decode_context(data: object) -> RunContext:
     return convert_record(_restore_reasons(data), RunContext)
 
 
-def convert_record(data: object, kind: type[T]) -> T:
+def convert_record[T](data: object, kind: type[T]) -> T:
     """Build a record from its JSON form. A record is returned as it is."""
     return msgspec.convert(data, kind, str_keys=True, dec_hook=lambda _, text: KeyPath.parse(text))
 

@@ -83,13 +83,13 @@ class ShadowData(Frozen):
     values: dict[tuple[str, KeyPath, str | None], tuple[object, Setting]] = {}
     files: dict[tuple[str, str], Any] | None = None
 
-    def with_missed_edit(self, node: str, setting: Setting, data: Data) -> "ShadowData":
+    def with_missed_edit(self, node: str, setting: Setting, data: Data) -> ShadowData:
         """Add outdated data that remains on the node with the latest copy. No read would notice, so assume one."""
         read = OutdatedData(node, setting, data, may_be_backup=False)
         place = node, setting.key, setting.name and upcase(setting.name)
         return ShadowData((*self.reads, read), self.values | {place: (data, setting)}, self.files)
 
-    def without_values(self, node: str, key: KeyPath) -> "ShadowData":
+    def without_values(self, node: str, key: KeyPath) -> ShadowData:
         """Return what remains after a restore of the key on this node."""
         kept = {place: each for place, each in self.values.items() if place[0] != node or not key.covers(place[1])}
         return ShadowData(self.reads, kept, self.files)
@@ -114,7 +114,7 @@ class KeySource(Frozen):
     def has_outdated(self, setting: Setting, data: object) -> bool:
         return any(each.cell == setting.cell and outdated == data for each, outdated in self.outdated)
 
-    def within(self, root: KeyPath) -> "KeySource":
+    def within(self, root: KeyPath) -> KeySource:
         """Return the part that belongs to one checkpointed key."""
         passive_keys = tuple(key for key in self.passive_keys if overlap(key, root))
         outdated = tuple(each for each in self.outdated if root.covers(each[0].key))

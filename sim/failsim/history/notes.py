@@ -109,13 +109,13 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return read_stored_note(self.text)
 
     @property
-    def without_record(self) -> "ScenarioNote":
+    def without_record(self) -> ScenarioNote:
         return replace(self, record=None)
 
     def to_json(self) -> JsonObject:
         return dict(to_builtins(self.without_record))
 
-    def with_parts(self, **changes: Any) -> "ScenarioNote":
+    def with_parts(self, **changes: Any) -> ScenarioNote:
         """Return the note with other parts, worded again."""
         return make_note(self.code, self.key, self.parts._replace(**changes), self.line)
 
@@ -128,7 +128,7 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return self.brief or self.text
 
     @property
-    def counted(self) -> "ScenarioNote":
+    def counted(self) -> ScenarioNote:
         """The same note without its short line."""
         return self.with_parts(short="")
 

@@ -78,7 +78,7 @@ def read_baseline(file: str, cluster: Cluster) -> Baseline:
         raise ClusterError(f"{file}: file not found; to create the baseline, add --update-baseline") from None
     except OSError as error:
         raise ClusterError(f"{file}: cannot be read: {error.strerror}; name a baseline file") from None
-    except (ValueError, RecursionError, msgspec.ValidationError):
+    except ValueError, RecursionError, msgspec.ValidationError:
         raise ClusterError(f"{file}: the baseline is damaged, or this is not a baseline; {fix}") from None
 
     if baseline is None and isinstance(version, int):

@@ -5,7 +5,7 @@ real clusters have. Any other setting that the loader rejects is omitted here, a
 """
 
 from collections.abc import Callable, Iterator
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -13,8 +13,6 @@ from failsim.inventory.model import Cluster, ClusterError
 from failsim.inventory.to_scenario import ImportedScenario, build_scenario
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose
 from failsim.syntax.yaml_writer import write
-
-T = TypeVar("T")
 
 _SECTIONS = ("cluster", "groups", "resources", "properties", "parameters")
 """The keys that an assumption leaves out of a setting's name."""
@@ -29,7 +27,7 @@ class _Entry(NamedTuple):
     key: object
 
 
-def convert(
+def convert[T](
     cluster: Cluster, load: Callable[[ImportedScenario], T], folder: str = "registry"
 ) -> tuple[ImportedScenario, T]:
     """Return the scenario, and the result of `load` for it. Raises ClusterError.

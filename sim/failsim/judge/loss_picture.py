@@ -9,7 +9,7 @@ Units:    microseconds, and seconds in JSON.
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, zip_longest
 from textwrap import wrap
-from typing import Self, TypeVar
+from typing import Self
 
 from msgspec import convert, to_builtins
 from msgspec.structs import replace
@@ -20,8 +20,6 @@ from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.wording import format_elapsed
 from failsim.syntax.reprs import make_repr
-
-_Item = TypeVar("_Item")
 
 Cell = tuple[str, ...]
 """A state, or the fates that can occur."""
@@ -113,7 +111,7 @@ class LossPicture(Frozen):
         columns += ([row.name, *map(format_cell, row.cells)] for row in self.rows)
         return list(_align(columns, width))
 
-    def fit(self, width: int) -> Self:
+    def fit[Item](self, width: int) -> Self:
         """Return a picture whose table fits a screen: with only the owner's state, or else without the states."""
         states = [row for row in self.rows if not row.label]
         fates = [row for row in self.rows if row.label]
@@ -132,7 +130,7 @@ class LossPicture(Frozen):
 
         changes = sorted({first for row in fates for first, _, _ in row.list_spans()})
 
-        def select(items: Sequence[_Item]) -> tuple[_Item, ...]:
+        def select(items: Sequence[Item]) -> tuple[Item, ...]:
             return tuple(items[index] for index in changes if items)
 
         return replace(
@@ -165,7 +163,7 @@ def _align(columns: Sequence[Sequence[str]], width: int) -> Iterator[str]:
             for cell, size in zip(cells, widths, strict=True)
         ]
         for line in zip_longest(*wrapped, fillvalue=""):
-            yield "  ".join(map(str.ljust, line, widths)).rstrip()
+            yield "  ".join(map(str.ljust, line, widths, strict=False)).rstrip()
 
 
 def _measure_in_two_lines(text: str) -> int:

@@ -130,7 +130,7 @@ def _name_pairs(replaces: Mapping[int, Iterable[int]], names: Names) -> object:
 def _reuse(monitor: Monitor, name: str, inputs: tuple[object, ...], compute: Callable[[], object]) -> object:
     """Compute a part of the key, unless its inputs are the same objects as last time. They must be immutable."""
     last_inputs, part = monitor.key_parts.get(name, (None, None))
-    if last_inputs is None or len(last_inputs) != len(inputs) or not all(map(is_, last_inputs, inputs)):
+    if last_inputs is None or len(last_inputs) != len(inputs) or not all(map(is_, last_inputs, inputs, strict=False)):
         part = compute()
         monitor.key_parts[name] = inputs, part
     return part

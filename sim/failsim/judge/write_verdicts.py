@@ -303,4 +303,4 @@ class Writes:
 
     def get(self, name: str | int, default: Any = None) -> Any:
         """The writes of a label or the write with an ID, or else `default`."""
-        return self[name] if name in self else default  # noqa: SIM401 - this is get
+        return self[name] if name in self else default

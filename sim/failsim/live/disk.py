@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from failsim.checkpoint import store
-from failsim.checkpoint.effects import Checkpoint, Image, Op, T
+from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import UNREADABLE, read_file
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.quorum_disk import QuorumStore
@@ -28,7 +28,7 @@ class LiveDisk(QuorumStore):
         """Execute the operation in the node's Cluster service. Raises UnreachableError."""
         return self._machines[host].ask_service("store", operation, arguments, self.refuses)
 
-    def look_up(self, operation: Callable[..., Op[T]], *arguments: object) -> T:
+    def look_up[T](self, operation: Callable[..., Op[T]], *arguments: object) -> T:
         return self._files.carry_out(operation(*arguments))
 
     def was_stored(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:

@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 from failsim.checkpoint import files
-from failsim.checkpoint.effects import Op, T
+from failsim.checkpoint.effects import Op
 from failsim.checkpoint.image import decode, encode
 from failsim.files.folders import make_folder
 from failsim.live.hive_file import flush_to_disk
@@ -30,7 +30,7 @@ class RealFiles:
         self.root = disk / "MSCS"
         make_folder(self.root)
 
-    def carry_out(self, operation: Op[T], *, refuses: bool = False) -> T:
+    def carry_out[T](self, operation: Op[T], *, refuses: bool = False) -> T:
         """Execute a store operation. With `refuses`, all changes fail, as on a write-protected disk."""
 
         def perform_if_allowed(effect: object) -> object:

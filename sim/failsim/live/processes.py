@@ -130,7 +130,7 @@ def receive_reply(connection: Connection, patience: float = REPLY_TIMEOUT) -> An
         if not connection.poll(patience):
             raise WorkerGoneError
         error, answer = connection.recv()
-    except (EOFError, OSError):
+    except EOFError, OSError:
         raise WorkerGoneError from None
     if error is not None:
         raise Win32Error(Win32(error), answer)

@@ -108,7 +108,7 @@ def main(parent: Connection, folder: str, address: str, backend: str) -> None:
                 assert isinstance(ready, Connection)
                 try:
                     serve_request(ready, lambda *request, client=ready: service.perform(client, *request))
-                except (EOFError, OSError):
+                except EOFError, OSError:
                     if ready is parent:
                         return
                     service.gone(ready)

@@ -284,7 +284,7 @@ class Agent:
         try:
             while message:
                 message = message[self._process.stdin.write(message) or 0 :]
-        except (OSError, ValueError):  # its end of the pipe is closed, or ours
+        except OSError, ValueError:  # its end of the pipe is closed, or ours
             raise WineError(f"the Wine helper process for {self.prefix.folder} has exited") from None
 
         number, *answer = self._read_line(patience).split(" ")

@@ -28,7 +28,7 @@ def answer(
     request: str,
     progress: ReportProgress,
     levels: Mapping[str, Level] | None = None,
-    game: "OwnGame | None" = None,
+    game: OwnGame | None = None,
 ) -> str:
     """Answer a JSON request with JSON. A bad request gets `{"error": "one line"}`. No request can name a file.
 
@@ -61,7 +61,7 @@ def answer(
         return _error(f"These commands do not work together: {error.problem}")
 
 
-def _answer_own(game: "OwnGame", request: str) -> str:
+def _answer_own(game: OwnGame, request: str) -> str:
     from failsim.playground.own_actions import OwnRequest  # noqa: PLC0415 - the levels must start without it
 
     decoded = msgspec.json.decode(request, type=OwnRequest)

@@ -19,7 +19,7 @@ CLUSTER = "--cluster"
 
 
 def reply(
-    request: str, send: Callable[[str], None], levels: Mapping[str, Level] | None = None, game: "OwnGame | None" = None
+    request: str, send: Callable[[str], None], levels: Mapping[str, Level] | None = None, game: OwnGame | None = None
 ) -> None:
     """Answer one request, and pass each line of the reply to `send`."""
     try:

@@ -40,7 +40,7 @@ class FailsimItem(pytest.Item):
             self.check()
         except RunError as error:
             raise OutcomeError(f"invalid input: {error}", [str(error)]) from None
-        except (OutcomeError, Warning, OSError, UnicodeError, MemoryError):  # such as an unreadable golden verdict
+        except OutcomeError, Warning, OSError, UnicodeError, MemoryError:  # such as an unreadable golden verdict
             raise
         except Exception as error:
             self.has_internal_error = True
@@ -75,7 +75,7 @@ def is_enabled(config: pytest.Config, setting: str) -> bool:
     name = f"failsim_{setting}"
     try:
         return bool(config.getini(name) or config.getoption(name))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise pytest.UsageError(f"{name} must be true or false") from None
 
 

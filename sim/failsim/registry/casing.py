@@ -2,7 +2,7 @@
 
 `str.upper` differs from Windows for 54 BMP characters (ß, µ, ı, ſ, ς, ᾀ ...), and its tables grow with each Unicode
 version. The rule `by_the_rule` in the test matches an independent copy of the Windows table on all 63,488 non-surrogate
-units. It gives these 1,163 pairs on Python 3.11 to 3.13, but others from Unicode 16 on.
+units. It gives these 1,163 pairs up to Unicode 15.1, and a few more from Unicode 16 on.
 Invariant: surrogates and characters beyond the BMP are unchanged.
 Tested:    tests/registry/test_names.py, which also checks the pairs against the rule.
 """

@@ -84,7 +84,7 @@ def name_hash(name: str) -> bytes:
     units: Sequence[int] = folded.encode("ascii") if folded.isascii() else _units(folded)
     if len(units) > KEY_NAME_LIMIT:
         raise ValueError(f"a key name has {len(units)} characters; the limit is {KEY_NAME_LIMIT}")
-    number: int = sum(map(mul, units, _POWERS[KEY_NAME_LIMIT - len(units) :])) & NIL
+    number: int = sum(map(mul, units, _POWERS[KEY_NAME_LIMIT - len(units) :], strict=False)) & NIL
     return number.to_bytes(4, "little")
 
 

@@ -25,7 +25,7 @@ class NameDict(dict[str, Any]):
         return _fold(name) in map(_fold, self)
 
     def get(self, name: str, default: Any = None) -> Any:
-        return self[name] if name in self else default  # noqa: SIM401 - this is `get`
+        return self[name] if name in self else default
 
 
 def _fold(name: object) -> str:

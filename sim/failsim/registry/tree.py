@@ -17,21 +17,18 @@ from functools import lru_cache
 from hashlib import blake2b
 from itertools import starmap
 from operator import itemgetter, ne
-from typing import Generic, TypeVar
 from zlib import crc32
 
 from failsim.json_types import Frozen
 from failsim.registry.names import KeyPath, upcase
 from failsim.registry.values import NamedValues, Value, encode_utf16
 
-T = TypeVar("T")
-
 _LEAF = 16  # the most entries of a leaf
 _BITS = 5  # of the CRC, to choose one of 32 branches
 _LEVELS = 7  # 7 times 5 bits use up the 32 of a CRC; a leaf below that may grow
 
 
-class NameMap(Generic[T]):
+class NameMap[T]:
     """An immutable, case-insensitive, case-preserving map from names to items (a hash trie).
 
     A leaf holds up to 16 entries. Larger nodes have 32 branches, chosen by the CRC of the folded name, so the shape
@@ -223,7 +220,7 @@ def _crc(folded: str) -> int:
     return crc32(encode_utf16(folded))
 
 
-def _node(entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
+def _node[T](entries: dict[str, tuple[str, T]], level: int) -> NameMap[T]:
     """Build the canonical node: a leaf if the entries are few or no hash bits remain, else a fork."""
     if len(entries) <= _LEAF or level == _LEVELS:
         return NameMap(entries, level)

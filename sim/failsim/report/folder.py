@@ -66,8 +66,8 @@ class RenderedRun(NamedTuple):
 
     result: MarkedResult
     files: dict[str, bytes]
-    suite: "Element"
-    row: "IndexRow | None"  # None if there are no pages
+    suite: Element
+    row: IndexRow | None  # None if there are no pages
     example: str = ""
 
 
@@ -101,7 +101,7 @@ def render_reports(verdicts: Sequence[Verdict], forms: Collection[ReportFormat])
     """Return the reports by file name."""
     names = name_reports([verdict.file for verdict in verdicts])
     render = partial(render_run, forms=forms, is_linked=len(verdicts) > MAX_SELF_CONTAINED, has_index=len(verdicts) > 1)
-    return join_reports(list(map(render, verdicts, names)), forms)
+    return join_reports(list(map(render, verdicts, names, strict=False)), forms)
 
 
 def render_run(
@@ -138,7 +138,7 @@ def render_missing(file: str, word: str, why: str) -> RenderedRun:
 
 
 def join_reports(
-    runs: Sequence[RenderedRun], forms: Collection[ReportFormat], block: "ResultBlock | None" = None
+    runs: Sequence[RenderedRun], forms: Collection[ReportFormat], block: ResultBlock | None = None
 ) -> dict[str, bytes]:
     """Return the reports by file name. All runs share one JUnit file, and several pages get an index."""
     from failsim.report.junit import join_suites  # noqa: PLC0415

@@ -89,7 +89,7 @@ class Moment:
         if needs_tables:
             display({"text/html": render_moment(self), "text/plain": repr(self)}, raw=True)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the nodes, their roles, and the edited value in each registry and in the checkpoint."""
         from failsim.report.figures import plot_panel  # noqa: PLC0415 - matplotlib is optional
 

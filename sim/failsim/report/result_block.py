@@ -19,7 +19,7 @@ class Section(NamedTuple):
     def format(self, width: int) -> Iterator[str]:
         table = [(self.heading, *self.columns), *self.rows]
         widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-        lines = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in table)
+        lines = ("  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in table)
         yield from lines if self.rows else wrap_details(lines, width)
         yield from (f"  {line}" for line in wrap_details(self.lines, width - 2))
 

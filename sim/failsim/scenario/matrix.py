@@ -6,14 +6,11 @@ from copy import copy
 from itertools import product
 from math import prod
 from pathlib import PurePath
-from typing import TypeVar
 
 from failsim.scenario.ambiguities import list_discarded_settings
 from failsim.scenario.loading.source import Source, get_mapping_items
 from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
-
-T = TypeVar("T")
 
 SEPARATOR = "::"
 MAX_VARIANTS = 256
@@ -67,7 +64,7 @@ def select_variant(source: Source, document: YamlNode, name: str) -> tuple[str, 
     return select_named(source, document.keys.get("matrix", document), variants, name)
 
 
-def select_named(source: Source, key: YamlNode, variants: dict[str, T], name: str) -> tuple[str, T]:
+def select_named[T](source: Source, key: YamlNode, variants: dict[str, T], name: str) -> tuple[str, T]:
     """Like `select_variant`, among the variants that `key` makes."""
     if not variants:
         raise source.fail(key, "this test fits nothing in the cluster; check its 'for_each' and 'only_if'")

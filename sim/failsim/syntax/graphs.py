@@ -2,9 +2,6 @@
 
 from collections.abc import Callable, Iterable
 from itertools import chain
-from typing import TypeVar
-
-_Item = TypeVar("_Item")
 
 
 def find_reachable(start: str, neighbors: Callable[[str], Iterable[str]]) -> set[str]:
@@ -12,7 +9,7 @@ def find_reachable(start: str, neighbors: Callable[[str], Iterable[str]]) -> set
     return find_all_reachable([start], neighbors)
 
 
-def find_all_reachable(starts: Iterable[_Item], neighbors: Callable[[_Item], Iterable[_Item]]) -> set[_Item]:
+def find_all_reachable[Item](starts: Iterable[Item], neighbors: Callable[[Item], Iterable[Item]]) -> set[Item]:
     """As `find_reachable`, from several items."""
     reached = set(starts)
     frontier = set(reached)

@@ -77,7 +77,7 @@ def _texts(part: Message, code_page: int) -> Iterator[str]:
     charset = part.get_content_charset("us-ascii")
     try:
         text = read_text(data, code_page).text if charset == "us-ascii" else data.decode(charset)
-    except (LookupError, UnicodeError, TextError):
+    except LookupError, UnicodeError, TextError:
         raise MailError(f"the email cannot be read in its character set {charset!r}; {_SAVE}") from None
     text = text.removeprefix("\ufeff").replace("\r\n", "\n")
     if str(part.get_param("format")).lower() == "flowed":

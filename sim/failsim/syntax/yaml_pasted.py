@@ -51,7 +51,7 @@ def straighten_quotes(text: str, loader: type[yaml.SafeLoader]) -> str:
     scalars = set()
     with suppress(yaml.YAMLError):  # the caller reports it
         for token in yaml.scan(masked, Loader=loader) if masked != text else ():
-            if isinstance(token, yaml.ScalarToken):
+            if isinstance(token, yaml.ScalarToken) and token.start_mark and token.end_mark:
                 scalars.add((token.start_mark.index, token.end_mark.index))
     return _CURLY_QUOTED.sub(lambda quoted: _straighten(quoted) if quoted.span() in scalars else quoted[0], text)
 

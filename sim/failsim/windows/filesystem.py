@@ -224,7 +224,7 @@ def parse_registry_file(content: FileContent) -> SavedKeyFile | RegFile | None:
                 return SavedKeyFile(KeyPath(()), read_hive(data), text=False)
             case SuppliedFile(data=data, code_page=code_page):
                 return import_reg(data, code_page=code_page)
-    except (RegTextError, HiveError):
+    except RegTextError, HiveError:
         return None
     return content if isinstance(content, SavedKeyFile) else None
 

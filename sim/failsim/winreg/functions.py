@@ -7,7 +7,7 @@ A call that fails before it could change anything, such as deleting a missing va
 import os
 import re
 from collections.abc import Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from failsim.commands import requests
 from failsim.registry import Value, Win32
@@ -42,8 +42,6 @@ __all__ = [
     "SetValue",
     "SetValueEx",
 ]
-
-_Item = TypeVar("_Item")
 
 
 def CloseKey(hkey: Handle | None, /) -> None:
@@ -200,7 +198,7 @@ def _value_of(key: Key, name: str) -> Value:
     return value
 
 
-def _item_at(items: Sequence[_Item], index: int) -> _Item:
+def _item_at[Item](items: Sequence[Item], index: int) -> Item:
     if not 0 <= index < len(items):
         raise to_error(Win32.NO_MORE_ITEMS)
     return items[index]

@@ -439,7 +439,7 @@ def test_first_line_is_a_step_unless_a_later_step_repeats_it(first, command):
 def test_operation_in_plain_words_is_run_if_unambiguous(step, commands):
     found = [each.text for each in read_with_sentence(step) if isinstance(each, Instruction)]
     assert len(found) == len(commands)
-    assert all(map(str.startswith, found, commands))
+    assert all(map(str.startswith, found, commands, strict=False))
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,7 @@ class Call(Condition):
     groups: RoleNames = ()
 
     @property
-    def from_anywhere(self) -> "Call":
+    def from_anywhere(self) -> Call:
         """The call if any node can take the place of the first one."""
         return Call(self.route[1:], self.needs, self.groups)
 

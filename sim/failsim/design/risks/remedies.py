@@ -88,7 +88,7 @@ def _passes(changed: Design, risk: Risk) -> bool:
     assert risk.evidence is not None
     try:
         return bool(run_scenario(changed.load(risk.evidence.scenario)).verdict().passed)
-    except (ScenarioError, RunError):  # the change has removed what fails, such as the witness's site
+    except ScenarioError, RunError:  # the change has removed what fails, such as the witness's site
         return False
 
 

@@ -7,7 +7,7 @@ runs have none. Code that lets a command or a script see the state of a role mus
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol
 
 from failsim.cluster.effects import Operation
 from failsim.cluster.profile import Span
@@ -17,8 +17,6 @@ from failsim.scenario.script_protocol import CmdletObject, ShellRequest
 
 if TYPE_CHECKING:
     from failsim.driver.core.world import World
-
-T = TypeVar("T")
 
 
 class Bystanders(Protocol):
@@ -48,7 +46,7 @@ class Bystanders(Protocol):
     def may_delay_commands(self) -> bool:
         """Return whether a bystander that has checkpoints may be starting or stopping, so that a command is late."""
 
-    def guard(
+    def guard[T](
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]
     ) -> dict[str, T]:
         """Return a table whose lookups are checked. `sources`: each possible key, and the resource that decides it."""

@@ -43,4 +43,4 @@ def find_concerned(before: ClusterState, after: ClusterState, parts: Iterable[st
 
 def _list_replaced(before: Mapping[str, object], after: Mapping[str, object]) -> Iterable[str]:
     assert len(before) == len(after), "states with the same plan have the same names, in the same order"
-    return () if before is after else compress(after, map(is_not, before.values(), after.values()))
+    return () if before is after else compress(after, map(is_not, before.values(), after.values(), strict=False))

@@ -13,7 +13,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 
 from failsim.checkpoint import store
-from failsim.checkpoint.effects import Checkpoint, Image, Op, T
+from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import ImageFile, LogFile, LogRecord
 from failsim.checkpoint.store import Contested, Found, Slot, Tenure
 from failsim.cluster import quorum_log
@@ -53,11 +53,11 @@ class QuorumStore(ABC):
         self.log: LogFile | None = None
 
     @abstractmethod
-    def ask(self, host: str, operation: Callable[..., Op[T]], *arguments: object) -> T:
+    def ask[T](self, host: str, operation: Callable[..., Op[T]], *arguments: object) -> T:
         """Execute a store operation on a node."""
 
     @abstractmethod
-    def look_up(self, operation: Callable[..., Op[T]], *arguments: object) -> T:
+    def look_up[T](self, operation: Callable[..., Op[T]], *arguments: object) -> T:
         """Execute a read-only store operation for an observer of the run."""
 
     # --- ownership ----------------------------------------------------------------------------------------

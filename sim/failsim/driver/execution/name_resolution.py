@@ -1,7 +1,6 @@
 """Resolution of file and machine names against the current cluster state."""
 
 from collections.abc import Callable, Iterable
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -12,8 +11,6 @@ from failsim.driver.handlers.processes import is_running
 from failsim.registry import KeyPath, RegFile
 from failsim.scenario.script_protocol import ClusterView
 from failsim.windows.filesystem import FileSystem, SavedKeyFile, parse_registry_file
-
-T = TypeVar("T")
 
 FileRequest = ImportFile | ExportKey | SaveKey | RestoreKey
 """Requests that read or write a file."""
@@ -29,7 +26,7 @@ def get_file_system(world: World) -> FileSystem:
     return FileSystem(world.plan.nodes, world.progress.files, network_name_owners(world), clustered, down)
 
 
-def _guarded(world: World, mapping: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]) -> dict[str, T]:
+def _guarded[T](world: World, mapping: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]) -> dict[str, T]:
     """Return the mapping. If some groups are not simulated (`driver.core.bystanders`), reads of it are checked."""
     return mapping if world.bystanders is None else world.bystanders.guard(world, mapping, sources)
 

@@ -43,7 +43,7 @@ class _Action(NamedTuple):
     length: int
     resource: str
     state: str
-    awaited: tuple["_Action", ...]
+    awaited: tuple[_Action, ...]
 
     @property
     def total(self) -> int:

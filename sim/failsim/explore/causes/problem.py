@@ -62,7 +62,7 @@ class Cause(NamedTuple):
         return any(isinstance(each, Setting) and each.name in settings for each in self.reasons)
 
 
-def list_problems(plan: ClusterPlan, run: Verdict) -> Iterator["Problem"]:
+def list_problems(plan: ClusterPlan, run: Verdict) -> Iterator[Problem]:
     """Yield the failures that a setting can decide, with those of the steps first."""
     for (_, mismatch), event in run.monitor.unmet.items():
         if mismatch.subject in (Subject.ROLES, Subject.RESOURCES, Subject.NODES):
@@ -109,7 +109,7 @@ class Problem:
         self.parts = [part for outage in self.outages for part in outage.parts]
         self.last_move = self.begun[-1].parts[-1] if self.begun else None
 
-    def is_repeated_by(self, other: "Problem") -> bool:
+    def is_repeated_by(self, other: Problem) -> bool:
         """Whether a rerun has the same failure. If the cluster chose a wrong owner, it must choose the same."""
         was_moved = self.last_move is not None and self.last_move.kind is Phrase.MOVED
         return other.key == self.key and (was_moved or other.owner == self.owner)

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import cache
-from typing import Self, TypeVar
+from typing import Self
 
 from msgspec.structs import asdict
 
@@ -35,8 +35,6 @@ from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.outages.availability import Availability, summarize_role
 from failsim.judge.state_fields import EXCEPTIONS
 from failsim.judge.tracking.monitor import Monitor
-
-Key = TypeVar("Key")
 
 SPARED = "spared"
 """The kind of aspect which says that a role, or quorum, has no problem in a run."""
@@ -169,7 +167,7 @@ def list_downtimes(availability: Availability) -> dict[str, int]:
     return {name: role.downtime for name, role in availability.roles.items()}
 
 
-def raise_bounds(bounds: dict[Key, int], downtimes: dict[Key, int]) -> list[Key]:
+def raise_bounds[Key](bounds: dict[Key, int], downtimes: dict[Key, int]) -> list[Key]:
     """Raise each role's bound to at least its downtime. Return the roles whose bound has changed."""
     larger = {role: downtime for role, downtime in downtimes.items() if role not in bounds or downtime > bounds[role]}
     bounds.update(larger)

@@ -193,7 +193,7 @@ class Fingerprints:
         seen = self._seen.setdefault(found.key, [])
         bounds = found.bounds
         for earlier_departures, known in seen:
-            if earlier_departures <= departures and all(map(ge, known, bounds)):
+            if earlier_departures <= departures and all(map(ge, known, bounds, strict=False)):
                 return False
         seen.append((departures, bounds))
         return True

@@ -6,7 +6,6 @@ Invariant: each restart drops an assumption, so the loop ends.
 """
 
 from collections.abc import Callable
-from typing import TypeVar
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -15,8 +14,6 @@ from failsim.explore.checker.assumptions import AssumptionViolated
 from failsim.explore.checker.slicing import GroupsNeeded
 from failsim.explore.checker.slicing_plan import Slice, plan_slice
 from failsim.explore.checker.strategy import CheckJob
-
-T = TypeVar("T")
 
 
 class RefinementLoop(Struct):
@@ -31,7 +28,7 @@ class RefinementLoop(Struct):
     volatile: bool = False
     needed: list[GroupsNeeded] = []
 
-    def search(self, attempt: Callable[[CheckJob, Slice | None], T | None]) -> T:
+    def search[T](self, attempt: Callable[[CheckJob, Slice | None], T | None]) -> T:
         """Return the result of the first attempt that no run contradicts.
 
         `attempt` receives a job and its slice. If the slice cannot decide, it returns None to get the full cluster.

@@ -20,7 +20,7 @@ Never:     a proof that an outcome occurs. It is reported only with a run of the
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 from msgspec.structs import replace
 
@@ -46,8 +46,6 @@ from failsim.explore.parts.influence import saves_when_disturbed
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, overlap, physical
 from failsim.scenario.script_protocol import CmdletObject, ShellRequest, Withheld
-
-T = TypeVar("T")
 
 TRANSFERS = ("checkpoint_save", "checkpoint_restore")
 FLUSH = "registry_flush"
@@ -123,7 +121,7 @@ class _Guarded(dict[str, Any]):
         return super().__getitem__(key)
 
     def get(self, key: str, default: Any = None) -> Any:
-        return self[key] if key in self else default  # noqa: SIM401 - this is `get`
+        return self[key] if key in self else default
 
 
 class SliceState(Frozen):
@@ -306,7 +304,7 @@ class SliceState(Frozen):
         if is_varied(world) and self._is_settling(world):
             _require_groups(self.orphaned)
 
-    def guard(
+    def guard[T](
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]
     ) -> dict[str, T]:
         if not self.unknown:

@@ -17,7 +17,6 @@ Never:     a proof that an outcome occurs, because widened bounds may include ti
 import heapq
 from collections.abc import Iterator
 from operator import ge
-from typing import TypeVar
 
 from msgspec import Struct
 
@@ -34,8 +33,6 @@ from failsim.explore.runs.rerun import get_run_monitor
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
-
-T = TypeVar("T")
 
 Aspect = tuple[str, ...]
 """One component of an outcome."""
@@ -89,7 +86,7 @@ class MergedState(Struct):
 
         Times that are a fixed distance apart in the representative run must be so in all merged runs.
         """
-        bounds = tuple(map(max, self.bounds, found.bounds))
+        bounds = tuple(map(max, self.bounds, found.bounds, strict=False))
         if not _keeps_offsets(self.times, bounds):
             if not _keeps_offsets(found.times, bounds):
                 return False
@@ -169,13 +166,13 @@ class MergingSearch(PathSearch):
 
     def covers(self, found: Fingerprint) -> bool:
         """Return whether a merged state includes all these runs. If not, their known outcomes may be incomplete."""
-        return any(all(map(ge, state.bounds, found.bounds)) for state in self._states.get(found.key, ()))
+        return any(all(map(ge, state.bounds, found.bounds, strict=False)) for state in self._states.get(found.key, ()))
 
     def outcomes(self) -> dict[int, frozenset[Aspect]]:
         """Return the aspects reachable from each state, by the core_key of its fingerprint."""
         return self.reach(self._final_aspects)
 
-    def reach(self, final: dict[int, set[T]]) -> dict[int, frozenset[T]]:
+    def reach[T](self, final: dict[int, set[T]]) -> dict[int, frozenset[T]]:
         """Return what is reachable from each state. `final`: what the runs that end directly from each state have."""
         predecessors: dict[int, list[int]] = {}
         for state, others in self._successors.items():

@@ -73,7 +73,7 @@ def explain_upgrade(scenario: Scenario, passes: Callable[[Scenario], bool], scop
         edited = reduce(lambda changed, each: each.undo(changed), needed, scenario)
         is_unmarked = any(not limit.is_declared for limit in list_own_limits(edited))
         needs_mark = is_unmarked and estimate_slow_end(Job(edited), [{}]).warnings
-    except (RunError, OutOfTimeError):
+    except RunError, OutOfTimeError:
         return None
     note = _describe(needed, scope)
     text = f"{note.text} For --strict, also measure the starts and stops, or add 'limits: regression'."

@@ -16,7 +16,7 @@ from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from contextlib import contextmanager, suppress
 from itertools import islice
-from typing import Any, TypeVar
+from typing import Any
 
 from failsim import __version__
 from failsim.explore.runs.model_identity import model_digest
@@ -47,24 +47,20 @@ MOST_ON_WINDOWS = 61
 _STARTED = time.process_time()
 """The CPU seconds that this process took to start."""
 
-_Result = TypeVar("_Result")
-
 
 def cpu_count() -> int:
     """Return the number of processors that this process may use."""
-    if hasattr(os, "sched_getaffinity"):
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
+    return os.process_cpu_count() or 1
 
 
-def run_tasks(
-    tasks: Sequence[Callable[[], _Result]],
+def run_tasks[Result](
+    tasks: Sequence[Callable[[], Result]],
     jobs: int | None = None,
     executor: Executor | None = None,
     *,
     at_once: bool = False,
     is_overdue: Callable[[], bool] = bool,
-) -> Generator[tuple[int, _Result], None, None]:
+) -> Generator[tuple[int, Result]]:
     """Yield the number and result of each task as it ends. Once `is_overdue`, the others are given up.
 
     Without an `executor`, the tasks run in this process until they have shown that up to `jobs` workers would pay.
@@ -94,20 +90,20 @@ def run_tasks(
             yield number, left.pop(number)()
 
 
-def _run_in_workers(
-    left: dict[int, Callable[[], _Result]],
+def _run_in_workers[Result](
+    left: dict[int, Callable[[], Result]],
     executor: Executor,
     jobs: int,
     is_overdue: Callable[[], bool],
     *,
     is_borrowed: bool = False,
-) -> Iterator[tuple[int, _Result]]:
+) -> Iterator[tuple[int, Result]]:
     """Remove each task from `left` as it ends. Only a few are submitted ahead, which bounds memory use.
 
     `is_borrowed`: the executor belongs to the caller, so tasks that it has not started are cancelled on exit.
     """
     waiting = iter(list(left))
-    running = dict[Future[_Result], int]()
+    running = dict[Future[Result], int]()
     try:
         while left and not is_overdue():
             running |= {executor.submit(left[number]): number for number in islice(waiting, 3 * jobs - len(running))}
@@ -123,7 +119,7 @@ def _run_in_workers(
             future.cancel()
 
 
-def wait_briefly(executor: Executor, futures: Iterable[Future[_Result]]) -> set[Future[_Result]]:
+def wait_briefly[Result](executor: Executor, futures: Iterable[Future[Result]]) -> set[Future[Result]]:
     """Return the futures that have ended, if any does soon. Raises DaskError where a wait would never end."""
     finished = wait(futures, POLL_SECONDS, FIRST_COMPLETED).done
     if not finished and isinstance(executor, DaskExecutor) and time.monotonic() - executor.last_active > CHECK_SECONDS:

@@ -169,7 +169,7 @@ def _decode_body(token: str) -> _Body:
     inflate = zlib.decompressobj(_RAW_DEFLATE, zdict=WORDS.encode())
     try:
         return msgspec.msgpack.decode(inflate.decompress(deflated, _MAX_BODY_BYTES), type=_Body)
-    except (zlib.error, msgspec.MsgspecError):
+    except zlib.error, msgspec.MsgspecError:
         raise TokenError(f"{_quote(token)} does not describe a run; copy a token that failsim printed") from None
 
 

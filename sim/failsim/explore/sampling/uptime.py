@@ -32,7 +32,7 @@ class Estimate(Frozen):
     mean: float
     ci95: tuple[float, float] | None
 
-    def scaled(self, factor: float, offset: float = 0) -> "Estimate":
+    def scaled(self, factor: float, offset: float = 0) -> Estimate:
         """The estimate of `offset + factor * value`."""
         if self.ci95 is None:
             return Estimate(offset + factor * self.mean, None)

@@ -88,7 +88,7 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
 class _Pipe(io.RawIOBase):
     """The parent's end of a standard stream, by its number."""
 
-    def __init__(self, child: "_Child", number: int) -> None:
+    def __init__(self, child: _Child, number: int) -> None:
         self._child = child
         self._number = number
         self._data: io.BytesIO | None = None

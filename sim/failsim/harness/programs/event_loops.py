@@ -32,7 +32,7 @@ def _wait(process: ProgramProcess, poll: Condition, timeout: float | None) -> No
     def is_ready() -> object:
         try:
             return poll()
-        except (OSError, ValueError):  # the program gets the error when it polls again
+        except OSError, ValueError:  # the program gets the error when it polls again
             return True
 
     process.wait(is_ready, timeout)

@@ -6,7 +6,6 @@ Limits:    writes through `mmap` are not seen.
 """
 
 import dataclasses
-import dbm.dumb
 import errno
 import io
 import os
@@ -280,7 +279,7 @@ class _Listing:
             found = [_Entry(each, place.name) for each in entries]
         self._entries = iter(sorted(found, key=lambda entry: entry.name.upper()))
 
-    def __enter__(self) -> "_Listing":
+    def __enter__(self) -> _Listing:
         return self
 
     __iter__ = __enter__
@@ -378,12 +377,6 @@ def _open_raw(process: ProgramProcess, path: Any, flags: int, *arguments: Any, *
         handles.add_descriptor(process, descriptor, sys._getframe(2))
         _register(process, descriptor, place, writes_through=bool(flags & _WRITE_THROUGH))
     return descriptor
-
-
-def _open_dbm(function: Callable[..., Any], _: ProgramProcess, file: Any, flag: str = "r", mode: int = 0o666) -> Any:
-    """Create the format that Windows would. The C modules exist only on Unix (Python, "dbm"), and write unseen."""
-    is_dumb = flag in ("c", "n") and dbm.whichdb(file) in (None, "dbm.dumb")
-    return (dbm.dumb.open if is_dumb else function)(file, flag, mode)
 
 
 def _duplicate(function: Callable[..., int], process: ProgramProcess, fd: int, *arguments: Any, **keywords: Any) -> int:
@@ -536,8 +529,6 @@ for _verb, _names in {"": "read", "wrote to": "write", "truncated": "ftruncate",
     _replace_all(os, partial(_use_descriptor, _verb), *_names.split())
 
 # The standard library has shortcuts that would bypass the functions above.
-if sys.version_info < (3, 13):  # later versions use SQLite
-    _replace_all(dbm, _open_dbm, "open")
 if sys.platform == "win32":
     _replace_all(sys.modules["nt"], _redirect, *(f"_path_{test}" for test in ("exists", "lexists", "isdir", "isfile")))
     _replace_all(sys.modules["nt"], _measure_disk, "_getdiskusage")
@@ -545,12 +536,9 @@ if sys.platform == "win32":
 for _name in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE", "_use_fd_functions"):
     if hasattr(shutil, _name):
         replace(shutil, _name, False)
-for _name in ("_ficlone", "_fcopyfile", "_copy_file_range", "_sendfile"):  # for `Path.copy`, from Python 3.14
+for _name in ("_ficlone", "_fcopyfile", "_copy_file_range", "_sendfile"):  # for `Path.copy`
     if hasattr(sys.modules.get("pathlib._os"), _name):
         replace(sys.modules["pathlib._os"], _name, None)
-_closer = vars(tempfile)["_TemporaryFileCloser"]
-_delete = getattr(_closer, "cleanup", _closer.close)  # it keeps the real `os.unlink` as its last default
-if _delete.__defaults__:
-    replace(_delete, "__defaults__", (*_delete.__defaults__[:-1], lambda path: os.unlink(path)))  # noqa: PLW0108
-if hasattr(shutil, "_rmtree_impl"):
-    replace(shutil, "_rmtree_impl", vars(shutil)["_rmtree_unsafe"])
+_delete = vars(tempfile)["_TemporaryFileCloser"].cleanup  # it keeps the real `os.unlink` as its last default
+replace(_delete, "__defaults__", (*_delete.__defaults__[:-1], lambda path: os.unlink(path)))  # noqa: PLW0108
+replace(shutil, "_rmtree_impl", vars(shutil)["_rmtree_unsafe"])

@@ -69,7 +69,7 @@ def parse_database_name(name: str) -> str:
     """Return the path in a name that SQLite takes."""
     if not name.startswith("file:"):
         return name
-    if os.name != "nt":  # from Python 3.14, `url2pathname` would refuse a file share
+    if os.name != "nt":  # `url2pathname` would refuse a file share
         return unquote(urlsplit(name).path)
     from urllib.request import url2pathname  # noqa: PLC0415 (slow)
 

@@ -49,7 +49,7 @@ def _list_watched(items: list[Any]) -> Iterator[object]:
 class Objects:
     """A set of objects. It keeps them alive, as `held`, except between `release` and `hold`."""
 
-    creator: ClassVar["Objects | None"] = None
+    creator: ClassVar[Objects | None] = None
     """The set to which new objects belong."""
 
     def __init__(self) -> None:

@@ -10,11 +10,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import wraps
 from threading import RLock
-from typing import Any, TypeVar
+from typing import Any
 
 from failsim.harness.programs.process import current, outside
-
-Function = TypeVar("Function", bound=Callable[..., Any])
 
 _replacements: list[tuple[object, str, object]] = []
 _originals: list[tuple[object, str, object]] = []
@@ -45,7 +43,7 @@ class BuiltInMember:
         ctypes.pythonapi.PyType_Modified(self._owner)
 
 
-def replaces(owner: object, *names: str) -> Callable[[Function], Function]:
+def replaces[Function: Callable[..., Any]](owner: object, *names: str) -> Callable[[Function], Function]:
     """Declare what programs call instead of these functions, if they exist. It gets the process, then the arguments."""
 
     def declare(function: Function) -> Function:

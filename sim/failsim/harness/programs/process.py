@@ -20,7 +20,7 @@ from pathlib import Path
 from random import Random
 from threading import Thread
 from time import monotonic
-from typing import Any, NoReturn, TypeVar, cast
+from typing import Any, NoReturn, cast
 
 from failsim.harness.callbacks import Callback, Condition
 from failsim.harness.node_process import Mark, NodeProcess
@@ -34,8 +34,6 @@ from failsim.registry import KeyPath
 from failsim.scenario.times import MAX_TIME
 from failsim.winreg.process import get_package
 
-State = TypeVar("State")
-
 _processes: dict[int, ProgramProcess] = {}
 """The process of each thread of a program."""
 
@@ -45,7 +43,7 @@ def current() -> ProgramProcess | None:
     return _processes.get(get_ident())
 
 
-def outside(function: Callable[..., State], /, *arguments: Any, **keywords: Any) -> State:
+def outside[State](function: Callable[..., State], /, *arguments: Any, **keywords: Any) -> State:
     """Call a function as if this thread belonged to no program."""
     caller = _processes.pop(get_ident(), None)
     try:
@@ -170,7 +168,7 @@ class ProgramProcess:
         """After `close`, this means that a thread is still blocked in a real call."""
         return self in _processes.values()
 
-    def local(self, factory: Callable[[], State]) -> State:
+    def local[State](self, factory: Callable[[], State]) -> State:
         """Return this process's own result of `factory()`."""
         if factory not in self._locals:
             # The garbage collector can run a finalizer inside the factory, and that can need the same result.

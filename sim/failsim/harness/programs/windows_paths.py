@@ -24,7 +24,7 @@ def _is_windows_path(process: ProgramProcess, path: object) -> bool:
 
 
 def _apply(name: str, usual: Callable[..., Any], process: ProgramProcess, *paths: Any, **keywords: Any) -> Any:
-    # From Python 3.12 on, `pathlib` joins and splits with these functions, and then looks for forward slashes.
+    # `pathlib` joins and splits with these functions, and then looks for forward slashes.
     # So does `tarfile`, to check that a member stays in its folder.
     needs_slashes = sys._getframe(2).f_globals.get("__name__", "").startswith(("pathlib", "posixpath", "tarfile"))
     if not any(_is_windows_path(process, path) for path in paths):
@@ -37,18 +37,10 @@ def _apply(name: str, usual: Callable[..., Any], process: ProgramProcess, *paths
     return (usual if needs_slashes else getattr(ntpath, name))(*paths, **keywords)
 
 
-def _parse(usual: Callable[..., Any], process: ProgramProcess, subject: Any, *parts: Any, **keywords: Any) -> Any:
-    """`subject` is the new path, or before Python 3.12 its class."""
-    is_concrete = issubclass(subject if isinstance(subject, type) else type(subject), pathlib.Path)
-    if is_concrete and any(_is_windows_path(process, part) for part in parts):
+def _parse(usual: Callable[..., Any], process: ProgramProcess, path: Any, *parts: Any, **keywords: Any) -> Any:
+    if isinstance(path, pathlib.Path) and any(_is_windows_path(process, part) for part in parts):
         parts = tuple(os.fspath(part).replace("\\", "/") for part in parts)
-    return usual(subject, *parts, **keywords)
-
-
-def _join(usual: Callable[..., Any], process: ProgramProcess, parent: Any, parts: Any) -> Any:
-    if isinstance(parent, pathlib.Path) and _is_windows_path(process, parent):
-        parts = [os.fspath(part).replace("\\", "/") for part in parts]
-    return usual(parent, parts)
+    return usual(path, *parts, **keywords)
 
 
 def _resolve(usual: Callable[..., Any], process: ProgramProcess, path: Any, *, strict: Any = False) -> Any:
@@ -64,7 +56,4 @@ if sys.platform == "win32":
 else:
     for _name in "abspath basename dirname isabs join normpath realpath relpath split splitdrive".split():  # noqa: SIM905
         replace_everywhere(os.path, _name, partial(_apply, _name, getattr(os.path, _name)))
-    _owner, _method = (pathlib.PurePath, "__init__") if sys.version_info >= (3, 12) else (pathlib.Path, "__new__")
-    replaces(_owner, _method)(partial(_parse, getattr(_owner, _method)))
-    # Before Python 3.12, `/` does not call the constructor.
-    replaces(pathlib.PurePath, "_make_child")(partial(_join, getattr(pathlib.PurePath, "_make_child", _parse)))
+    replaces(pathlib.PurePath, "__init__")(partial(_parse, pathlib.PurePath.__init__))

@@ -282,7 +282,7 @@ class Storage:
     def _is_temporary(self, path: str) -> bool:
         return bool(self._temporary) and Path(path).is_relative_to(self._temporary)
 
-    def overlaps(self, other: "Storage") -> bool:
+    def overlaps(self, other: Storage) -> bool:
         """Return whether the other simulation has changed a file in one of these folders."""
         return any(map(self.is_shared, other.list_restorable()))
 

@@ -122,7 +122,7 @@ class Journal:
             if os.path.exists(f"{database}-wal") and not any(map(self._is_edited, list_database_files(database))):
                 self.note_database(database)
 
-    def take_over(self, other: "Journal", path: str) -> None:
+    def take_over(self, other: Journal, path: str) -> None:
         """Become responsible for a path that another simulation has changed, because it knows the true original."""
         self._originals[path] = other._originals.pop(path)
 

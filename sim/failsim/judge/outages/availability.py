@@ -30,7 +30,7 @@ class PartlyOnline(Frozen):
     resources: ResourceNames = ()
     is_routine: bool = True
 
-    def add(self, length: int, resources: Iterable[str], *, is_routine: bool = False) -> "PartlyOnline":
+    def add(self, length: int, resources: Iterable[str], *, is_routine: bool = False) -> PartlyOnline:
         names = tuple(sorted({*self.resources, *resources}))
         return PartlyOnline(self.length + length, names, self.is_routine and is_routine) if length > 0 else self
 

@@ -91,7 +91,7 @@ def choose_symbols(out: Console) -> dict[str, str]:
     plain = {"bar": "|", "dot": "*", "bullet": "-", "ok": "+", "bad": "x", "arrow": "->", "rule": "-"}
     try:
         "".join(unicode.values()).encode(out.encoding or "ascii")
-    except (UnicodeEncodeError, LookupError):
+    except UnicodeEncodeError, LookupError:
         return plain
     return unicode
 

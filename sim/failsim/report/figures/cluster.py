@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Container, Sequence
-from os.path import commonprefix
 
 import numpy as np
 from matplotlib.patches import Ellipse, Polygon, Rectangle
@@ -12,6 +11,7 @@ from failsim.report.colors import AMBER, BLUE, FAINT, GREEN, GREY, PALE, VERMILL
 from failsim.report.figures.sketch import Box, Sketch
 from failsim.report.picture.model import Copy, Node, Picture, Role, Store
 from failsim.report.picture.storyboard import Panel
+from failsim.syntax.sequences import common_prefix
 
 _SERVER = "#39424E"
 
@@ -88,7 +88,7 @@ class _Drawing:
         copies = [node.registry for node in picture.nodes if node.registry]
         replaced = {value for copy in copies if copy.lost for value in (copy.value, copy.lost)}
         values = sorted(filter(None, replaced or {copy.value for copy in copies}))
-        shared = commonprefix(values)  # noqa: RUF071 - they are no paths
+        shared = common_prefix(values)
         is_hard_to_compare = len(values) > 1 and max(map(len, values)) > SHORT_VALUE and len(shared) > 4
         self.skipped = shared[:-3] if is_hard_to_compare else ""
 

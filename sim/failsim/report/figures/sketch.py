@@ -38,18 +38,18 @@ class Box(NamedTuple):
     def y(self) -> float:
         return self.top + self.height / 2
 
-    def rows(self, *shares: float) -> list["Box"]:
+    def rows(self, *shares: float) -> list[Box]:
         """Divide the box in these proportions."""
         heights = [self.height * share / sum(shares) for share in shares]
         tops = accumulate(heights, initial=self.top)
         return [Box(self.left, top, self.width, height) for top, height in zip(tops, heights, strict=False)]
 
-    def columns(self, *shares: float) -> list["Box"]:
+    def columns(self, *shares: float) -> list[Box]:
         widths = [self.width * share / sum(shares) for share in shares]
         lefts = accumulate(widths, initial=self.left)
         return [Box(left, self.top, width, self.height) for left, width in zip(lefts, widths, strict=False)]
 
-    def inset(self, across: float, down: float = 0) -> "Box":
+    def inset(self, across: float, down: float = 0) -> Box:
         return Box(self.left + across, self.top + down, self.width - 2 * across, self.height - 2 * down)
 
 

@@ -40,7 +40,7 @@ def quote_failed_line(verdict: Verdict) -> tuple[str, ...]:
             line, node = node.keys[stated].line, node.value[stated]
         last = max((each.line for each in node.keys.values()), default=line)
         text = " ".join(map(str.strip, data.decode().split("\n")[line - 1 : last]))
-    except (ScenarioError, LookupError, StopIteration, UnicodeError):
+    except ScenarioError, LookupError, StopIteration, UnicodeError:
         return ()
     if PLACEHOLDER.search(text):  # the file lacks the values, but the failure has them
         text = replace(failure, at=None).general

@@ -1,12 +1,9 @@
 """Interning: stores each value once and refers to it by number, which keeps pages with many events small."""
 
 from collections.abc import Hashable
-from typing import Generic, TypeVar
-
-T = TypeVar("T", bound=Hashable)
 
 
-class InternTable(Generic[T]):
+class InternTable[T: Hashable]:
     """A table that numbers values in order of first use."""
 
     def __init__(self, *first: T) -> None:

@@ -33,7 +33,7 @@ class Panel(Frozen):
     """The value that is drawn on the wire of a save or restore."""
     progress: float | None = None
     """In an animation, how far it has traveled, from 0 to 1."""
-    before: "Panel | None" = None
+    before: Panel | None = None
     """The panel until it arrives."""
 
 

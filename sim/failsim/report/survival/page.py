@@ -56,7 +56,7 @@ def render_survival_page(
         subject=escape_html(summarize_names(distinct(filter(None, clusters)) or table.designs)),
         tone=tone,
         verdict=escape_html(verdict),
-        conclusions="".join(map(_render_conclusion, table.designs, table.conclusions, table.risks)),
+        conclusions="".join(map(_render_conclusion, table.designs, table.conclusions, table.risks, strict=False)),
         notes=render_notes(table.notes),
         designs="".join(f'<th scope="col">{escape_html(name)}</th>' for name in table.designs),
         rows="".join(rows),

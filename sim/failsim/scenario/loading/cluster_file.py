@@ -169,7 +169,7 @@ class CollectedSource(Source):
         super().__init__(str(path), None)
         self.read = True
 
-        def try_loading(imported: "ImportedScenario") -> None:
+        def try_loading(imported: ImportedScenario) -> None:
             self.imported = imported
             document = read_document(write(imported.document).encode("utf-8", "surrogatepass"), self.file)
             validate_document(document, self.file)

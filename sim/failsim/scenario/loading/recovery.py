@@ -10,11 +10,8 @@ Terms: a part is an entry of a mapping or a list. Its path, such as `/cluster/no
 import re
 from collections.abc import Callable, Iterator
 from copy import copy
-from typing import TypeVar
 
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, combine_errors, to_yaml_node
-
-T = TypeVar("T")
 
 _MAX_ATTEMPTS = 100
 
@@ -51,7 +48,7 @@ _DEFINES_NAMES = (
 _DEFINES_NODES = "/matrix|/cluster($|/(file|nodes|sites))"
 
 
-def load_with_recovery(document: YamlNode, file: str, load: Callable[[YamlNode], T]) -> T:
+def load_with_recovery[T](document: YamlNode, file: str, load: Callable[[YamlNode], T]) -> T:
     """Return `load(document)`. Raises ScenarioError with the errors in the order of their lines."""
     try:
         return load(document)

@@ -38,7 +38,7 @@ def parse_call(text: str, names: ClusterNames) -> Command | None:
         return None
     try:
         arguments = json.loads(f"[{rest.rstrip().removesuffix(')')}]")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         arguments = []
     request: RegistryCall
     match function, arguments:

@@ -6,9 +6,7 @@ Invariant: nothing outlives the outermost `sharing` block, so the next load sees
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 _LOADED: ContextVar[dict[Hashable, Any]] = ContextVar("loaded")
 KEEPS_TEXT = ContextVar("keeps_text", default=True)
@@ -34,7 +32,7 @@ def without_text() -> Iterator[None]:
         KEEPS_TEXT.reset(token)
 
 
-def share(key: Hashable, load: Callable[[], T]) -> T:
+def share[T](key: Hashable, load: Callable[[], T]) -> T:
     """Call `load` once for each key within a `sharing` block, and every time outside one."""
     loaded: dict[Hashable, T] = _LOADED.get({})
     return loaded[key] if key in loaded else loaded.setdefault(key, load())

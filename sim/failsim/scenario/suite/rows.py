@@ -110,7 +110,7 @@ class Row:
     def nodes(self) -> list[str]:
         return self.value.split()
 
-    def with_reason(self, reason: str) -> "Row":
+    def with_reason(self, reason: str) -> Row:
         return replace(self, comment=reason and f"{_GENERATED}{reason.replace('[', '(').replace(']', ')')}]")
 
     @property
@@ -118,7 +118,7 @@ class Row:
         """A generated comment becomes the user's with any text outside its brackets."""
         return "" if self.comment.startswith(_GENERATED) and not self.comment.partition("]")[2] else self.comment
 
-    def rename_resources(self, rename: Callable[[str], str]) -> "Row":
+    def rename_resources(self, rename: Callable[[str], str]) -> Row:
         if self.kind in OF_TESTS:
             return replace(self, item=str(self.test._replace(detail=rename(self.test.detail))))
         if self.kind is Kind.POLICY:

@@ -191,7 +191,7 @@ def _list_alternatives(plan: ClusterPlan, role: str) -> Iterable[str]:
     return (each.name for each in plan.list_members(role) if each.online and each.name in plan.alternatives)
 
 
-def _named(key: str, list_names: Callable[[ClusterPlan, str], Iterable[str]]) -> "Lister":
+def _named(key: str, list_names: Callable[[ClusterPlan, str], Iterable[str]]) -> Lister:
     return lambda plan, role: ({key: name} for name in list_names(plan, role))
 
 

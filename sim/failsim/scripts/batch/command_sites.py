@@ -56,7 +56,7 @@ class SiteIndex:
         """Add the statement that begins at this index. One that only parses after expansion could be anything."""
         try:
             node, after = batch.parse_command(self.lines, at, _hide_syntax)
-        except (batch.BatchSyntaxError, RecursionError):
+        except batch.BatchSyntaxError, RecursionError:
             self._add(CommandSite(at + 1, self.lines[at].strip(), "change"))
             self.unparsed.add(at + 1)
             return at + 1
@@ -158,7 +158,7 @@ def classify_site(command: SimpleCommand | batch.For) -> CommandSite:
     try:
         node, _ = batch.parse_command((text,), 0, _hide_syntax)
         changes = any(classify_site(inner).kind == "change" for inner in batch.list_commands(node))
-    except (batch.BatchSyntaxError, RecursionError):
+    except batch.BatchSyntaxError, RecursionError:
         changes = True
     return CommandSite(command.line, text, "change" if changes else "harmless")
 

@@ -15,7 +15,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from itertools import permutations
-from os.path import commonprefix
 
 from msgspec.structs import replace
 
@@ -31,6 +30,7 @@ from failsim.scripts.markers import find_assumed_answers
 from failsim.scripts.repeats import Progress, answer_again
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import join_batch_code
+from failsim.syntax.sequences import common_prefix
 from failsim.windows.windows_defaults import SERVER_SPECIFIC
 
 _OPERAND = r'(?:%[^%\s]+%|"[^"]*"|[^\s"=])+'
@@ -275,7 +275,7 @@ def _trim_common_text(test: IfCondition) -> tuple[str, str]:
     left = test.left
     right = test.right
     for _ in range(2):  # each pass trims the start and reverses the texts, so the second trims the end
-        same = len(DOUBTFUL.split(commonprefix([left, right]))[0])  # noqa: RUF071 - not paths
+        same = len(DOUBTFUL.split(common_prefix([left, right]))[0])
         left = left[same:][::-1]
         right = right[same:][::-1]
     return left, right

@@ -240,7 +240,7 @@ class BatchInterpreter(BatchState):
             return Skipped(line, script.lines[script.at - 1].strip(), request.why, script.location(line))
         except expansion.LineTooLongError:
             return self.end(255, f"line {self.line} exceeds cmd's limit of {expansion.MAX_LINE_LENGTH:,} characters")
-        except (RecursionError, MemoryError, OverflowError):
+        except RecursionError, MemoryError, OverflowError:
             return self.cut_off(255, f"line {self.line} exceeds failsim's limit on data size or nesting")
         return self.cut_off(1, endless(f"the script appears to loop forever at line {self.line}"))
 

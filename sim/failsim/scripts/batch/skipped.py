@@ -96,7 +96,7 @@ def report_next_change(
                 return None
             try:
                 node, _ = parse_command(script.lines, at, _unexpanded, script.line)
-            except (BatchSyntaxError, RecursionError):
+            except BatchSyntaxError, RecursionError:
                 continue
             for site, (_, command) in enumerate(_list_simple_commands(node)):
                 if _is_change(shell, command):
@@ -111,7 +111,7 @@ def changes(shell: BatchState, lines: tuple[str, ...]) -> Iterator[tuple[int, st
     while at < len(lines):
         try:
             node, after = parse_command(lines, at, _unexpanded)
-        except (BatchSyntaxError, RecursionError):
+        except BatchSyntaxError, RecursionError:
             node, after = None, at + 1
         yield from ((line, text) for line, text in _list_simple_commands(node) if _is_change(shell, text))
         at = max(after, at + 1)

@@ -58,7 +58,7 @@ class Action(NamedTuple):
     label: str = ""
 
     @staticmethod
-    def of(failure: Failure) -> "Action":
+    def of(failure: Failure) -> Action:
         location = failure.location
         label = failure.name if failure.subject is Subject.WRITES else ""
         return Action(failure.key, location, None, location.statement if location else None, label)
@@ -165,7 +165,7 @@ class CheckedCase:
         """Whether the script stops after several errors, as when its rollback fails too."""
         return self.stopped and len(self.forced_errors) > 1
 
-    def reports_failure(self, other: "CheckedCase") -> bool:
+    def reports_failure(self, other: CheckedCase) -> bool:
         """Whether the script stops with an error, or has an exit code, error or warning that `other` lacks."""
         has_report = any(mark == REPORTED for _, mark in self.facts.handlers - other.facts.handlers)
         return self.stopped or has_report or self.facts.exit_code not in (0, other.facts.exit_code)

@@ -26,7 +26,7 @@ from collections.abc import Hashable, Iterator, Mapping, Set
 from contextlib import suppress
 from dataclasses import dataclass, field
 from graphlib import CycleError, TopologicalSorter
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from failsim.history.questions import QuestionKind
 from failsim.history.trail import CHECKPOINT_RESTORES, CLUSTER_AND_ERRORS, Act, Asked, Cell, Item, Read, Write
@@ -39,8 +39,6 @@ Story = tuple[Act | Write, ...]
 Stories = dict[str, set[Story]]
 """By place. The empty name has the acts alone, which are the stories of every place that is not listed."""
 
-Pending = TypeVar("Pending")
-
 
 @dataclass(eq=False)
 class _Point:
@@ -49,8 +47,8 @@ class _Point:
     `reads`: the cells that any run reads from here on. `seen`: those that it reads not only internally.
     """
 
-    before: dict["_Point", None] = field(default_factory=dict)
-    visits: list["Visit"] = field(default_factory=list)
+    before: dict[_Point, None] = field(default_factory=dict)
+    visits: list[Visit] = field(default_factory=list)
     reads: set[Cell] = field(default_factory=set)
     seen: set[Cell] = field(default_factory=set)
 
@@ -75,10 +73,10 @@ class Visit:
     asked: Asked
     answer: str
     past: Story
-    earlier: "Visit | None"
+    earlier: Visit | None
     counts: bool
     effects: list[Act | Write] = field(default_factory=list)
-    following: "Visit | None" = None
+    following: Visit | None = None
     _relevant: tuple[int, Story] = (0, ())
 
     @property
@@ -97,7 +95,7 @@ class Turn(NamedTuple):
     answer: str
 
 
-class Reduction(Generic[Pending]):
+class Reduction[Pending]:
     """The graph of one search, and the cases that it has put off. Unless it `merges`, those are only trials."""
 
     def __init__(self, *, merges: bool) -> None:

@@ -263,7 +263,7 @@ def _evaluate_function(name: str, operands: Sequence[Expression], variables: Map
 
     try:
         result = _apply(name, values)
-    except (ValueError, TypeError, IndexError, ZeroDivisionError):
+    except ValueError, TypeError, IndexError, ZeroDivisionError:
         return _unsupported(f"{name.upper()} with these arguments")
     return _unsupported("a very long string") if isinstance(result, str) and len(result) > _MAX_LENGTH else result
 

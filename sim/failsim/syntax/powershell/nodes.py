@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from msgspec.structs import astuple
 
@@ -38,7 +38,7 @@ class Node(Frozen):
             waiting += reversed(list(node.children()))
 
 
-Nodes: TypeAlias = tuple[Node, ...]
+type Nodes = tuple[Node, ...]
 
 
 class Statement(Node):
@@ -264,7 +264,7 @@ class Verbatim(Node):
     text: str
 
 
-Argument: TypeAlias = ValueArgument | NamedArgument | Splat | Verbatim
+type Argument = ValueArgument | NamedArgument | Splat | Verbatim
 
 
 class Redirection(Frozen):

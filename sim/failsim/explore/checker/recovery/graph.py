@@ -183,7 +183,7 @@ class LocatedFingerprint(Fingerprint):
 class LocatingFingerprints(RecoveryFingerprints):
     """Exact fingerprints, with the outlook of the merged state that includes their runs, if there is one."""
 
-    def __init__(self, graph: "RecoveryGraph") -> None:
+    def __init__(self, graph: RecoveryGraph) -> None:
         super().__init__(graph.assumptions)
         self._graph = graph
 
@@ -256,7 +256,9 @@ class RecoveryGraph(AvailabilityMerging):
         if key == END:
             return {role: each[0] for role, each in downtimes.items()}
         carried = self._carried[key]
-        return {role: max(map(sub, each.values(), carried[role].values())) for role, each in downtimes.items()}
+        return {
+            role: max(map(sub, each.values(), carried[role].values(), strict=False)) for role, each in downtimes.items()
+        }
 
     def find_longest(
         self, weigh: Callable[[Edge], int | None], combine: Callable[[int, int], int] = add
@@ -336,7 +338,7 @@ class RecoveryGraph(AvailabilityMerging):
         }
         last = self.fingerprints.last
         self._last[found.key] = {
-            role: (places, tuple(map(max, known, last[role][1])))
+            role: (places, tuple(map(max, known, last[role][1], strict=False)))
             for role, (places, known) in self._last.get(found.key, last).items()
         }
         return self._separate_timers(run, found)

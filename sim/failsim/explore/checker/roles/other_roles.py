@@ -37,7 +37,7 @@ from failsim.driver.execution.results import get_step_index
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.quiescence import is_quiescent
-from failsim.explore.checker.slicing import SliceState, T, group_of
+from failsim.explore.checker.slicing import SliceState, group_of
 from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.history.names import NodeNames
@@ -142,7 +142,7 @@ class NodeScripts(SliceState):
         if not is_plain:
             raise NotSeparable
 
-    def guard(self, world: World, found: dict[str, T], sources: Any) -> dict[str, T]:
+    def guard[T](self, world: World, found: dict[str, T], sources: Any) -> dict[str, T]:
         """A lookup of a watched group's network name or disk raises GroupsNeeded."""
         return SliceState(self.of, frozenset(self.watched)).guard(world, found, sources)
 

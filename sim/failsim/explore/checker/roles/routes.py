@@ -159,7 +159,7 @@ def repeat_example(
         turned = {each: (choices.get(each, 0) + turn) % count for each in of_nodes}
         times = _list_times(whole.run(rest | turned, source))
         before = (time - 1 - min(starts.values()) for time in times if starts)
-        for shift in distinct((0, *map(sub, times, in_part), *before)):
+        for shift in distinct((0, *map(sub, times, in_part, strict=False), *before)):
             moved = {choice: max(0, time + shift) for choice, time in starts.items()}
             yield whole.run(rest | faults | turned | moved, source)
 

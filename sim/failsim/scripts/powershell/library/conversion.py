@@ -100,7 +100,7 @@ def _end_json(shell: PSState, stage: PipelineStage) -> None:
         return
     try:
         data = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise ScriptError("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
     shell.emit(stage, _from_json(data))
 

@@ -130,9 +130,9 @@ def apply_method(method: PSMethod, name: str, given: list[PSValue], *of: PSValue
         raise not_simulated
     try:
         return method(*of, *given)
-    except (TypeError, AttributeError):
+    except TypeError, AttributeError:
         raise not_simulated from None
-    except (ValueError, IndexError, OverflowError):
+    except ValueError, IndexError, OverflowError:
         text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
         raise ScriptError("MethodException", text, _INVOCATION) from None
 

@@ -21,7 +21,6 @@ A string that is built from known and unknown parts has the identity `text:DIGES
 from collections.abc import Iterable
 from hashlib import blake2b
 from itertools import permutations
-from typing import TypeVar
 
 from failsim.registry import upcase
 from failsim.registry.placeholders import unknown_text
@@ -35,7 +34,6 @@ MAX_EXPRESSION = 80
 ENTRY = "*entry"
 """The internal property of an object with a key's values: the node and the key's identity, as `NODE:HKLM\\KEY`."""
 
-Value = TypeVar("Value", bound=PSValue)
 
 _CASTS = {"string": "[string]", "int": "[int]", "int32": "[int]", "uint32": "[int]", "long": "[int]", "int64": "[int]"}
 _CONJUNCTION = re.compile(r"&\d+:")
@@ -46,7 +44,7 @@ _READING = re.compile(r"\A#?\w+@")
 _CAST_PREFIX = re.compile(r"\A(?:\[(?:string|int)\])+")
 
 
-def identify(value: Value, name: str = "") -> Value | Unknown:
+def identify[Value: PSValue](value: Value, name: str = "") -> Value | Unknown:
     """Return a value that is about to be stored. An unknown one gets an identity, and is shown as `$name`."""
     if not isinstance(value, Unknown) or value.identity:
         return value

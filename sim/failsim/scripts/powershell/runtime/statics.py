@@ -214,7 +214,7 @@ def _new_simple_object(kind: str, given: list[PSValue]) -> PSValue:
 
     numbers = select_instances(int, given)
     if low.endswith("timespan") and len(given) in _TIMESPAN_UNITS and len(numbers) == len(given):
-        return TimeSpan(int(sum(map(mul, numbers, _TIMESPAN_UNITS[len(given)]))))
+        return TimeSpan(int(sum(map(mul, numbers, _TIMESPAN_UNITS[len(given)], strict=False))))
 
     if low in ("string", "system.string") and len(given) < 3 and not any(map(is_list, given)):
         text = to_ps_string(given[0]) if given else ""

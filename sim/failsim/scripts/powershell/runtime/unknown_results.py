@@ -62,7 +62,7 @@ def _make_text(
     try:
         begins = to_ps_string(build(fill(operands, lambda part: part.begins + _GAP))).partition(_GAP)[0]
         template = to_ps_string(build(fill(operands, identities.get_template))) if digest else ""
-    except (ScriptError, UnknownValueError):
+    except ScriptError, UnknownValueError:
         begins = template = ""
 
     is_query = "'" in template and len(template) <= _MAX_TEMPLATE  # only a query with a literal needs its template

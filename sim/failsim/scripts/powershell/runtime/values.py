@@ -12,7 +12,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import KW_ONLY, dataclass, replace
 from decimal import Decimal, InvalidOperation
-from typing import Any, TypeAlias, TypeGuard, TypeVar, final
+from typing import Any, TypeGuard, final
 
 from failsim.commands.reasons import NEEDS_EDIT, get_reason_code
 from failsim.scenario.script_protocol import Withheld
@@ -29,17 +29,16 @@ class Instance:
     __slots__ = ()
 
 
-Number: TypeAlias = int | float | Decimal
-PSValue: TypeAlias = Number | str | list["PSValue"] | Instance | None
+Number = int | float | Decimal  # not a `type` statement, which `isinstance` refuses
+type PSValue = Number | str | list["PSValue"] | Instance | None
 """A run-time value. A bool is an int for Python, so test for it first."""
 
-PSMethod: TypeAlias = Callable[..., PSValue]
+type PSMethod = Callable[..., PSValue]
 """The implementation of a .NET method."""
-Member: TypeAlias = tuple[str, PSValue | Withheld]
-Expected = TypeVar("Expected")
+type Member = tuple[str, PSValue | Withheld]
 
 
-def expect(value: object, kind: type[Expected]) -> Expected:
+def expect[Expected](value: object, kind: type[Expected]) -> Expected:
     """Narrow a value that the interpreter itself has stored or converted. Never use it on a value from the script."""
     assert isinstance(value, kind), value
     return value
@@ -1076,5 +1075,5 @@ def comparable_text(value: PSValue) -> str:
     """Return any value as a string for comparing two runs, or `?` if it is unknown."""
     try:
         return "?" if type(value) is Unknown else to_ps_string(value)
-    except (UnknownValueError, ScriptError):
+    except UnknownValueError, ScriptError:
         return "?"

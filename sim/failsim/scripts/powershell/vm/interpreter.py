@@ -156,7 +156,7 @@ class PowerShellVM(PSState):
                 self._handle_unknown(error.value)
             except Unwind:
                 pass
-            except (SizeLimitError, MemoryError, OverflowError, RecursionError):
+            except SizeLimitError, MemoryError, OverflowError, RecursionError:
                 self._stop_at_limit(f"line {self.line()} exceeds failsim's limit on data size or nesting")
             except ScriptExit as end:
                 self._end(*end.args)

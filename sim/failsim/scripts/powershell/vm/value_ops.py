@@ -526,7 +526,7 @@ def _lacks_property(of: PSValue, key: PSValue, value: PSValue) -> bool:
         if members.get(Array(), name) is not None:  # a property of the list itself, such as Count
             return False
         found = [members.get(item, name) for item in of]
-        return all(each == [] for each in found) or any(map(_lacks_property, of, [name] * len(of), found))
+        return all(each == [] for each in found) or any(map(_lacks_property, of, [name] * len(of), found, strict=False))
     if value is not None or (isinstance(of, Hashtable) and of.has(key)):
         return False
     return not of.has(name) if isinstance(of, PSObject | Hashtable) else isinstance(of, str | int | float | None)
@@ -743,7 +743,7 @@ def _run_for_candidates(
         frame.values[depth:] = [*operands[:place], candidate, *operands[place + 1 :]]
         try:
             STEPS[type(step)](shell, frame, step)
-        except (ScriptError, UnknownValueError):
+        except ScriptError, UnknownValueError:
             return Unknown(unknown.why)
         if len(shell.frames) > frame_count or len(frame.values) <= depth:
             del shell.frames[frame_count:]

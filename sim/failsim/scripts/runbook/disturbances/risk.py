@@ -65,7 +65,7 @@ def measure_windows(
     work = CheckJob(checked.scenario, policy, assumptions=initial_assumptions(checked.scenario))
     try:
         search = next(usable, None) or search_windows(work, watch)
-    except (StopSearch, MemoryError):
+    except StopSearch, MemoryError:
         return checked, list_unmeasured(checked, WindowKind.UNKNOWN)
 
     losses = search.losses

@@ -41,7 +41,7 @@ def find_idle_groups(scenario: Scenario, policy: Policy | None, groups: Iterable
     try:
         for variant in list_variants(undisturbed, [result.verdict()]):
             idle &= _find_idle(variant.apply(undisturbed), policy, idle)
-    except (OutOfTimeError, MemoryError):
+    except OutOfTimeError, MemoryError:
         return frozenset()
     return idle
 

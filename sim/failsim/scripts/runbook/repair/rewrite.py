@@ -93,7 +93,7 @@ class ProcedureEditor:
 
             self.root = get_ticket_layout(text).outline
         else:
-            self.root = outline.outline(list(map(_as_statement, self.lines, self.code)), prose=False)
+            self.root = outline.outline(list(map(_as_statement, self.lines, self.code, strict=False)), prose=False)
 
     @cached_property
     def tree(self) -> ScriptTree:

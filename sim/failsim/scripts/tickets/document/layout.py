@@ -79,7 +79,7 @@ class TicketLayout:
     def __len__(self) -> int:
         return len(self.lines)
 
-    def excerpt(self, lines: Mapping[int, str]) -> "TicketLayout":
+    def excerpt(self, lines: Mapping[int, str]) -> TicketLayout:
         """Return a layout that has only these lines, under the same numbers."""
         part = TicketLayout("")
         part.text, part.lines = self.text, [lines.get(at, "") for at in range(len(self))]

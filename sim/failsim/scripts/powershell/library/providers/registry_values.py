@@ -174,7 +174,7 @@ def to_registry_type(value: PSValue, written: str | None, kind: int) -> Value | 
                 return make(round(number) % limit)
             case Type.BINARY:
                 return None if value is None else Value.binary(_to_bytes(value))
-    except (ScriptError, ValueError):
+    except ScriptError, ValueError:
         return None
     return Value(Type.NONE, _to_bytes(value) if isinstance(value, list) else b"")
 

@@ -5,7 +5,6 @@ Assumed:  a confirmation prompt is answered with yes, and credentials are accept
 """
 
 from collections.abc import Mapping
-from typing import TypeVar
 
 from failsim.commands.arguments import find_name, show
 from failsim.commands.reasons import effect_reason
@@ -31,7 +30,6 @@ from failsim.scripts.sql_routes import ConnectError, Connection, connect_compute
 from failsim.sql_server.instance import split_server_name
 from failsim.syntax.reason import Reason
 
-T = TypeVar("T")
 Arguments = Mapping[str, PSValue]
 
 
@@ -88,7 +86,7 @@ def connect_named(view: ClusterView, server: str, here: str) -> Connection:
     return connect_computer(view, host, instance or "MSSQLSERVER", here)
 
 
-def choose(given: PSValue, parameter: str, choices: Mapping[str, T]) -> T:
+def choose[T](given: PSValue, parameter: str, choices: Mapping[str, T]) -> T:
     """Return what an argument means, as `ValidateSet` checks it. Raises ScriptError."""
     text = to_ps_string(given)
     name = find_name(text, choices)

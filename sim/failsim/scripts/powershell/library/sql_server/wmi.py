@@ -98,7 +98,7 @@ def get_services(shell: PSState, stage: PipelineStage) -> bool:
     try:
         given, unmodelled, _ = bind(shell, stage.call, QUERIES[stage.command_name])
         name, condition = _read_query(given)
-    except (ScriptError, UnknownValueError):
+    except ScriptError, UnknownValueError:
         return False
 
     computer = given.get("ComputerName", ".")
