@@ -85,6 +85,7 @@ def test_only_an_unread_change_is_overwritten(program, before, change):
         ("asyncio.create_task(fail())", "future.cancel()", False),
         ("asyncio.gather(fail())", "await future", True),
         ("loop.run_in_executor(None, int, 'x')", "await future", True),
+        ("loop.run_in_executor(None, int, 'x')", "pass", False),
         ("loop.call_soon(int, 'x')", "pass", False),
         ("ThreadPoolExecutor().submit(int, 'x')", "future.result()", True),
         ("ThreadPoolExecutor().submit(int, 'x')", "future.exception()", True),

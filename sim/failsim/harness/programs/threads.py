@@ -170,6 +170,7 @@ def _hash_future(process: ProgramProcess, future: Future[object]) -> Any:
 _set_exception = Future.set_exception
 _get_exception = Future.exception
 _get_result = Future.result
+_get_snapshot: Any = getattr(Future, "_get_snapshot", None)
 
 
 @replaces(Future, "set_exception")
@@ -194,6 +195,13 @@ def _retrieve_exception(_process: ProgramProcess, future: Future[object], timeou
 def _retrieve_result(process: ProgramProcess, future: Future[object], timeout: float | None = None) -> object:
     _retrieve_exception(process, future, timeout)
     return _get_result(future)
+
+
+@replaces(Future, "_get_snapshot")
+def _retrieve_outcome(_process: ProgramProcess, future: Future[object]) -> object:
+    """From Python 3.15, asyncio takes over an exception this way. Its own future then reports it."""
+    vars(future)["_is_retrieved"] = True
+    return _get_snapshot(future)
 
 
 def join_threads(process: ProgramProcess) -> None:
