@@ -12,7 +12,7 @@ from collections.abc import Collection, Generator, Sequence
 from concurrent.futures import Executor
 from contextlib import closing
 from functools import partial
-from itertools import chain
+from itertools import batched, chain
 from socket import gethostname
 from typing import Any, NamedTuple
 
@@ -103,10 +103,7 @@ def run_suite(
     def run(settings: RunSettings, numbers: Collection[int]) -> Generator[tuple[int, Finished]]:
         selected = list(filter(None, ([test for test in each if test.number in numbers] for each in groups.values())))
         size = 1 if settings.check and not settings.unchecked else 1 + len(selected) // _MAX_BRIEF_TASKS
-        tasks = [
-            partial(run_tests, [*chain(*selected[start : start + size])], settings)
-            for start in range(0, len(selected), size)
-        ]
+        tasks = [partial(run_tests, [*chain(*batch)], settings) for batch in batched(selected, size, strict=False)]
         # Only a process of its own can be stopped at the time limit.
         at_once = limits.within is not None or min(jobs or 1, len(tasks)) > 1
         is_overdue = partial(limits.is_over, GRACE_SECONDS)

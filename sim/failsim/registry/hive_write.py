@@ -10,6 +10,7 @@ Facts:     the regf specification; ReactOS (cmindex.c) for the list length at wh
 
 import struct
 from collections.abc import Sequence
+from itertools import batched
 
 from failsim.registry import hive
 from failsim.registry.hive import BIN, CELL, INLINE, NIL, NK, PAGE, SEGMENT, SK, name_hash, name_hint
@@ -208,10 +209,8 @@ class _Writer:
         """Write a subkey list. A long one is split into parts under an index list."""
         room = _LISTED[self.minor]
         signature = b"lf" if self.minor == 3 else b"lh"
-        cells: list[int] = []
-        for start in range(0, len(entries), room):
-            part = entries[start : start + room]
-            cells.append(self._cell(_COUNTED.pack(signature, len(part)) + b"".join(part)))
+        parts = batched(entries, room, strict=False)
+        cells = [self._cell(_COUNTED.pack(signature, len(part)) + b"".join(part)) for part in parts]
         if len(cells) == 1:
             return cells[0]
         if len(cells) > _COUNT_LIMIT:

@@ -10,6 +10,7 @@ Units:     microseconds.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import batched
 from typing import NamedTuple
 
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
@@ -151,7 +152,7 @@ def _warn(job: Job, source: ChoiceSource, durations: Durations) -> ScenarioNote:
     slow = sorted((each for each, length in durations.items() if length > each.usual), key=lambda each: each.slow)
     size = len(slow)
     while size := size // 2:
-        for group in [slow[start : start + size] for start in range(0, len(slow), size)]:
+        for group in batched(slow, size, strict=False):
             faster = durations | {each: each.usual for each in group}
             if len(group) < len(slow) and _find_loss(_run(job, source, faster)):
                 durations = faster
