@@ -80,6 +80,8 @@ asyncio.run(main())
         ("os.execv('orders-tool', ['x'])", "os.exec"),
         ("os.startfile('orders-tool')", "os.startfile"),
         ("import multiprocessing; multiprocessing.Process(target=int).start()", "multiprocessing"),
+        ("from concurrent import interpreters; interpreters.create()", "a subinterpreter"),
+        ("from concurrent import futures; futures.InterpreterPoolExecutor().submit(int).result()", "a subinterpreter"),
         ("ctypes.cdll.advapi32.RegCloseKey(0)", "through ctypes"),
         ("ctypes.oledll.advapi32.RegCloseKey(0)", "advapi32.RegCloseKey"),
         ("ctypes.WinDLL('advapi32.dll').RegCloseKey(0)", "ctypes.windll.advapi32.RegCloseKey"),

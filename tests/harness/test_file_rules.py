@@ -69,6 +69,7 @@ TWO = "f, g = open(a, 'r+b', 0), open(a, 'r+b', 0); "
         (TWO + "lock(f); lock(f, msvcrt.LK_UNLCK); lock(g)", "done"),
         (TWO + "lock(f); f.close(); lock(g)", "done"),
         (TWO + "lock(f); lock(f)", "EACCES None"),
+        pytest.param(TWO + "lock(f); os.readinto(g.fileno(), bytearray(1))", "EACCES None", marks=DOCUMENTED),
         (TWO + "lock(f, msvcrt.LK_UNLCK)", "EACCES None"),
     ],
 )

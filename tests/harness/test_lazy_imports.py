@@ -1,6 +1,7 @@
 """A program behaves the same with Python 3.15's `lazy import` as with an ordinary import."""
 
 import sys
+from types import SimpleNamespace
 
 import pytest
 
@@ -47,3 +48,37 @@ def test_each_process_has_its_own_copy_of_a_lazy_module(program, tmp_path):
     counting = program("lazy import tally\ntally.jobs += 1\nprint(tally.jobs)")
     sim = failsim.Simulation(CLUSTER)
     assert [sim.run(counting, on=node).output.strip() for node in ("NODE1", "NODE2")] == ["1", "1"]
+
+
+DECLARATIONS = ["lazy ", "__lazy_modules__ = ['absent_db', 'json']\n"]
+
+
+@pytest.mark.parametrize("lazy", DECLARATIONS)
+def test_a_missing_library_is_not_hidden_by_a_handler(program, lazy):
+    text = f"{lazy}import absent_db\ntry: absent_db.connect()\nexcept Exception: pass"
+    with pytest.raises(failsim.SimulationError, match="No module named 'absent_db'; install it"):
+        failsim.Simulation(CLUSTER).run(program(text), on="NODE1")
+
+
+@pytest.mark.parametrize("lazy", DECLARATIONS)
+def test_a_stand_in_gives_its_attribute(program, lazy):
+    tool = program(
+        f"{lazy}from absent_db import LEVEL\nprint(LEVEL)", stand_ins={"absent_db": SimpleNamespace(LEVEL=2)}
+    )
+    assert failsim.Simulation(CLUSTER).run(tool, on="NODE1").output.strip() == "2"
+
+
+@pytest.mark.parametrize("lazy", DECLARATIONS)
+def test_a_function_of_a_module_with_a_lazy_import_can_have_a_stand_in(program, tmp_path, lazy):
+    helper = f"{lazy}import json\ndef fetch(): 1 / 0\ntext = json.dumps(fetch())"
+    (tmp_path / "helper.py").write_text(helper, "utf-8")
+    tool = program("import helper\nprint(helper.text)", stand_ins={"helper.fetch": lambda: 7})
+    assert failsim.Simulation(CLUSTER).run(tool, on="NODE1").output.strip() == "7"
+
+
+def test_a_lazy_import_still_breaks_a_cycle(program, tmp_path):
+    (tmp_path / "first.py").write_text("lazy from second import B\nA = 1\ndef add(): return A + B", "utf-8")
+    (tmp_path / "second.py").write_text("from first import A\nB = A + 1", "utf-8")
+    assert (
+        failsim.Simulation(CLUSTER).run(program("import first\nprint(first.add())"), on="NODE1").output.strip() == "3"
+    )

@@ -5,6 +5,7 @@ import importlib
 import logging
 import os
 import signal
+import subprocess
 import sys
 import warnings
 from contextlib import suppress
@@ -111,6 +112,13 @@ def test_no_state_is_left_for_the_test_or_the_next_start(program):
     before = get_state()
     assert run(tool).output == run(tool).output == "x True\nroot x True\n"
     assert get_state() == before
+
+
+def test_the_environment_of_a_program_is_not_that_of_the_real_process(program):
+    text = "import os\nos.reload_environ(); print(os.getenv('COMPUTERNAME')); os.environ.clear()"
+    assert run(program(text)).output.strip() == "NODE1"
+    child = [sys.executable, "-c", "import os; print(os.getenv('PATH'))"]
+    assert subprocess.check_output(child, text=True, timeout=60).strip() == os.environ["PATH"]
 
 
 def test_stand_ins_replace_modules_and_attributes(program, counter):

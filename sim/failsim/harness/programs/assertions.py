@@ -20,10 +20,12 @@ def report_failure() -> None:
 
 
 @lru_cache(256)
-def compile_program(source: bytes, path: str) -> CodeType:
-    """Compile a module, with each `assert TEST` as `assert TEST or report_failure()`."""
+def compile_program(source: bytes, path: str, *, is_eager: bool = False) -> CodeType:
+    """Compile a module, with each `assert TEST` as `assert TEST or report_failure()`. `is_eager`: ignore `lazy`."""
     tree = ast.parse(source, path)
     for node in ast.walk(tree):
+        if is_eager and hasattr(node, "is_lazy"):
+            node.is_lazy = 0
         if isinstance(node, ast.Assert):
             call = ast.parse(f"__import__('sys').modules[{__name__!r}].report_failure()", mode="eval").body
             either = ast.BoolOp(ast.Or(), [node.test, call])

@@ -23,8 +23,6 @@ from failsim.harness.programs.termination import Killed, Tracer
 _run_forever = asyncio.BaseEventLoop.run_forever
 _run_callback = asyncio.Handle._run
 _initialize = asyncio.BaseEventLoop.__init__
-_gather = asyncio.gather
-_wrap = asyncio.wrap_future
 _log_error = asyncio.BaseEventLoop.default_exception_handler
 
 
@@ -68,8 +66,9 @@ else:
         raise NotImplementedError("add_signal_handler does not exist on Windows; use signal.signal")
 
 
-def _watch(process: ProgramProcess, future: Any) -> Any:
-    """Make the future's exception prevent a pass until the program retrieves it. A failed `assert` always does."""
+def _watch(create: Any, process: ProgramProcess, /, *arguments: Any, **keywords: Any) -> Any:
+    """Create a future whose exception prevents a pass until the program retrieves it. A failed `assert` always does."""
+    future = create(*arguments, **keywords)
 
     def report(_: object) -> None:
         if isinstance(error := future._exception, Exception):
@@ -82,9 +81,16 @@ def _watch(process: ProgramProcess, future: Any) -> Any:
     return future
 
 
-# These retrieve an exception only to pass it to another future.
-replaces(asyncio, "gather")(lambda process, *futures, **named: _watch(process, _gather(*futures, **named)))
-replaces(asyncio.futures, "wrap_future")(lambda process, future, **named: _watch(process, _wrap(future, **named)))
+_CREATORS = (
+    (asyncio.BaseEventLoop, "create_task"),
+    # These retrieve an exception only to pass it to another future.
+    (asyncio, "gather"),
+    (asyncio, "shield"),
+    (asyncio.futures, "wrap_future"),
+)
+for _creator, _name in _CREATORS:
+    replaces(_creator, _name)(partial(_watch, getattr(_creator, _name)))
+replaces(asyncio.tasks, "_log_on_exception")(lambda *_: None)  # for `shield`; logging is no retrieval by the program
 
 
 @replaces(asyncio.BaseEventLoop, "default_exception_handler")
@@ -102,7 +108,6 @@ class _Task(asyncio.Task[Any]):
     def __init__(self, process: ProgramProcess, loop: Any, code: Any, **keywords: Any) -> None:
         self._hash = process.random.getrandbits(32)
         super().__init__(code, loop=loop, **keywords)
-        _watch(process, self)
 
     def cancel(self, msg: object = None) -> bool:
         return not self.done() and super().cancel(msg)  # asyncio would count its exception as retrieved

@@ -525,7 +525,12 @@ _replace_all(os, _write_on_unix, "sendfile", "copy_file_range", "splice")
 _replace_all(os, _duplicate, "dup", "dup2")
 _replace_all(os, _remove, "remove", "unlink")
 _replace_all(os, _rename, "rename", "replace", "link")
-for _verb, _names in {"": "read", "wrote to": "write", "truncated": "ftruncate", "synced": "fsync fdatasync"}.items():
+for _verb, _names in {
+    "": "read readinto",
+    "wrote to": "write",
+    "truncated": "ftruncate",
+    "synced": "fsync fdatasync",
+}.items():
     _replace_all(os, partial(_use_descriptor, _verb), *_names.split())
 
 # The standard library has shortcuts that would bypass the functions above.

@@ -10,6 +10,8 @@ import os
 import re
 import socket
 import sys
+from concurrent import interpreters
+from concurrent.futures.interpreter import InterpreterPoolExecutor
 from functools import cache
 from multiprocessing.process import BaseProcess
 from typing import Any, NoReturn
@@ -135,6 +137,8 @@ for _method in ("connect", "connect_ex", "bind", "listen", "sendto"):
     _guard_socket(_method)
 keep_real(socket, "socketpair")  # on Windows, it connects through the loopback interface
 replaces(BaseProcess, "start")(lambda *_: _refuse("multiprocessing"))
+replaces(interpreters, "create")(lambda *_: _refuse("a subinterpreter"))
+replaces(InterpreterPoolExecutor, "submit")(lambda *_, **__: _refuse("a subinterpreter"))
 
 
 _windll = _Library("ctypes.windll")

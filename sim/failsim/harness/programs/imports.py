@@ -30,10 +30,12 @@ from typing import Any
 from failsim.harness.node_process import is_installed
 from failsim.harness.programs import msvcrt
 from failsim.harness.programs.aliases import get_globals
+from failsim.harness.programs.assertions import compile_program
+from failsim.harness.programs.patches import replace
 from failsim.harness.programs.process import OWNER, ProgramProcess, current
 from failsim.harness.programs.state import Globals
 from failsim.harness.programs.termination import Killed
-from failsim.harness.programs.windows import is_programs
+from failsim.harness.programs.windows import has_windows_names, is_programs
 from failsim.harness.pywin32.modules import find_module, has_module
 from failsim.syntax.sequences import select_keys, without_keys
 
@@ -85,6 +87,25 @@ def _is_own_import() -> bool:
     return sys.platform != "win32" and is_programs(next(importers, sys._getframe()))
 
 
+def _may_be_lazy(_importer: str, imported: str, _names: object) -> bool:
+    """A lazy import would bypass Windows' names and a stand-in's attributes, and could hide a missing library."""
+    process = current()
+    if process is None:
+        return True
+    if has_windows_names(imported) or any(f"{imported}.".startswith(f"{key}.") for key in process.program.stand_ins):
+        return False
+    package = imported.partition(".")[0]
+    return package in sys.modules or not is_programs(sys._getframe(1)) or bool(find_spec(package))
+
+
+if sys.version_info >= (3, 15):
+
+    class _LazyImports:
+        filter = property(lambda _: sys.get_lazy_imports_filter(), lambda _, new: sys.set_lazy_imports_filter(new))
+
+    replace(_LazyImports(), "filter", _may_be_lazy)
+
+
 class _StandInLoader(SourceFileLoader):
     """Replaces a module's functions as it defines them, because it may call them at once, and the rest afterward."""
 
@@ -99,7 +120,8 @@ class _StandInLoader(SourceFileLoader):
 
         names = Names()
         names.data = vars(module)
-        exec(self.get_code(module.__name__) or "", names.data, names)
+        # Python refuses `lazy` where the locals are not the globals.
+        exec(compile_program(self.get_data(self.path), self.path, is_eager=True), names.data, names)
         names.data.update(select_keys(stand_ins, names))
 
 

@@ -150,5 +150,5 @@ def _discard_handlers(manager: logging.Manager, handlers: list[Any]) -> None:
 
 
 replaces(faulthandler, "enable")(lambda *_, **__: None)  # the streams have no file descriptors
-replaces(os, "putenv", "unsetenv")(lambda *_: None)
+replaces(os, "putenv", "unsetenv", "_clearenv", "reload_environ")(lambda *_: None)
 replaces(logging, "shutdown")(lambda *_: _shutdown(vars(logging)["_handlerList"]))

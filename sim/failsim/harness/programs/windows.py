@@ -82,17 +82,8 @@ def add_windows_names(module: ModuleType, **values: object) -> None:
         setattr(_classes[module], name, make_property(name))
 
 
-def _may_be_lazy(_importer: str, imported: str, _names: object) -> bool:
-    """`lazy from os import name` would bypass those properties. These modules are loaded, so nothing else changes."""
-    return all(module.__name__ != imported for module in _classes)
-
-
-if sys.version_info >= (3, 15):
-
-    class _LazyImports:
-        filter = property(lambda _: sys.get_lazy_imports_filter(), lambda _, new: sys.set_lazy_imports_filter(new))
-
-    replace(_LazyImports(), "filter", _may_be_lazy)
+def has_windows_names(name: str) -> bool:
+    return any(module.__name__ == name for module in _classes)
 
 
 class _Version(NamedTuple):

@@ -43,6 +43,12 @@ def _parse(usual: Callable[..., Any], process: ProgramProcess, path: Any, *parts
     return usual(path, *parts, **keywords)
 
 
+def _adopt(usual: Callable[..., Any], process: ProgramProcess, *arguments: Any) -> Any:
+    """`iterdir` and `walk` store a path's text without parsing it."""
+    *others, text = arguments
+    return usual(*others, text.replace("\\", "/") if _is_windows_path(process, text) else text)
+
+
 def _resolve(usual: Callable[..., Any], process: ProgramProcess, path: Any, *, strict: Any = False) -> Any:
     """Windows itself would not find a file whose folder is temporary."""
     if strict is True and _is_windows_path(process, path):
@@ -54,6 +60,8 @@ def _resolve(usual: Callable[..., Any], process: ProgramProcess, path: Any, *, s
 if sys.platform == "win32":
     replace_everywhere(os.path, "realpath", partial(_resolve, os.path.realpath))
 else:
-    for _name in "abspath basename dirname isabs join normpath realpath relpath split splitdrive".split():  # noqa: SIM905
+    for _name in "abspath basename dirname isabs join normpath realpath relpath split splitdrive splitroot".split():  # noqa: SIM905
         replace_everywhere(os.path, _name, partial(_apply, _name, getattr(os.path, _name)))
     replaces(pathlib.PurePath, "__init__")(partial(_parse, pathlib.PurePath.__init__))
+    for _name in ("_from_dir_entry", "_from_parsed_string"):
+        replaces(pathlib.Path, _name)(partial(_adopt, getattr(pathlib.Path, _name)))
