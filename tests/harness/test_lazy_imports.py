@@ -82,3 +82,10 @@ def test_a_lazy_import_still_breaks_a_cycle(program, tmp_path):
     assert (
         failsim.Simulation(CLUSTER).run(program("import first\nprint(first.add())"), on="NODE1").output.strip() == "3"
     )
+
+
+def test_a_stand_in_gives_its_attribute_after_a_run_with_the_real_module(program, tmp_path):
+    (tmp_path / "flags.py").write_text("DRY = True", "utf-8")
+    for stand_ins, expected in (({}, "True"), ({"flags": SimpleNamespace(DRY=False)}, "False")):
+        tool = program("lazy from flags import DRY\nprint(DRY)", stand_ins=stand_ins)
+        assert failsim.Simulation(CLUSTER).run(tool, on="NODE1").output.strip() == expected

@@ -207,6 +207,8 @@ class Imports(Loader):
             return None
         for key, value in sorted(self._stand_ins.items(), reverse=True):
             if f"{name}.".startswith(f"{key}."):
+                if name != key and sys._getframe(4).f_code.co_name == "_find_and_load_lazy_submodule":
+                    return None  # after any `lazy from`, Python first tries the attribute as a submodule
                 with suppress(AttributeError):
                     stand_in = reduce(getattr, name.removeprefix(key).split(".")[1:], value)
                     return ModuleSpec(name, self, loader_state=stand_in, is_package=True)

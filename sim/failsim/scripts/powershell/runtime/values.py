@@ -30,7 +30,7 @@ class Instance:
 
 
 Number = int | float | Decimal  # not a `type` statement, which `isinstance` refuses
-type PSValue = Number | str | list["PSValue"] | Instance | None
+type PSValue = Number | str | list[PSValue] | Instance | None
 """A run-time value. A bool is an int for Python, so test for it first."""
 
 type PSMethod = Callable[..., PSValue]
