@@ -66,7 +66,9 @@ def dropped(seed: int, tickets=TICKETS) -> str:
         return ""
     listed = at > plan and any("Planted" in said for said in taken_for_talk(scenario).values())
     verdict = failsim.run(scenario)
-    is_unchecked = any(each.code == "unchecked-backout" and "Planted" in each.text for each in verdict.not_reached)
+    # The result names only the line at which the check of a backout ends.
+    unchecked = [each for each in verdict.not_reached if each.code == "unchecked-backout"]
+    is_unchecked = any("Planted" in each.text or each.location.line <= at for each in unchecked)
     return "" if listed or is_unchecked or exit_code_for_runs([verdict]) else text
 
 
