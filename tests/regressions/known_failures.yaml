@@ -20,3 +20,126 @@ unrelated-role 366443942:
       - do: [Stop-ClusterNode N2, Start-ClusterNode N2]
         at: 905034ms
       until: 3h
+realistic 454276403:
+  search: realistic
+  limit: reports/evidence/limits.md#quorum-and-the-cluster-database
+  failure: 'AssertionError in install_view: epoch members owner votes nodes frozenset'
+  case:
+    seed: 454276403
+    generator: tests.laws.realistic.laws:draw_test
+    input:
+      cluster:
+        release: '2016'
+        nodes: [N1, N2, N3, N4]
+        quorum: {model: DiskOnly}
+      steps:
+      - {fault: quorum-offline, for: 2min, at: 450551ms}
+      - do: [net start clussvc /fq]
+        at: 481558ms
+      - fault: partition
+        between:
+        - [N1, N4, N3]
+        - [N2]
+        at: 1345796ms
+      until: 3h
+operations 454286470:
+  search: operations
+  limit: reports/evidence/limits.md#quorum-and-the-cluster-database
+  failure: 'AssertionError in assert_agreement: at boot'
+  case:
+    seed: 454286470
+    generator: tests.reference.workdays:generate
+    input:
+      nodes: &id002 [N1, N2, N3]
+      release: 2012 R2
+      quorum: {model: NodeMajority, dynamic: false}
+      enforced: true
+      roles:
+        A:
+          owner: N1
+          preferred: []
+          priority: 1000
+          classes: [X]
+          failback: true
+          window: &id001 [-1, -1]
+          resources: []
+        B:
+          owner: N3
+          preferred: []
+          priority: 2000
+          classes: []
+          failback: true
+          window: [9, -1]
+          resources: [B1, B2]
+        C:
+          owner: N3
+          preferred: []
+          priority: 2000
+          classes: [X]
+          failback: true
+          window: [19, 0]
+          resources: [C1, C2]
+        D:
+          owner: N1
+          preferred: []
+          priority: 1000
+          classes: []
+          failback: true
+          window: *id001
+          resources: []
+      resources:
+        B1:
+          role: B
+          depends: []
+          possible: *id002
+          online: true
+          seconds: 3
+        B2:
+          role: B
+          depends: []
+          possible: *id002
+          online: true
+          seconds: 14
+        C1:
+          role: C
+          depends: []
+          possible: [N1, N3]
+          online: true
+          seconds: 1
+        C2:
+          role: C
+          depends: []
+          possible: [N3]
+          online: true
+          seconds: 1
+      steps:
+      - - kind: Set-ClusterOwnerNode
+          resource: B1
+          owners: [N3]
+          at: 75780
+          'on': N3
+      - - {kind: Start-ClusterResource, resource: B2, at: 76380, 'on': N3}
+      - - kind: Set-ClusterOwnerNode
+          role: D
+          owners: [N3]
+          at: 76980
+          'on': N3
+      - - kind: crash
+          nodes: [N3]
+          at: 77580
+      - - {kind: Move-ClusterGroup, role: D, node: N2, at: 78180, 'on': N2}
+        - kind: crash
+          nodes: [N2]
+          at: 78180.3
+      - - kind: boot
+          nodes: [N3]
+          at: 103980
+      - []
+      - []
+      - []
+      - []
+      - []
+      - []
+      - []
+      start: 75600
+      ends: [76380, 76980, 77580, 78180, 103980, 104580, 105180, 105780, 131580, 132180, 132780, 133380, 133980]
