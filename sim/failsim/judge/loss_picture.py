@@ -111,7 +111,7 @@ class LossPicture(Frozen):
         columns += ([row.name, *map(format_cell, row.cells)] for row in self.rows)
         return list(_align(columns, width))
 
-    def fit[Item](self, width: int) -> Self:
+    def fit(self, width: int) -> Self:
         """Return a picture whose table fits a screen: with only the owner's state, or else without the states."""
         states = [row for row in self.rows if not row.label]
         fates = [row for row in self.rows if row.label]
@@ -130,7 +130,7 @@ class LossPicture(Frozen):
 
         changes = sorted({first for row in fates for first, _, _ in row.list_spans()})
 
-        def select(items: Sequence[Item]) -> tuple[Item, ...]:
+        def select[Item](items: Sequence[Item]) -> tuple[Item, ...]:
             return tuple(items[index] for index in changes if items)
 
         return replace(

@@ -23,7 +23,7 @@ class Undecided(Exception):  # noqa: N818 - control flow, not an error
     """Another search must answer."""
 
 
-def confirm_part[Example: (CheckedOutcome, Guarantee)](own: Check, work: CheckJob, default: RunResult) -> Check:
+def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
     """Return the check of a part with runs of the whole cluster. Raises Undecided if one of them disagrees."""
     part = own.scenario
     whole = work.scenario
@@ -46,11 +46,11 @@ def confirm_part[Example: (CheckedOutcome, Guarantee)](own: Check, work: CheckJo
             raise Undecided
         return make_example(work, run)
 
-    def confirm(example: Example) -> Example:
+    def confirm[Example: (CheckedOutcome, Guarantee)](example: Example) -> Example:
         shown = repeat(example.replay) if example.replay else example
         return replace(example, replay=shown.replay, departures=shown.departures)
 
-    def confirm_all(examples: dict[str, Example]) -> dict[str, Example]:
+    def confirm_all[Example: (CheckedOutcome, Guarantee)](examples: dict[str, Example]) -> dict[str, Example]:
         return {name: confirm(example) for name, example in examples.items()}
 
     if found := own.availability:
