@@ -23,6 +23,7 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
 from failsim.history.events import EventIds
+from failsim.history.names import NodeNames
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
 from failsim.registry.names import is_covered
 
@@ -70,10 +71,18 @@ def apply_change(world: World, change: ConfigChange, here: str, because: EventId
     world.changed(after)
     update_components(world, because)
     if after.votes.held != before.votes.held:
-        voters = after.plan.order_nodes(after.votes.nodes)
-        world.emit(events.Votes, None, because, nodes=voters, witness=after.votes.witness)
+        report_votes(world, because)
     record_changes(world, before, because)
     retry_failed_witness(world, because)
+
+
+def report_votes(world: World, because: EventIds) -> None:
+    world.emit(events.Votes, None, because, nodes=voting_nodes(world.cluster), witness=world.cluster.votes.witness)
+
+
+def voting_nodes(cluster: ClusterState) -> NodeNames:
+    """Return the nodes that have a vote, in plan order."""
+    return cluster.plan.order_nodes(cluster.votes.nodes)
 
 
 def finish_config_change(world: World, change: object, because: EventIds) -> None:

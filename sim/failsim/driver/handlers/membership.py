@@ -28,6 +28,7 @@ from failsim.driver.core.witness_holder import ANY_FAULT, may_holder_matter, wit
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.core.world_parts import ActiveFault, FormerOwner
 from failsim.driver.handlers import failed_starts, global_updates, isolation
+from failsim.driver.handlers.cluster_changes import report_votes
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.replicas import disconnect_replica
@@ -66,7 +67,7 @@ def begin(world: World) -> None:
     assert before.quorum_owner is not None
     world.cluster = world.with_vote_removed(before)
     if world.cluster is not before:
-        _report_votes(world, ())
+        report_votes(world, ())
     _renew(world, before.quorum_owner, ())
 
 
@@ -90,7 +91,7 @@ def install_view(world: World, cluster: ClusterState, because: EventIds) -> int:
     view_event = world.emit(events.View, None, because, nodes=holders, **fields)
     isolation.readmit(world, (view_event,))
     if view.votes.held != old_votes.held:
-        _report_votes(world, (view_event,))
+        report_votes(world, (view_event,))
     if not set(old_members) <= set(view.members):
         global_updates.handle_node_loss(world, (view_event,))
     for node in old_members:  # a frozen node is removed without a stop of its service
@@ -266,17 +267,7 @@ def _agree_on_votes(world: World, running: RunningOperation, effect: effects.Agr
     members = tuple(node for node in cluster.view.members if node != effect.leaving)
     world.changed(transitions.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members)))
     if world.cluster.votes.held != cluster.votes.held:
-        _report_votes(world, running.because)
-
-
-def _report_votes(world: World, because: EventIds) -> None:
-    view = world.cluster.view
-    world.emit(events.Votes, None, because, nodes=voting_nodes(world.cluster), witness=view.votes.witness)
-
-
-def voting_nodes(cluster: ClusterState) -> NodeNames:
-    """Return the nodes that have a vote, in plan order."""
-    return cluster.plan.order_nodes(cluster.votes.nodes)
+        report_votes(world, running.because)
 
 
 def _set_witness(world: World, running: RunningOperation, effect: effects.SetWitness) -> None:
