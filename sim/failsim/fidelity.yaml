@@ -2094,6 +2094,14 @@ chapters:
           - tests/cluster/test_forced_quorum.py::test_changes_that_the_forced_node_missed_are_lost
           - tests/cluster/test_forced_quorum.py::test_forced_mode_ends_with_a_majority
           - tests/cluster/test_forced_quorum.py::test_prevent_quorum_avoids_a_second_cluster
+      - id: forced-rivals
+        statement: 'Members that are cut off from a running forced node stop if they need the witness. After a restart, they can win it.'
+        source: ['fact 203', 'our default']
+        strength: assumed
+        code: [failsim.cluster.quorum.quorum_by_votes]
+        pins:
+          - tests/cluster/test_forced_quorum.py::test_a_member_uses_the_witness_against_a_forced_node_only_after_a_restart
+        fixed: 'a failed witness has no vote, and quorum stays forced only while the members lack a majority'
       - id: forced-votes
         statement: 'Votes can be changed while quorum is forced, although the members have no majority.'
         source: ['fact 203']

@@ -279,6 +279,31 @@ def test_a_node_that_lost_quorum_restarts_into_a_second_cluster() -> None:
     assert (up(verdict), is_split(verdict)) == (["N1", "N2", "N3"], True)
 
 
+@pytest.mark.parametrize(
+    "quorum",
+    [
+        {"model": "DiskOnly"},
+        {"model": "NodeAndDiskMajority", "without_vote": ["N1"], "dynamic": False},
+        {"model": "CloudWitness", "witness": "contoso", "without_vote": ["N1"], "dynamic": False},
+    ],
+    ids=lambda quorum: quorum["model"],
+)
+@pytest.mark.parametrize(("holder", "running"), [("N1", ["N1"]), ("N2", ["N1", "N2"])])
+def test_a_member_uses_the_witness_against_a_forced_node_only_after_a_restart(quorum, holder, running):
+    """The witness is back before its retry, so quorum is still forced. Only its last holder defends it."""
+    verdict = on_nodes(
+        2,
+        {"at": "10s", "fault": "witness-offline", "for": "3min"},
+        {"at": "100s", "do": "Start-ClusterNode N1 -ForceQuorum", "on": "N1"},
+        {"at": "6min", "fault": "partition", "between": [["N1"], ["N2"]]},
+        quorum={**quorum, "witness_owner": holder},
+    )
+    logged = (event for event in verdict.history if isinstance(event, events.EventLog))
+    assert [event.node for event in logged if event.event_id == 1177] == ["N1", "N2", "N2"]
+    assert (up(verdict), is_split(verdict)) == (running, holder == "N2")
+    assert verdict.monitor.around["Svc"] == ("Online", "N1")
+
+
 @pytest.mark.parametrize("restart_at", ["1min", "2min"], ids=["online", "starting"])
 def test_a_resource_that_the_forced_node_cannot_run_is_offline(restart_at):
     """The second cluster keeps running it, but the simulated one has taken its role."""

@@ -20,28 +20,6 @@ unrelated-role 366443942:
       - do: [Stop-ClusterNode N2, Start-ClusterNode N2]
         at: 905034ms
       until: 3h
-realistic 454276403:
-  search: realistic
-  limit: reports/evidence/limits.md#quorum-and-the-cluster-database
-  failure: 'AssertionError in install_view: epoch members owner votes nodes frozenset'
-  case:
-    seed: 454276403
-    generator: tests.laws.realistic.laws:draw_test
-    input:
-      cluster:
-        release: '2016'
-        nodes: [N1, N2, N3, N4]
-        quorum: {model: DiskOnly}
-      steps:
-      - {fault: quorum-offline, for: 2min, at: 450551ms}
-      - do: [net start clussvc /fq]
-        at: 481558ms
-      - fault: partition
-        between:
-        - [N1, N4, N3]
-        - [N2]
-        at: 1345796ms
-      until: 3h
 operations 454286470:
   search: operations
   limit: reports/evidence/limits.md#quorum-and-the-cluster-database

@@ -139,6 +139,8 @@ def quorum_by_votes(cluster: ClusterState, nodes: NodeNames) -> QuorumStatus:
         return QuorumStatus.HELD
     if not cluster.reaches_witness(*nodes) or not votes.suffice(nodes, witness=True):
         return QuorumStatus.LACKING
+    if cluster.has_forced(cluster.active()) and cluster.is_up(nodes[0]):
+        return QuorumStatus.LACKING  # a member must restart to use the witness against a forced one (assumed)
     return QuorumStatus.HELD if cluster.holds_witness(nodes) else QuorumStatus.CONTESTED
 
 
