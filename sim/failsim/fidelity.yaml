@@ -2078,7 +2078,7 @@ chapters:
           - tests/cluster/test_failed_starts.py::test_a_longer_timeout_keeps_the_step_waiting
         set: 'timing: join_timeout'
       - id: wsfc-restarts-at-once
-        statement: 'That restart begins as soon as the node can join or form a cluster.'
+        statement: 'A Cluster service that lost quorum restarts as soon as the node can join or form a cluster.'
         source: ['fact 204', 'our default']
         strength: assumed
         code: [failsim.cluster.quorum.MayRestart]
