@@ -279,29 +279,34 @@ def test_a_node_that_lost_quorum_restarts_into_a_second_cluster() -> None:
     assert (up(verdict), is_split(verdict)) == (["N1", "N2", "N3"], True)
 
 
-@pytest.mark.parametrize(
-    "quorum",
-    [
-        {"model": "DiskOnly"},
-        {"model": "NodeAndDiskMajority", "without_vote": ["N1"], "dynamic": False},
-        {"model": "CloudWitness", "witness": "contoso", "without_vote": ["N1"], "dynamic": False},
-    ],
-    ids=lambda quorum: quorum["model"],
-)
+NEEDS_WITNESS = [
+    {"model": "DiskOnly"},
+    {"model": "NodeAndDiskMajority", "without_vote": ["N1"], "dynamic": False},
+    {"model": "CloudWitness", "witness": "contoso", "without_vote": ["N1"], "dynamic": False},
+]
+FORCED_WITHOUT_WITNESS = [  # quorum stays forced until the witness's retry, after 15 minutes
+    {"at": "10s", "fault": "witness-offline", "for": "3min"},
+    {"at": "100s", "do": "Start-ClusterNode N1 -ForceQuorum", "on": "N1"},
+]
+
+
+@pytest.mark.parametrize("quorum", NEEDS_WITNESS, ids=lambda quorum: quorum["model"])
 @pytest.mark.parametrize(("holder", "running"), [("N1", ["N1"]), ("N2", ["N1", "N2"])])
 def test_a_member_uses_the_witness_against_a_forced_node_only_after_a_restart(quorum, holder, running):
-    """The witness is back before its retry, so quorum is still forced. Only its last holder defends it."""
-    verdict = on_nodes(
-        2,
-        {"at": "10s", "fault": "witness-offline", "for": "3min"},
-        {"at": "100s", "do": "Start-ClusterNode N1 -ForceQuorum", "on": "N1"},
-        {"at": "6min", "fault": "partition", "between": [["N1"], ["N2"]]},
-        quorum={**quorum, "witness_owner": holder},
-    )
+    """The forced node defends the witness only if it held it before the outage."""
+    split = {"at": "6min", "fault": "partition", "between": [["N1"], ["N2"]]}
+    verdict = on_nodes(2, *FORCED_WITHOUT_WITNESS, split, quorum={**quorum, "witness_owner": holder})
     logged = (event for event in verdict.history if isinstance(event, events.EventLog))
     assert [event.node for event in logged if event.event_id == 1177] == ["N1", "N2", "N2"]
     assert (up(verdict), is_split(verdict)) == (running, holder == "N2")
     assert verdict.monitor.around["Svc"] == ("Online", "N1")
+
+
+@pytest.mark.parametrize("quorum", NEEDS_WITNESS, ids=lambda quorum: quorum["model"])
+@pytest.mark.parametrize("command", ["Stop-ClusterNode N1", "net stop clussvc"])
+def test_a_forced_node_can_stop_if_the_witness_gives_the_others_quorum(quorum, command):
+    verdict = on_nodes(2, *FORCED_WITHOUT_WITNESS, {"at": "6min", "do": command, "on": "N1"}, quorum=quorum)
+    assert (up(verdict), verdict.monitor.around["Svc"]) == (["N2"], ("Online", "N2"))
 
 
 @pytest.mark.parametrize("restart_at", ["1min", "2min"], ids=["online", "starting"])
