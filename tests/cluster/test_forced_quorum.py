@@ -309,6 +309,18 @@ def test_a_forced_node_can_stop_if_the_witness_gives_the_others_quorum(quorum, c
     assert (up(verdict), verdict.monitor.around["Svc"]) == (["N2"], ("Online", "N2"))
 
 
+@pytest.mark.parametrize(("voter", "other"), [("N2", "N3"), ("N3", "N2")])
+def test_a_forced_node_cannot_stop_if_it_is_cut_off_from_the_only_voter(voter, other):
+    verdict = on_nodes(
+        3,
+        *FORCED_WITHOUT_WITNESS,
+        {"at": "359s", "fault": "partition", "between": [[voter], ["N1", other]]},
+        {"at": "6min", "do": "Stop-ClusterNode N1", "on": "N1"},
+        quorum={"model": "CloudWitness", "witness": "contoso", "without_vote": ["N1", other]},
+    )
+    assert (up(verdict), verdict.monitor.around["Svc"]) == (["N1", other], ("Online", "N1"))
+
+
 @pytest.mark.parametrize("restart_at", ["1min", "2min"], ids=["online", "starting"])
 def test_a_resource_that_the_forced_node_cannot_run_is_offline(restart_at):
     """The second cluster keeps running it, but the simulated one has taken its role."""

@@ -719,10 +719,9 @@ def _costs_quorum(world: World, name: str) -> bool:
     if not members or not cluster.counts_votes or name not in cluster.view.members:
         return False
     after = with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members))
-    after = with_node(after, name, mode=Mode.NORMAL)  # forced quorum ends with the node's service
-    costs = not has_quorum_after_leave(after, members)
+    costs = not has_quorum_after_leave(after, members, name)
     lots = () if after.votes == cluster.votes else after.votes.lots
-    may_differ = any(has_quorum_after_leave(without_vote(after, node), members) == costs for node in lots)
+    may_differ = any(has_quorum_after_leave(without_vote(after, node), members, name) == costs for node in lots)
     return not costs if may_differ and world.choices.pick("no-vote/stop", 2, drawn=0) else costs
 
 

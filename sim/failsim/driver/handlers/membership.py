@@ -20,7 +20,7 @@ from failsim.cluster.quorum import QuorumStatus, is_arbitration_sound, is_witnes
 from failsim.cluster.records import Mode, NodeStatus, Stage
 from failsim.cluster.reservation import DiskReservation, defend, preempt, register
 from failsim.cluster.state import ClusterState
-from failsim.cluster.transitions import with_node
+from failsim.cluster.transitions import with_node, with_nodes
 from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_view, list_for_witness, note_situation
 from failsim.driver.core.pending_effects import RunningOperation
@@ -108,7 +108,7 @@ def catch_up(world: World) -> None:
     revisions = {cluster.nodes[node].revision for node in reached}
     if len(revisions) > 1:
         _deliver_images(world, reached)
-        world.changed(transitions.with_nodes(cluster, reached, revision=max(revisions)))
+        world.changed(with_nodes(cluster, reached, revision=max(revisions)))
 
 
 def _deliver_images(world: World, nodes: NodeNames) -> None:
@@ -152,9 +152,13 @@ def move_witness(world: World, node: str, because: EventIds) -> None:
         take_quorum(world, node, because)
 
 
-def has_quorum_after_leave(cluster: ClusterState, members: NodeNames) -> bool:
-    """Return whether `members` keep quorum after a graceful leave, which hands over a dynamic vote."""
-    return not cluster.counts_votes or quorum_status(cluster, cluster.in_touch(members)) is not QuorumStatus.LACKING
+def has_quorum_after_leave(cluster: ClusterState, members: NodeNames, *leaving: str) -> bool:
+    """Return whether `members` keep quorum after a graceful leave, which hands over a dynamic vote.
+
+    `leaving` are nodes that still run. If one was forced, its side is the one that counts, but its forced quorum ends.
+    """
+    after = with_nodes(cluster, leaving, mode=Mode.NORMAL)
+    return not cluster.counts_votes or quorum_status(after, cluster.in_touch(members)) is not QuorumStatus.LACKING
 
 
 def _with_witness(cluster: ClusterState, node: str) -> ClusterState:
