@@ -2095,13 +2095,14 @@ chapters:
           - tests/cluster/test_forced_quorum.py::test_forced_mode_ends_with_a_majority
           - tests/cluster/test_forced_quorum.py::test_prevent_quorum_avoids_a_second_cluster
       - id: forced-rivals
-        statement: 'Members that are cut off from a running forced node stop if they need the witness. After a restart, they can win it.'
+        statement: 'Until a forced node has retried a failed witness successfully, members that are cut off from that node cannot use the witness, and stop. After a restart, they can win it.'
         source: ['fact 203', 'our default']
         strength: assumed
         code: [failsim.cluster.quorum.quorum_by_votes]
         pins:
           - tests/cluster/test_forced_quorum.py::test_a_member_uses_the_witness_against_a_forced_node_only_after_a_restart
-        fixed: 'a failed witness has no vote, and quorum stays forced only while the members lack a majority'
+          - tests/cluster/test_forced_quorum.py::test_an_early_retry_of_the_witness_ends_forced_quorum_before_a_partition
+        set: 'timing: witness_restart'
       - id: forced-votes
         statement: 'Votes can be changed while quorum is forced, although the members have no majority.'
         source: ['fact 203']

@@ -302,6 +302,15 @@ def test_a_member_uses_the_witness_against_a_forced_node_only_after_a_restart(qu
     assert verdict.monitor.around["Svc"] == ("Online", "N1")
 
 
+@pytest.mark.parametrize(("retry", "running"), [("1min", ["N2"]), ("15min", ["N1", "N2"])])
+def test_an_early_retry_of_the_witness_ends_forced_quorum_before_a_partition(retry, running):
+    """Only N2 has a vote, so it wins an ordinary partition with the witness."""
+    split = {"at": "6min", "fault": "partition", "between": [["N1"], ["N2"]]}
+    quorum = {"model": "CloudWitness", "witness": "contoso", "without_vote": ["N1"], "witness_owner": "N2"}
+    verdict = on_nodes(2, *FORCED_WITHOUT_WITNESS, split, quorum=quorum, timing={"witness_restart": retry})
+    assert (up(verdict), is_split(verdict)) == (running, retry == "15min")
+
+
 @pytest.mark.parametrize("quorum", NEEDS_WITNESS, ids=lambda quorum: quorum["model"])
 @pytest.mark.parametrize("command", ["Stop-ClusterNode N1", "net stop clussvc"])
 def test_a_forced_node_can_stop_if_the_witness_gives_the_others_quorum(quorum, command):
