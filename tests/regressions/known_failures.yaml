@@ -121,3 +121,199 @@ operations 454286470:
       - []
       start: 75600
       ends: [76380, 76980, 77580, 78180, 103980, 104580, 105180, 105780, 131580, 132180, 132780, 133380, 133980]
+subnets 531767714:
+  search: subnets
+  limit: reports/evidence/limits.md#networks
+  failure: 'AssertionError in check_seed: during the fault host of simulator'
+  case:
+    seed: 531767714
+    generator: tests.reference.zones:generate
+    input:
+      cluster:
+        release: '2019'
+        nodes: [N1, N2, N3, N4]
+        quorum: {model: CloudWitness, witness: contoso, witness_owner: N1}
+        sites:
+          East: [N1, N2, N3]
+          West: [N4]
+        site_aware: false
+        networks:
+          EastNet:
+            role: mixed
+            subnet: 10.0.0.0/24
+            nodes: [N1, N2, N3]
+          EastPrivate:
+            role: internal
+            subnet: 10.1.0.0/24
+            nodes: [N1, N2, N3]
+          WestNet:
+            role: mixed
+            subnet: 10.0.1.0/24
+            nodes: [West]
+          WestPrivate:
+            role: internal
+            subnet: 10.1.1.0/24
+            nodes: [N4]
+        properties: {CrossSubnetDelay: 2000, CrossSiteThreshold: 12, CrossSiteDelay: 2000}
+        groups:
+          G:
+            owner: N3
+            resources:
+              GEast:
+                type: IP Address
+                parameters: {Address: 10.0.0.10}
+              GWest:
+                type: IP Address
+                parameters: {Address: 10.0.1.10}
+              GApp:
+                depends_on:
+                - [GEast, GWest]
+            properties: {FailoverThreshold: 10}
+          H:
+            owner: N4
+            resources:
+              HWest:
+                type: IP Address
+                parameters: {Address: 10.0.1.11}
+              HApp:
+                depends_on: [HWest]
+            properties: {FailoverThreshold: 10}
+          I:
+            owner: N4
+            resources:
+              IEast:
+                type: IP Address
+                parameters: {Address: 10.0.0.12}
+              IWest:
+                type: IP Address
+                parameters: {Address: 10.0.1.12}
+              IApp:
+                depends_on:
+                - [IEast, IWest]
+            properties: {FailoverThreshold: 10}
+      steps:
+      - {at: 60137ms, fault: unavailable, network: EastNet, node: N3, for: 540000ms}
+      until: 3h
+membership 531777383:
+  search: membership
+  limit: reports/evidence/limits.md#networks
+  failure: 'AssertionError in check_seed: timeline of nodes event and are'
+  case: {seed: 531777383, generator: '', input: null}
+operations 531767604:
+  search: operations
+  limit: reports/evidence/limits.md#quorum-and-the-cluster-database
+  failure: 'AssertionError in assert_agreement: at boot'
+  case:
+    seed: 531767604
+    generator: tests.reference.workdays:generate
+    input:
+      nodes: [N1, N2, N3]
+      release: 2012 R2
+      quorum: {model: NodeMajority}
+      enforced: false
+      roles:
+        B:
+          owner: N3
+          preferred: []
+          priority: 0
+          classes: []
+          failback: true
+          window: [9, 11]
+          resources: []
+      resources: {}
+      steps:
+      - - kind: crash
+          nodes: [N2]
+          at: 39780
+      - - {kind: Suspend-ClusterNode, node: N2, target: null, at: 65580, 'on': N1}
+      - - {kind: Resume-ClusterNode, node: N2, at: 66180, 'on': N3}
+      - - kind: crash
+          nodes: [N3]
+          at: 66780
+      - - kind: boot
+          nodes: [N2]
+          at: 67380
+      - - {kind: Start-ClusterNode, node: N2, option: ForceQuorum, at: 67980, 'on': N2}
+      - - {kind: Start-ClusterGroup, role: B, at: 68580, 'on': N2}
+      - - kind: boot
+          nodes: [N1]
+          at: 69180
+      - - kind: partition
+          nodes: [N1, N3]
+          at: 73380
+      - - kind: boot
+          nodes: [N3]
+          at: 73980
+      - []
+      - []
+      - []
+      - []
+      - []
+      start: 39600
+      ends: [65580, 66180, 66780, 67380, 67980, 68580, 69180, 73380, 73980, 74580, 75180, 75780, 79980, 80580, 81180]
+placement 531777488:
+  search: placement
+  limit: reports/evidence/limits.md#quorum-and-the-cluster-database
+  failure: 'AssertionError in check_seed: owners of simulator reference'
+  case:
+    seed: 531777488
+    generator: tests.reference.stretched:generate
+    input:
+      nodes: [N1, N2, N3, N4, N5]
+      release: 2012 R2
+      quorum: {model: NodeAndDiskMajority}
+      sites:
+        East: [N1, N2, N3]
+        West: [N4]
+        North: [N5]
+      properties: {}
+      groups:
+        G:
+          preferred: []
+          resources: [R]
+          properties:
+            AntiAffinityClassNames: [dc]
+        H:
+          preferred: []
+          resources: [Q]
+          properties:
+            AntiAffinityClassNames: [dc]
+      resources:
+        R:
+          group: G
+          checkpoints: []
+          depends: []
+          detects_hang: true
+        Q:
+          group: H
+          checkpoints: []
+          depends: []
+          detects_hang: true
+      registry:
+        N1: {}
+        N2: {}
+        N3: {}
+        N4: {}
+        N5: {}
+      acts:
+      - at: 12507138
+        kind: crash
+        nodes: [N5]
+      - at: 15021139
+        kind: stop-service
+        nodes: [N3]
+      - at: 29073140
+        kind: boot
+        nodes: [N3, N5]
+      - at: 85872142
+        kind: freeze
+        nodes: &id003 [N5, N3]
+      - at: 164774143
+        kind: thaw
+        nodes: *id003
+      - at: 167959146
+        kind: partition
+        sides:
+        - [N1]
+        - [N4, N5, N3, N2]
+      until: 368487151
