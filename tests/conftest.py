@@ -29,7 +29,10 @@ sys.dont_write_bytecode = False
 
 pytest.register_assert_rewrite("tests.smoke.tables")  # here, because other folders import it too
 
-collect_ignore_glob = ["*.yaml"]  # test data, which failsim's plugin would run if its folder were named
+collect_ignore_glob = [
+    "*.yaml",
+    "stored/data/*",
+]  # test data, which failsim's plugin would otherwise run
 
 if sys.platform == "win32":  # these import the live backend's file locks, which need fcntl
     collect_ignore = ["live", "crashes/test_on_files.py", "crashes/test_owners.py"]
