@@ -17,7 +17,7 @@ Other functions judge a whole file:
 The source has nine subsystems, and each imports only from those below it. Start with `checkpoint/engine.py`, which
 saves and restores checkpoints.
 
-    Interfaces       compat, cli, pytest_plugin, strategies, playground, lab, gate, harness, api, winreg
+    Interfaces       cli, pytest_plugin, strategies, playground, lab, gate, harness, api, winreg
     Script checker   scripts
     Design review    design
     Reports          results, report
@@ -30,13 +30,9 @@ saves and restores checkpoints.
 Names are imported on first use, so `import failsim` is fast.
 """
 
-import sys
 from importlib import import_module
 from importlib.util import find_spec
-from types import ModuleType
 from typing import TYPE_CHECKING
-
-from failsim.compat import OldNameFinder
 
 if TYPE_CHECKING:
     from failsim import strategies, winreg
@@ -79,8 +75,6 @@ if TYPE_CHECKING:
     from failsim.scenario.model import Scenario
     from failsim.scripts.runbook.result import ProcedureResult
     from failsim.syntax.yaml_document import ScenarioError
-
-sys.meta_path.insert(0, OldNameFinder)
 
 __version__ = "0.11.0"
 
@@ -161,17 +155,6 @@ _HOMES = {
     "crashes": "failsim.harness.crashes",
 }
 """The module of each public name that is not in `failsim.api`."""
-
-
-class _Package(ModuleType):
-    """`failsim.runbook` is a function, so importing the former subpackage of that name must not rebind it."""
-
-    def __setattr__(self, name: str, value: object) -> None:
-        if name != "runbook" or not isinstance(value, ModuleType):
-            super().__setattr__(name, value)
-
-
-sys.modules[__name__].__class__ = _Package
 
 
 def __dir__() -> list[str]:

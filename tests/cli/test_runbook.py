@@ -9,11 +9,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from failsim.report.runbook_result import RunbookContext, show_runbook
 from rich.console import Console
 
 import failsim
 from failsim.cli import main
+from failsim.scripts.report.runbook_result import RunbookContext, show_result
+from failsim.scripts.runbook.result import to_checked_timings
 from tests.library import ROOT, RUNBOOKS, build_scenario, scenario
 
 CLUSTER = str(ROOT / "scenarios" / "offline-edit.yaml")
@@ -221,7 +222,8 @@ def test_output_fits_the_terminal(path: Path, width: int) -> None:
     out = io.StringIO()
     found = build_scenario(path)
     context = RunbookContext(file="FILE", timeline=True)
-    show_runbook(failsim.run(found), context, Console(file=out, width=width, highlight=False))
+    verdict = failsim.run(found)
+    show_result(to_checked_timings(verdict), {}, verdict, context, Console(file=out, width=width, highlight=False))
     for line in out.getvalue().splitlines()[:-1]:  # findings, commands and the last line are never wrapped
         assert len(line) <= width or re.match("      |FILE:|  Hint: ", line) or " " not in line.strip(), line
 

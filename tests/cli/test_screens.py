@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from failsim.report.account import merge_failures
+from failsim.judge.shown_failures import merge_failures
 from tests.support.click_runner import call
 
 FOLDER = Path(__file__).parent / "screens"

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 import failsim
-from failsim.compat.runbook_steps import correct_text
+from failsim.scripts.runbook.fix import find_correction
 from tests.differential.equivalence import lost, violations, written_nodes
 from tests.differential.generator import MAIN, NODES, Script
 from tests.differential.hazards import Losing, generate
@@ -44,10 +44,10 @@ class Fix:
     def of(cls, script: Losing) -> Fix:
         """Correct a script."""
         given = script.arguments
-        text, verdict = correct_text(
+        correction = find_correction(
             script.text, lambda new: failsim.runbook(FILE, cluster(), text=new, arguments=given)
         )
-        return cls(script, text, verdict.passed)
+        return cls(script, correction.text, correction.verdict.passed)
 
     @property
     def conditions(self) -> tuple[Condition | None, ...]:

@@ -16,7 +16,7 @@ import failsim
 from failsim.cli import main
 from failsim.cluster.profile import Window
 from failsim.commands.requests import DeleteKey
-from failsim.explore.blame import Cure, blame, blame_all
+from failsim.explore.blame import SmallestFix, blame, blame_all
 from failsim.explore.repair.counterfactual import LossCase, RepeatableRun
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.fates import Fate
@@ -45,7 +45,7 @@ WITHOUT_AT_MOST = 0.01
 """Of the losses in random timelines, the share for which no change is found."""
 
 
-def fates(plan: Scenario, label: str, cure: Cure, seed: int | None = None) -> set[Fate]:
+def fates(plan: Scenario, label: str, cure: SmallestFix, seed: int | None = None) -> set[Fate]:
     """The outcome of the lost changes in an ordinary run of the changed procedure."""
     policy = None if cure.change.policy is None else str(cure.change.policy)
     lost = {

@@ -10,7 +10,6 @@ from rich.console import Console
 
 import failsim
 from failsim.cli import main
-from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import check
 from failsim.explore.check_result import Check
 from failsim.explore.maps.loss_map import loss_map
@@ -21,6 +20,7 @@ from failsim.judge.state_key import state_key
 from failsim.judge.tracking.monitor import Monitor
 from failsim.report.console.check_result import show_check
 from failsim.scenario.model import Scenario
+from tests.support.disturbances import disturbed_scenarios
 
 CLUSTER = r"""scenario: A role that may take long to stop
 cluster:

@@ -5,8 +5,8 @@ import re
 import pytest
 
 import failsim
-from failsim.explore.checker import map_search
 from failsim.explore.fault_timing import failing_times
+from failsim.explore.maps import map_search
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.result_summary import add_summary, summarize_run
 from tests.support.click_runner import call

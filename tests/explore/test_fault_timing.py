@@ -9,7 +9,6 @@ from failsim.explore.checker.search import ALL, Reduction
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.fault_timing import search
 from failsim.explore.fault_timing.probes import place_faults, run_probe
-from failsim.judge.findings.warnings import drop_repeated_advice
 from failsim.report.availability.explored import describe_explored
 
 MOVE = "[{do: Move-ClusterGroup Web -Node B}, {fault: reboot, node: A}]"
@@ -104,10 +103,3 @@ def test_a_fault_during_a_script_has_its_line():
     work = CheckJob(load(r'[{script: "Start-Sleep 5\nStart-Sleep 5\nStart-Sleep 5", on: B}]', "{}"))
     probes = (run_probe(work, {"may/1/1": 1, "may/1/at/1": seconds * 1_000_000}) for seconds in (1, 7, 20))
     assert [probe.describe(work).faults[0].line for probe in probes] == [1, 2, None]
-
-
-def test_the_advice_on_rejected_steps_is_given_once():
-    verdict = CheckJob(load("[{do: Resume-ClusterNode A}, {do: Resume-ClusterNode B}]", "{}")).run({}).verdict()
-    first, last = drop_repeated_advice([note.text for note in verdict.all_warnings])
-    assert first.endswith("(5058).")
-    assert "accept_warnings" in last

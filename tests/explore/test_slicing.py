@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 import failsim
-from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore import check as checking
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.checker.slicing import SliceState
@@ -17,6 +16,7 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.disturbances.slicing import explain_listings
 from tests.explore.attack import CROWDED, attacked, made
 from tests.explore.both_searches import check_seed, differing_unreduced
+from tests.support.disturbances import disturbed_scenarios
 
 WRITE = r"reg add HKLM\SOFTWARE\R /v V /t REG_DWORD /d 1 /f"
 CRASH = {"at": "1s", "fault": "crash", "node": "A"}

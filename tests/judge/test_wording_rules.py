@@ -1,7 +1,8 @@
 """Text that needs no run: counts and ranges, loss windows, alternative results, and parts of a reason."""
 
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.failures.expectations import Failure, Subject, format_failure_briefly
+from failsim.judge.failures.expectations import Failure, Subject
+from failsim.judge.failures.stored_failures import format_failure_briefly
 from failsim.judge.failures.uncertainty import CERTAIN, Fact, Finding, Summary, compare, find_deciding_facts
 from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.outages.parts import separate_faults

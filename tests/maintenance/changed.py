@@ -27,7 +27,7 @@ def list_folders(path: PurePosixPath) -> Iterator[str]:
         case ["sim", "failsim", package, _, *_]:
             yield from (package, *ALSO_TESTED_IN.get(package, ()))
         case ["sim", "failsim", _]:  # the Python API
-            yield from ("harness", "compat")
+            yield "harness"
         case ["tests", folder, _, *_]:
             yield folder
         case ["README.md"] | ["sim", "docs", *_] | ["notebooks", *_]:

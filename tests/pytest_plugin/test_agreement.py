@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 import failsim
-from failsim.judge.findings.warnings import drop_advice
+from failsim.syntax.note_wording import read_stored_note
 from tests import sizes
 from tests.pytest_plugin.conftest import QUIET
 from tests.support.command_line import called
@@ -57,6 +57,10 @@ def list_warnings(*texts):
     """A strict result shows a warning as a failure, with its code. Its advice is not always shown."""
     messages = re.findall(r"(?:Warning|warning \(\S+\)): (.*)", "\n".join(texts))
     return sorted({each for message in messages for each in split_errors(drop_advice(message))})
+
+
+def drop_advice(text):
+    return read_stored_note(text)._replace(advice="").describe()
 
 
 def split_errors(message):

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
-from failsim.compat.runbook_steps import correct_text
+from failsim.scripts.runbook.fix import find_correction
 from tests.runbook.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]
@@ -12,7 +12,8 @@ LOSSY = [each for each in PROCEDURES if each.status == 1]
 
 def fixed(file, cluster, text, on=None):
     read = failsim.loads(cluster)
-    return correct_text(text, lambda other: failsim.runbook(file, read, text=other, on=on))
+    correction = find_correction(text, lambda other: failsim.runbook(file, read, text=other, on=on))
+    return correction.text, correction.verdict
 
 
 NO_SAFE_FIX = {

@@ -10,10 +10,10 @@ import pytest
 
 import failsim
 from failsim.cli import explore, main, runbook
-from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import check
 from failsim.explore.check_result import Check
 from tests.support.clusters import ONE_ROLE
+from tests.support.disturbances import disturbed_scenarios
 
 EDIT = r"""steps:
   - {at: 30s, on: A, do: 'reg add HKLM\SOFTWARE\R /v Port /t REG_DWORD /d 81 /f', as: port}

@@ -7,7 +7,6 @@ from dataclasses import replace
 import pytest
 
 import failsim
-from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import check
 from failsim.history.temporary import Condition
 from failsim.judge.state_key import state_key
@@ -19,6 +18,7 @@ from failsim.scripts.runbook.result import ProcedureResult
 from tests.runbook.small_checks import try_only
 from tests.support.builder import nodes
 from tests.support.clusters import ONE_ROLE
+from tests.support.disturbances import disturbed_scenarios
 from tests.support.disturbed_checks import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
 
 MOVE = "somebody moves G"

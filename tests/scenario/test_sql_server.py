@@ -6,7 +6,6 @@ import json
 from pathlib import Path
 
 import pytest
-from failsim.explore.owners import with_owner
 from msgspec.structs import replace
 
 import failsim
@@ -162,7 +161,7 @@ def test_virtual_name_resolves_while_only_the_engine_is_offline() -> None:
 
 
 def test_rewritten_and_packed_scenarios_describe_the_same_cluster() -> None:
-    moved = with_owner(loads(text()), ROLE, "SQL02")
+    moved = loads(text().replace("cluster:\n", f"cluster:\n  groups: {{{ROLE}: {{owner: SQL02}}}}\n", 1))
     again = loads(failsim.runbook("change.cmd", moved, text=EDIT).text)
     assert (again.cluster, again.assumed_checkpoints) == (moved.cluster, moved.assumed_checkpoints)
     assert again.cluster.first_owner(ROLE) == "SQL02"

@@ -24,7 +24,7 @@ from click.testing import CliRunner, Result
 import failsim
 from failsim.cli import main
 from failsim.cli.examples import examples
-from failsim.compat.renderers import render_cause_table
+from failsim.judge.fates.fate import CAUSE_RULES
 from failsim.rules import CLUSTERS
 from failsim.scenario.loader import loads
 from failsim.scenario.model import FaultKind
@@ -193,7 +193,8 @@ def test_every_word_of_a_verdict_is_explained() -> None:
 
 
 def test_causes_page_lists_causes_in_the_order_of_the_judge() -> None:
-    assert render_cause_table() in (DOCS / "reference" / "fates.md").read_text(encoding="utf-8")
+    rows = "\n".join(f"| `{rule.cause}` | {rule.when} |" for rule in CAUSE_RULES)
+    assert rows in (DOCS / "reference" / "fates.md").read_text(encoding="utf-8")
 
 
 def test_every_fault_is_explained() -> None:

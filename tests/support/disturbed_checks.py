@@ -5,10 +5,10 @@ from __future__ import annotations
 from functools import cache
 
 import failsim
-from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import check
 from failsim.explore.check_result import Check
 from tests.support.clusters import ONE_ROLE
+from tests.support.disturbances import disturbed_scenarios
 
 SECOND = 1_000_000
 CLUSTER = ONE_ROLE.steps("Get-Cluster").load()

@@ -21,12 +21,12 @@ from tempfile import TemporaryDirectory
 import pytest
 
 import failsim
-from failsim.compat.runbook_steps import correct_text
 from failsim.inventory import read_cluster
 from failsim.inventory.model import get_secret_mask
 from failsim.live.wine import Agent, WinePrefix, cache_folder
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
 from failsim.scenario.model import Scenario
+from failsim.scripts.runbook.fix import find_correction
 from failsim.simulated.run import start_run
 from tests.differential.pwsh import SETTINGS
 from tests.differential.traces import cluster
@@ -274,7 +274,8 @@ def scenario(text: str) -> Scenario:
 
 @cache
 def corrected(name: str) -> str:
-    text, verdict = correct_text(SCRIPTS[name], scenario)
+    correction = find_correction(SCRIPTS[name], scenario)
+    text, verdict = correction.text, correction.verdict
     assert verdict.passed, name
     return text
 

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from importlib.resources.abc import Traversable
 
-NOT_MODEL = ("cli", "compat", "data", "lab", "live", "playground", "pytest_plugin", "report", "scripts/report")
+NOT_MODEL = ("cli", "data", "lab", "live", "playground", "pytest_plugin", "report", "scripts/report")
 """The folders that cannot change a simulated run. Any other folder counts, including a new one."""
 
 

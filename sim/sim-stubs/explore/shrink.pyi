@@ -1,1 +1,0 @@
-from failsim.explore.shrink import *

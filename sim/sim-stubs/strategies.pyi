@@ -1,1 +1,0 @@
-from failsim.strategies import *
