@@ -38,7 +38,6 @@ from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.explore.sweep import sweep as run_sweep
-from failsim.files.folders import make_folder
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import list_yaml_files
 from failsim.history.account import GUESSED_OWNER
@@ -126,11 +125,11 @@ def write_imported(found: ImportedScenario, path: Path) -> None:
     for name in found.files:
         if (parts := PureWindowsPath(name)).anchor or ".." in parts.parts:
             raise ClusterError(f"{quoted(name)} would be written outside the scenario's folder; correct the name")
-    for name, data in found.files.items():
-        file = path.parent / name
-        make_folder(file.parent)
-        file.write_bytes(data)
-    path.write_bytes(yaml_writer.write(found.document).encode("utf-8", "surrogatepass"))
+    from failsim.files import outputs, writer  # noqa: PLC0415 - only for a collected cluster
+
+    registries = [(path.parent / name, data, outputs.IMPORTED_REGISTRY) for name, data in found.files.items()]
+    scenario = yaml_writer.write(found.document).encode("utf-8", "surrogatepass")
+    writer.write_files([*registries, (path, scenario, outputs.IMPORTED_CLUSTER)], makes_folders=True)
 
 
 def load(path: str | Path) -> Scenario:

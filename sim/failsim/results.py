@@ -25,6 +25,8 @@ from failsim.explore.reruns.slow_end import needs_slow_end
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
+from failsim.files import outputs
+from failsim.files.writer import write_file
 from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate, all_survive, join_fates
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
@@ -114,10 +116,13 @@ class Run(Verdict):
         return timeline(self, ax, linear=linear)
 
     def save_figure(self, path: str | PathLike[str]) -> None:
-        """Write the run's story: a storyboard to a `.png` or `.svg` file, or an animation to a `.gif`."""
+        """Write the run's story: a storyboard to a `.png` or `.svg` file, or an animation to a `.gif`.
+
+        Raises `OSError` if the file exists and is not an earlier figure.
+        """
         from failsim.report.figures import render_story  # noqa: PLC0415 - matplotlib, for those who draw
 
-        Path(path).write_bytes(render_story(self, path))
+        write_file(Path(path), render_story(self, path), outputs.FIGURE)
 
     def at(self, time: Time) -> Moment:
         """Return the nodes, votes, registries and checkpoints at a time: `15s`, `1min30s`, or microseconds.

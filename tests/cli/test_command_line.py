@@ -106,8 +106,6 @@ def test_demo_writes_its_scenario_as_a_starting_point(capsys: pytest.CaptureFixt
     assert status == 0
     assert "".join(out.split()).endswith(f"failsimrun{file.as_posix()}")
     assert called(capsys, "run", str(file))[0] == 0
-    status, out, err = called(capsys, "demo", *page, "--scenario", str(file))
-    assert (status, out, err) == (2, "", f"{file}: file already exists; choose another name\n")
 
 
 def test_version(capsys: pytest.CaptureFixture[str]) -> None:
@@ -161,7 +159,7 @@ def test_full_or_closed_stdout_gives_no_traceback(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_a_written_file_stays_what_it_was(tmp_path: Path) -> None:
     """A link stays a link, a pipe is written to, a neighbour is left alone."""
-    (tmp_path / "real.jsonl").write_text("old", encoding="utf-8")
+    (tmp_path / "real.jsonl").touch()
     (tmp_path / "real.jsonl.part").write_text("a neighbour", encoding="utf-8")
     (tmp_path / "link.jsonl").symlink_to("real.jsonl")
     assert by_shell(f"failsim run {EDIT} --history link.jsonl", tmp_path).returncode == 0

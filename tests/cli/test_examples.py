@@ -89,7 +89,7 @@ def test_a_changed_file_is_not_overwritten(capsys: Capture) -> None:
     Path("wrong-node.yaml").write_bytes(b"mine")
     status, out, err = called(capsys, "examples", "--copy", ".")
     assert (status, out) == (2, "")
-    assert err.startswith("wrong-node.yaml: differs from the example, so nothing was copied")
+    assert err.startswith("wrong-node.yaml: not written, because it already exists with other contents")
     assert contents(Path()) == {"wrong-node.yaml": b"mine"}
 
 

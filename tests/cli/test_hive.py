@@ -77,7 +77,7 @@ def test_reg_files_are_compared_at_their_common_ancestor(capsys: pytest.CaptureF
 @pytest.mark.slow
 def test_hive_round_trips_through_a_reg_file(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     assert called(capsys, "hive", "to-reg", "x.hiv", "--key", KEY.hklm, "--out", "z.reg") == (0, "", "Wrote z.reg\n")
-    assert (folder / "z.reg").read_bytes() == (folder / "x.reg").read_bytes()
+    assert (folder / "z.reg").read_bytes().startswith((folder / "x.reg").read_bytes() + "; ".encode("utf-16-le"))
     assert called(capsys, "hive", "from-reg", "z.reg", "--out", "z.hiv") == (0, "", "Wrote z.hiv\n")
     assert read_hive((folder / "z.hiv").read_bytes(), strict=True) == TREE
     assert called(capsys, "hive", "from-reg", "z.reg", "--key", r"HKLM\SOFTWARE", "--out", "z.hiv") == (
@@ -129,7 +129,7 @@ HEADER = "Windows Registry Editor Version 5.00\n\n"
         (("from-reg", "long.reg", "--out", "o"), "long.reg: a key name has 300 characters; the limit is 256"),
         (
             ("from-reg", "x.reg", "--out", "no/o"),
-            "no/o: cannot be written: No such file or directory; choose a file in an existing",
+            "no/o: cannot be written: No such file or directory; create its folder",
         ),
         (("from-reg", "x.reg", "--out", "is-a-folder"), "is-a-folder: cannot be written: "),
         (("from-reg", "x.reg"), "failsim: Missing option '--out'; see 'failsim hive from-reg --help'"),

@@ -59,7 +59,7 @@ def test_service_file_has_its_keys(capsys: pytest.CaptureFixture[str]) -> None:
         ((*SQL_SERVER, "--instance", "V\\PROD"), "without the server name"),
         ((*SQL_SERVER, "--owner", "SQL03"), "not written: unknown node 'SQL03'"),
         (("cluster.txt", *SQL_SERVER), "must end in .yaml"),
-        (("no/cluster.yaml", *SQL_SERVER), "cannot write the file"),
+        (("no/cluster.yaml", *SQL_SERVER), "cannot be written"),
     ],
 )
 def test_bad_options_write_nothing(

@@ -406,7 +406,7 @@ def test_a_converted_test_keeps_its_line_ends() -> None:
 
 def test_a_conversion_that_was_killed_is_finished(monkeypatch: pytest.MonkeyPatch) -> None:
     def replace_and_remember(path: Path, target: Path) -> Path:
-        states.append({each: each.read_bytes() for each in TABLE.parent.iterdir()})
+        states.append({each: each.read_bytes() for each in TABLE.parent.iterdir() if each.suffix != ".part"})
         return replace(path, target)
 
     write_old_suite()
@@ -435,16 +435,16 @@ def test_a_file_that_is_saved_meanwhile_is_not_replaced(monkeypatch: pytest.Monk
     expected = {each: read(each) for each in TABLE.parent.iterdir()} | {path: f"{read(path)}# mine\n"}
     apply = suite_update.SuiteUpdate.apply
     monkeypatch.setattr(suite_update.SuiteUpdate, "apply", save_and_apply)
-    assert f"{path} was edited during the simulation" in init(options="--accept")
+    assert f"{path}: not written, because it was edited" in init(options="--accept")
     assert {each: read(each) for each in TABLE.parent.iterdir()} == expected
 
 
-def test_a_read_only_table_is_not_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_read_only_table_is_not_replaced() -> None:
     write_old_suite()
     before = read(), read(MOVE)
-    monkeypatch.setattr("os.access", lambda path, _: path != TABLE)  # root can write any file
+    TABLE.chmod(0o444)
     output = init(options="--accept")
-    assert (f"{TABLE} is read-only" in output, (read(), read(MOVE))) == (True, before)
+    assert (f"{TABLE}: cannot be written: it is read-only" in output, (read(), read(MOVE))) == (True, before)
 
 
 def test_the_table_keeps_its_permissions() -> None:
@@ -477,14 +477,14 @@ def test_a_failing_test_without_the_table_is_listed(name: str) -> None:
 
 def test_a_locked_table_leaves_every_file_as_it_was(monkeypatch: pytest.MonkeyPatch) -> None:
     def replace_unless_locked(path: Path, target: Path) -> Path:
-        if target == TABLE:
+        if target == TABLE.resolve():
             raise PermissionError(13, "Permission denied", str(target))
         return replace(path, target)
 
     write_old_suite()
     before, replace = {path: read(path) for path in TABLE.parent.iterdir()}, Path.replace
     monkeypatch.setattr(Path, "replace", replace_unless_locked)
-    assert "cannot write the suite" in init(options="--accept")
+    assert "if another program has it open" in init(options="--accept")
     assert {path: read(path) for path in TABLE.parent.iterdir()} == before
 
 

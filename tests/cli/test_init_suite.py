@@ -256,11 +256,11 @@ def test_an_existing_scenario_is_kept() -> None:
 
 
 @pytest.mark.slow
-def test_a_late_error_removes_the_new_files() -> None:
-    Path("pytest.ini").mkdir()  # the last file to be written
+def test_a_late_error_leaves_only_the_cluster_file() -> None:
+    Path("pytest.ini").mkdir()
     result = init("--suite --nodes A,B --service Orders --no-checkpoints")
-    assert (result.exit_code, list(Path().iterdir())) == (2, [Path("pytest.ini")])
-    assert result.stderr.startswith("pytest.ini: cannot write the file")
+    assert (result.exit_code, list(filter(Path.is_file, Path().rglob("*")))) == (2, [Path("cluster.yaml")])
+    assert result.stderr.startswith("Wrote cluster.yaml\npytest.ini: cannot be written: it is a folder")
 
 
 def test_an_interruption_keeps_only_the_existing_files(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -484,7 +484,7 @@ def test_pytest_accepts_the_advised_settings(
     if name.endswith(".toml") and "ini_options" not in section and pytest.version_tuple < (9,):
         pytest.skip("needs pytest 9")
     Path(name).write_text(f"[{section}]\n", encoding="utf-8")
-    _configure_pytest([])
+    assert not _configure_pytest()
     settings = (line.strip() for line in capsys.readouterr().out.splitlines()[1:])
     Path(name).write_text("\n".join((f"[{section}]", *settings)), encoding="utf-8")
     config = pytester.parseconfig()

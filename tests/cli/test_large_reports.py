@@ -45,4 +45,4 @@ def test_an_index_of_the_users_is_not_replaced():
     Path("docs").mkdir()
     Path("docs/index.md").write_text("# Mine\n", "utf-8")
     result, files = report("docs")
-    assert (result.exit_code, files["index.md"].rstrip()) == (0, b"# Mine")
+    assert (result.exit_code, files["index.md"].rstrip()) == (2, b"# Mine")

@@ -12,7 +12,7 @@ from tests.library import ROOT
 EDIT = str(ROOT / "scenarios" / "offline-edit.yaml")
 
 INPUTS = {"audit --baseline", "lab --cluster", "play --levels", "runbook --config"}
-NEVER_REPLACE = {"demo --scenario", "examples --copy", "import --out"}
+CHECKED_LATER = {"examples --copy"}  # it does no other work
 
 
 def list_outputs() -> list[str]:
@@ -24,7 +24,7 @@ def list_outputs() -> list[str]:
         for option in command.params
         if isinstance(option, click.Option) and option.metavar in ("FILE", "DIR")
     }
-    outputs = sorted(found - INPUTS - NEVER_REPLACE)
+    outputs = sorted(found - INPUTS - CHECKED_LATER)
     return [option.replace("live --history", "live --dir new --history") for option in outputs]
 
 
@@ -42,29 +42,20 @@ def refusal(*words: str) -> str:
 def test_an_unwritable_output_is_reported_before_any_input_is_read():
     Path("file").touch()
     for option in list_outputs():
-        if option != "demo --page":  # the demo continues without its page
-            assert "cannot be written" in refusal(*option.split(), "file/below"), option
+        assert "cannot be written" in refusal(*option.split(), "file/below"), option
 
 
-@pytest.mark.parametrize(
-    ("name", "writers"),
-    [
-        ("a.YAML", {"replay --out", "runbook --scenario", "survive --out"}),
-        ("a.cmd", {"runbook --out"}),
-        ("a.json", set()),
-        ("a.txt", {"runbook --out", "collector --out", "lab --out", "hive to-reg --out"}),
-    ],
-)
-def test_a_forgotten_output_name_does_not_replace_an_input(name, writers):
-    Path(name).write_bytes(b'{"cluster": {}}')
-    for option in list_outputs():
-        if option not in writers:
-            assert refusal(*option.split(), name).startswith(f"{name}: "), option
-    assert Path(name).read_bytes() == b'{"cluster": {}}'
+@pytest.mark.parametrize("option", ["run --page", "run --history", "sweep --csv", "check --figure"])
+def test_a_forgotten_output_name_is_reported_before_any_input_is_read(option):
+    Path("a.yaml").write_bytes(b"cluster: {}")
+    assert refusal(*option.split(), "a.yaml", "absent.yaml").startswith("a.yaml: not written")
 
 
 def test_two_outputs_need_two_names():
     assert "both --page and --csv" in refusal("sweep", EDIT, "--seeds", "1", "--page", "x", "--csv", "./x")
+    assert "both --page and --scenario" in refusal(
+        "demo", "--page", "failsim-demo.html", "--scenario", "failsim-demo.html"
+    )
 
 
 @pytest.mark.parametrize(
@@ -85,5 +76,5 @@ def test_an_output_may_be_in_a_new_output_folder_and_may_be_written_again(line):
 def test_a_report_does_not_replace_the_ticket_that_is_named_like_its_scenario():
     ticket = Path("offline-edit.md")
     ticket.write_bytes(b"# Change\n\nStop the role.\n")
-    assert "not an earlier report" in refusal("report", EDIT, "--form", "markdown", "--out", ".")
+    assert "is not a report from failsim" in refusal("report", EDIT, "--form", "markdown", "--out", ".")
     assert ticket.read_bytes() == b"# Change\n\nStop the role.\n"

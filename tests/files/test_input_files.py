@@ -17,6 +17,7 @@ import pytest
 import failsim
 from failsim.api import write_imported
 from failsim.cli import main
+from failsim.files.outputs import CORRECTED_SCRIPT
 from failsim.inventory import archive as collected_folder
 from failsim.inventory.reader import read_cluster
 from failsim.inventory.to_scenario import ImportedScenario
@@ -160,7 +161,7 @@ def test_a_batch_file_is_saved_in_the_code_page_of_each_line():
 
 def test_out_writes_the_fix_and_diff_shows_it(call):
     code, out, err = call(*RUNBOOK, "--fix", "--out", "b.ps1")
-    assert (code, out, Path("b.ps1").read_bytes()) == (0, b"", FIXED.encode())
+    assert (code, out, Path("b.ps1").read_bytes()) == (0, b"", CORRECTED_SCRIPT.mark(FIXED.encode()))
     assert "a.ps1: fix: " in err
     lines = call(*RUNBOOK, "--fix", "--diff")[1].decode().splitlines(keepends=True)
     assert lines[:2] == ["--- a.ps1\n", "+++ a.ps1\n"]
@@ -172,7 +173,22 @@ def test_out_writes_the_fix_and_diff_shows_it(call):
 @pytest.mark.parametrize("text", [LOSING, FIXED])
 def test_a_signed_script_must_be_signed_again_only_if_it_changes(call, text):
     save({"a.ps1": f"{text}# SIG # Begin signature block\n# AAAA\n# SIG # End signature block\n".encode()})
-    assert ("sign it again" in call(*RUNBOOK, "--fix")[2]) == (text == LOSING)
+    assert ("sign it again" in call(*RUNBOOK, "--fix", "--out", "b.ps1")[2]) == (text == LOSING)
+    assert Path("b.ps1").read_bytes().endswith(b"# SIG # End signature block\n")
+
+
+def test_an_unedited_output_is_not_replaced_while_it_is_the_input(call):
+    call(*RUNBOOK, "--fix", "--out", "b.ps1")
+    assert "also an input" in refusal(call("runbook", "b.ps1", "--cluster", "c.yaml", "--fix", "--out", "b.ps1"))
+
+
+@pytest.mark.parametrize("name", ["a.ps1", "a.cmd", "a.txt", "a.md", "a.sql"])
+def test_a_seal_changes_no_result(call, name):
+    save({name: b"SELECT 1\nGO" if name == "a.sql" else add("x").encode()})
+    before = call("runbook", name, "--cluster", "c.yaml")[0]
+    call("runbook", name, "--cluster", "c.yaml", "--fix", "--out", f"fixed-{name}")
+    assert b"checksum" in Path(f"fixed-{name}").read_bytes()
+    assert call("runbook", f"fixed-{name}", "--cluster", "c.yaml")[0] == before
 
 
 # --- inputs are never overwritten
@@ -206,13 +222,13 @@ def test_an_output_that_is_an_input_is_refused(call, arguments):
 
 
 def test_file_name_inside_a_longer_word_is_not_an_input(call):
-    save({"spool": b"an earlier result"})
+    save({"spool": CORRECTED_SCRIPT.mark(b"an earlier result")})
     assert call(*RUNBOOK, "--fix", "--out", "spool")[0] == 0
 
 
 def test_a_link_to_an_input_is_refused(call):
-    link("page.html", "c.yaml")
-    assert "also the input c.yaml" in refusal(call(*RUNBOOK, "--page", "page.html"))
+    link("other.yaml", "c.yaml")
+    assert "also the input c.yaml" in refusal(call(*RUNBOOK, "--scenario", "other.yaml"))
 
 
 def test_a_redirected_standard_input_is_protected(call, monkeypatch):

@@ -238,7 +238,7 @@ def test_a_failing_scenario_gets_no_golden_verdict(project: Project) -> None:
     project.write("scenarios/one.yaml", WRONGLY_EXPECTED)
     result = project.run("scenarios", "--failsim-update")
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["1 not written, because only passing scenarios are saved"])
+    result.stdout.fnmatch_lines(["1 not written; see the failures above"])
     result.stdout.no_fnmatch_line("all are up to date")
     assert not (project.folder / "reports").exists()
 

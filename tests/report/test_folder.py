@@ -14,8 +14,9 @@ from hypothesis import strategies as st
 import failsim
 from failsim.cli import main
 from failsim.judge.verdict import Verdict
-from failsim.report.folder import RESERVED, ReportFormat, render_reports, sanitize_filename, write_reports
+from failsim.report.folder import RESERVED, ReportFormat, can_draw, render_reports, sanitize_filename, write_reports
 from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING
+from failsim.report.page.document import list_linked_files
 from tests.library import ROOT, scenario
 
 EDIT = ROOT / "scenarios" / "offline-edit.yaml"
@@ -95,23 +96,19 @@ def test_a_name_is_legal_on_ntfs(name: str) -> None:
     assert sanitize_filename(made) == made
 
 
-def test_no_file_is_partially_written(tmp_path: Path) -> None:
-    (tmp_path / "b").mkdir()
-    (tmp_path / "b" / "stays").touch()
-    (tmp_path / "a").write_bytes(b"old")
-    with pytest.raises(IsADirectoryError):
-        write_reports(tmp_path, {"a": b"new", "b": b"new"})
-    assert sorted(path.name for path in tmp_path.iterdir()) == ["a", "b"]
-    assert (tmp_path / "a").read_bytes() == b"old"
-    assert write_reports(tmp_path, {"a": b"new"}) == [tmp_path / "a"]
-    assert (tmp_path / "a").read_bytes() == b"new"
+def test_every_kind_of_file_in_a_folder_can_be_written_again(tmp_path: Path) -> None:
+    forms = [form for form in ReportFormat if form is not ReportFormat.FIGURE or can_draw()]
+    reports = render_reports([failsim.run(EDIT)], forms) | list_linked_files()
+    write_reports(tmp_path, reports)
+    write_reports(tmp_path, dict.fromkeys(reports, b"newer"))
+    assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == dict.fromkeys(reports, b"newer")
 
 
 WRONG = [
     (("report", "--out", "x"), "Missing argument"),
     (("report", "no-such.yaml", "--out", "x"), "file not found"),
     (("report", str(EDIT), *PLAIN, "--out", str(EDIT)), "cannot be written"),
-    (("report", str(EDIT), *PLAIN, "--out", str(EDIT / "x")), "choose another folder"),
+    (("report", str(EDIT), *PLAIN, "--out", str(EDIT / "x")), "choose another path"),
     (("report", str(EDIT), "--form", "pdf", "--out", "x"), "'pdf' is not one of"),
     (("run", str(EDIT), "--report", str(EDIT)), "cannot be written"),
 ]

@@ -250,7 +250,7 @@ WRONG_PASSES = {
     "an output that is also an input": Command(
         "run scenario.yaml --history scenario.yaml",
         2,
-        "looks like an input file",
+        "not written",
         files={"scenario.yaml": scenario("steps: [{do: <stop>}]")},
     ),
     "prompts of several nodes in one do: step": invalid(

@@ -9,7 +9,9 @@ from failsim.cli.exit_codes import exit_on, fail, print_stderr
 from failsim.cli.options import accept, as_json, examples, expand_path, flag
 from failsim.cli.output import echo_json, print_script, report_written, write
 from failsim.cli.output_paths import output_file
+from failsim.files import outputs
 from failsim.files.overwrite_guard import protect
+from failsim.files.writer import Update
 from failsim.inventory.audit import Audit
 from failsim.inventory.baseline import apply_baseline, make_baseline, read_baseline
 from failsim.inventory.conversion import convert
@@ -31,7 +33,7 @@ from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, escape_to_one_line
     )
 )
 @click.argument("cluster", metavar="CLUSTER", callback=expand_path)
-@output_file("--page", help="Also write the result to FILE as a web page.")
+@output_file("--page", kind=outputs.PAGE, help="Also write the result to FILE as a web page.")
 @click.option("--baseline", metavar="FILE", help="Report only the findings that are not in this baseline file.")
 @flag("--update-baseline", help="With --baseline: accept the current findings and write FILE.")
 @flag("--strict", help="Also fail for a current fault or a risk.")
@@ -73,7 +75,7 @@ def audit(
         if baseline is not None:
             found = _with_baseline(found, collected, baseline, update=update_baseline)
     if page is not None:
-        write(page, render_audit_page(found).encode("ascii"))
+        write(page, render_audit_page(found).encode("ascii"), outputs.PAGE)
     if as_json:
         echo_json(found.to_json())
     else:
@@ -84,8 +86,9 @@ def audit(
 def _with_baseline(found: Audit, cluster: Cluster, file: str, *, update: bool) -> Audit:
     """The audit without the findings of a baseline file. `update`: first write the current findings to the file."""
     if update:
-        baseline = make_baseline(found, cluster, read_baseline(file, cluster) if os.path.exists(file) else None)
-        write(file, baseline.encode())
+        original = Path(file).read_bytes() if os.path.isfile(file) else None
+        baseline = make_baseline(found, cluster, read_baseline(file, cluster) if original else None)
+        write(file, baseline.encode(), Update(original))
     else:
         baseline = read_baseline(file, cluster)
     protect(Path(file))
@@ -93,7 +96,7 @@ def _with_baseline(found: Audit, cluster: Cluster, file: str, *, update: bool) -
 
 
 @click.command(epilog=examples(("failsim collector --out collector.ps1", "")))
-@output_file("--out", replaces=(".ps1", ".txt"), help="Write the script to FILE instead of standard output.")
+@output_file("--out", kind=outputs.COLLECTOR, help="Write the script to FILE instead of standard output.")
 def collector(out: str | None) -> None:
     """Print a read-only PowerShell script that collects cluster data.
 
@@ -101,12 +104,12 @@ def collector(out: str | None) -> None:
     like secrets, and writes a folder that you can review before you share it. Pass that folder to 'failsim audit' or
     to 'failsim runbook --cluster'.
     """
-    print_script("collector.ps1", out)
+    print_script("collector.ps1", out, outputs.COLLECTOR)
 
 
 @click.command("import", epilog=examples(("failsim import cluster-NODE1 --out my.yaml", "then: failsim run my.yaml")))
 @click.argument("cluster", metavar="CLUSTER", callback=expand_path)
-@click.option("--out", metavar="FILE", required=True, help="The scenario file to create (.yaml).")
+@output_file("--out", kind=outputs.IMPORTED_CLUSTER, required=True, help="The scenario file to create (.yaml).")
 def import_(cluster: str, out: str) -> None:
     """Convert collected cluster data to a scenario file.
 
@@ -123,16 +126,9 @@ def import_(cluster: str, out: str) -> None:
     folder = path.with_suffix("")
     if path.suffix not in (".yaml", ".yml"):
         fail(f"{out}: the file name must end in .yaml or .yml, such as {folder.name}.yaml")
-    for each in (path, folder):
-        if each.exists() or each.is_symlink():
-            fail(f"{each}: already exists; choose another name for --out")
-    try:
+    with exit_on(ClusterError):
         found, _ = convert(read_cluster(cluster), scenario_imported, folder.name)
         write_imported(found, path)
-    except ClusterError as error:
-        fail(str(error))
-    except OSError as error:
-        fail(f"{out}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
     for line in found.notes:
         print_stderr(escape_to_one_line(line))
     report_written(out)

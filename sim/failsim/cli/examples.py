@@ -9,8 +9,9 @@ import click
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
-from failsim.files.folders import make_folder
+from failsim.files import outputs
 from failsim.files.text import collapse_spaces
+from failsim.files.writer import write_files
 from failsim.judge.wording import format_count
 from failsim.report.console.terminal import console, make_printable, print_paragraph
 from failsim.syntax.sequences import distinct
@@ -130,19 +131,8 @@ def _with_needed(chosen: Iterable[str], files: dict[str, bytes]) -> list[str]:
 
 
 def _copy(files: dict[str, bytes], folder: Path) -> None:
-    try:
-        if folder.exists() and not folder.is_dir():
-            fail(f"{folder}: not a folder; pass a folder to --copy")
-        new = [name for name in files if not (folder / name).exists() and not (folder / name).is_symlink()]
-        for name, data in files.items():
-            path = folder / name
-            if name not in new and not (path.is_file() and path.read_bytes() == data):
-                fail(f"{path}: differs from the example, so nothing was copied; rename it or choose another folder")
-        for name in new:
-            make_folder((folder / name).parent)
-            with (folder / name).open("xb") as file:
-                file.write(files[name])
-    except OSError as error:
-        fail(f"{error.filename or folder}: cannot copy the examples ({error.strerror}); choose another folder")
+    if folder.exists() and not folder.is_dir():
+        fail(f"{folder}: not a folder; pass a folder to --copy")
+    new = write_files(((folder / name, data, outputs.NEW) for name, data in files.items()), makes_folders=True)
     same = f" ({len(files) - len(new)} already up to date)" if len(new) < len(files) else ""
     print_paragraph(console(), f"Copied {format_count(len(new), 'file')} to {folder}{same}")

@@ -12,6 +12,7 @@ import click
 
 from failsim.cli.streams import prepared_streams
 from failsim.files.overwrite_guard import OverwriteError, protecting
+from failsim.files.writer import WriteError
 from failsim.gate.internal_errors import describe_internal_error, print_requested_traceback
 from failsim.judge.result import exit_code
 from failsim.log_text import make_log_safe
@@ -55,7 +56,7 @@ class ExitCodeGroup(click.Group):
                 # Always pass the words: if click reads sys.argv on Windows, it expands wildcards and variables.
                 status = super().main(given, *rest, **kwargs)
                 sys.stdout.flush()
-        except OverwriteError as error:
+        except (OverwriteError, WriteError) as error:
             fail(str(error))
         except click.exceptions.NoArgsIsHelpError as error:
             click.echo(error.ctx.get_help())

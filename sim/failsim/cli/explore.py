@@ -30,6 +30,7 @@ from failsim.explore.runs.outcome import Outcome
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
+from failsim.files import outputs
 from failsim.files.csv_text import to_csv
 from failsim.gate.known_failures import doubt_excuse, find_excuse
 from failsim.history.fates import all_survive
@@ -76,8 +77,8 @@ verbose_option = options.flag("--verbose", help="Show every assumption, and long
 @options.dask
 @output_folder("--out", help="Save progress in DIR. Run the same command again to resume.")
 @options.flag("--guided", help="Favor nearly simultaneous events, to find rare outcomes sooner.")
-@output_file("--page", help="Write an HTML report with the first run of each outcome.")
-@output_file("--csv", help="Write the figures as a CSV table.")
+@output_file("--page", kind=outputs.PAGE, help="Write an HTML report with the first run of each outcome.")
+@output_file("--csv", kind=outputs.SWEEP_TABLE, help="Write the figures as a CSV table.")
 @verbose_option
 @options.as_json
 @each_variant
@@ -131,7 +132,7 @@ def sweep(
     if page is not None:
         _write_page(page, document, found)
     if csv is not None:
-        write(csv, to_csv(list_sweep_rows(document)))
+        write(csv, to_csv(list_sweep_rows(document)), outputs.SWEEP_TABLE)
     click.get_current_context().meta.setdefault(SWEEPS, {})[found.variant] = document
     if as_json:
         print_result(document)
@@ -204,8 +205,10 @@ def blame(
     metavar="WINDOW",
     help="Show the times in WINDOW at which a change is lost. Use it twice for a two-dimensional map.",
 )
-@output_file("--page", help="Write an HTML report with the simplest run for each outcome.")
-@output_file("--figure", help="Draw when the change is lost, in a .png or .svg file (needs matplotlib).")
+@output_file("--page", kind=outputs.PAGE, help="Write an HTML report with the simplest run for each outcome.")
+@output_file(
+    "--figure", kind=outputs.FIGURE, help="Draw when the change is lost, in a .png or .svg file (needs matplotlib)."
+)
 @verbose_option
 @options.as_json
 @each_variant
@@ -483,4 +486,4 @@ def _write_page(name: str, document: Document, scenario: Scenario, loss_map: Doc
     tokens += [line.replay for line in describe_explored(document)]
 
     runs = {token: api.replay(token, scenario) for token in distinct(tokens) if token}
-    write(name, exploration(document, runs, loss_map=loss_map).encode("ascii"))
+    write(name, exploration(document, runs, loss_map=loss_map).encode("ascii"), outputs.PAGE)

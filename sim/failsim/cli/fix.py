@@ -7,7 +7,9 @@ from collections.abc import Callable, Iterator, Sequence
 from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import flag
 from failsim.cli.output import print_file, write
-from failsim.cli.output_paths import PROCEDURES, output_file
+from failsim.cli.output_paths import output_file
+from failsim.files import outputs
+from failsim.files.writer import Kind
 from failsim.judge.result import exit_code
 from failsim.judge.rule_ids import ALREADY_SET, FAILING_WARNINGS, LOST_UNDO, UNSAFE_UNDO
 from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
@@ -35,7 +37,9 @@ _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 def fix_options(command: Callable[..., int]) -> Callable[..., int]:
     """Add --fix, --out and --diff to a command, which receives them as `fixes`, `fix_out` and `diff`."""
     diff = flag("--diff", help="With --fix: print a unified diff instead of the corrected script.")
-    out = output_file("--out", "fix_out", replaces=PROCEDURES, help="With --fix: write the corrected script to FILE.")
+    out = output_file(
+        "--out", "fix_out", kind=outputs.CORRECTED_SCRIPT, help="With --fix: write the corrected script to FILE."
+    )
     fixes = flag("--fix", "fixes", help="Verify and print a corrected script.")
     return fixes(out(diff(command)))
 
@@ -77,8 +81,8 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
             warning = "NOT VERIFIED: --check did not pass, so a change may still be lost"
     if passed is not False and accepted.decide(passed) is False:  # such as a selected undo mode that is lost
         warning = _NOT_CORRECTED
+    shell = get_procedure_shell(procedure.single_run(corrected))
     if warning:
-        shell = get_procedure_shell(procedure.single_run(corrected))
         corrected = f"{_COMMENT_PREFIXES[shell]} {warning}\n{corrected}"
 
     # Findings name the input file and its line numbers, unless the fix has changed the text.
@@ -89,7 +93,7 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
         shown, _ = _list_findings(verdict, more)
         summary, *check_messages = (LINE_REFERENCE.sub(_shift_lines, line) for line in (summary, *check_messages))
 
-    _deliver(file, data, saved, corrected, out, diff=diff)
+    _deliver(file, data, saved, corrected, out, _choose_kind(shell, corrected), diff=diff)
     for line in (*saved.remarks, *(f"{file}: {note}" for note in _summarize_fix(result, saved, corrected, shown))):
         print_stderr(escape_to_one_line(line))
     for line in (*_format_findings(procedure, verdict, shown, cited_text, cited_name), *check_messages):
@@ -133,7 +137,17 @@ def _format_findings(
     return [*ignored_as_lines(ignored, name), *format_finding_lines((*shown, *notes(verdict.assumptions)), name)]
 
 
-def _deliver(file: str, data: bytes, saved: ProcedureFile, corrected: str, out: str | None, *, diff: bool) -> None:
+def _choose_kind(shell: str, text: str) -> Kind:
+    """A seal must not change what the script does, or follow its signature."""
+    if _SIGNED.search(text):
+        return outputs.CORRECTED_SCRIPT.with_comment(None)
+    # A label is never run, so unlike `rem`, it cannot become the last command, which decides the exit code.
+    return outputs.CORRECTED_SCRIPT.with_comment("::" if shell == "cmd" else _COMMENT_PREFIXES[shell])
+
+
+def _deliver(
+    file: str, data: bytes, saved: ProcedureFile, corrected: str, out: str | None, kind: Kind, *, diff: bool
+) -> None:
     """Write the text or its diff. A terminal gets characters; a file or a pipe gets the input's encoding."""
     try:
         encoded = data if corrected == saved.text and not saved.is_mail else saved.encode(corrected)
@@ -141,7 +155,7 @@ def _deliver(file: str, data: bytes, saved: ProcedureFile, corrected: str, out: 
         character = error.object[error.start]
         fail(f"{file}: this file's encoding cannot store {character!r}, which the fix needs; save the file as UTF-8")
     if out is not None:
-        write(out, encoded)
+        write(out, encoded, kind)
     if diff:
         new_name = out or file
         print_file(

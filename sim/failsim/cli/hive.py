@@ -8,6 +8,7 @@ from failsim.cli.exit_codes import exit_on, fail, print_stderr
 from failsim.cli.options import examples, expand_path
 from failsim.cli.output import print_file, write
 from failsim.cli.output_paths import output_file
+from failsim.files import outputs
 from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_missing, is_pattern
 from failsim.files.text import WESTERN_CODE_PAGE, is_code_page
@@ -96,7 +97,7 @@ def diff(before: str, after: str, key: KeyPath | None, code_page: int) -> int:
 @click.argument("file", metavar="FILE", callback=expand_path)
 @_key
 @_page
-@output_file("--out", replaces=(".reg", ".txt"), help="Write to FILE instead of standard output.")
+@output_file("--out", kind=outputs.CONVERTED_HIVE, help="Write to FILE instead of standard output.")
 def to_reg(file: str, key: KeyPath | None, code_page: int, out: str | None) -> None:
     r"""Convert a hive to a .reg file.
 
@@ -105,7 +106,7 @@ def to_reg(file: str, key: KeyPath | None, code_page: int, out: str | None) -> N
     with exit_on(FileError):
         data = as_reg(_read(file, key, code_page), key)
     if out is not None:
-        write(out, data)
+        write(out, data, outputs.CONVERTED_HIVE)
     else:
         print_file(data.decode("utf-16"), data)
 
@@ -114,14 +115,14 @@ def to_reg(file: str, key: KeyPath | None, code_page: int, out: str | None) -> N
 @click.argument("file", metavar="FILE", callback=expand_path)
 @_key
 @_page
-@output_file("--out", replaces=(".hiv", ".cpt"), required=True, help="The hive file to write.")
+@output_file("--out", kind=outputs.HIVE, required=True, help="The hive file to write.")
 def from_reg(file: str, key: KeyPath | None, code_page: int, out: str) -> None:
     """Convert a .reg file to a hive (version 1.5).
 
     The file's top key, or the key given with --key, becomes the root of the hive.
     """
     with exit_on(FileError):
-        write(out, as_hive(_read(file, key, code_page)))
+        write(out, as_hive(_read(file, key, code_page)), outputs.HIVE)
 
 
 def _read(name: str, key: KeyPath | None, code_page: int) -> RegistryFile:

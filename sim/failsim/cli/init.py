@@ -3,12 +3,10 @@
 import json
 import os
 import re
-import shutil
 import sys
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
-from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -18,7 +16,10 @@ from msgspec.structs import replace
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_on, exit_on_interrupt, fail
 from failsim.cli.output import report_written
+from failsim.files.folders import make_folder
+from failsim.files.outputs import NEW
 from failsim.files.path_patterns import to_relative
+from failsim.files.writer import Update, check_folder, write_files
 from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.history.names import NodeNames
 from failsim.inventory.model import ClusterError, strip_hklm
@@ -31,6 +32,7 @@ from failsim.scenario.validation import validate_document
 from failsim.sql_server.instance import DEFAULT_INSTANCE
 from failsim.sql_server.template import FIRST_BUILDS, Holder
 from failsim.syntax.quoting import quote_path
+from failsim.syntax.sequences import group_by
 from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, ScenarioError, to_yaml_node
 
 if TYPE_CHECKING:
@@ -192,7 +194,7 @@ def init(
         _create_suite(file, None, names["resource"] or names["role"], accept=accept, budget=budget, verbose=verbose)
         return
 
-    _check_new(file)
+    _check_new(file, is_described=describes or script is not None)
     if script is not None:
         if describes or stated:
             raise click.UsageError(
@@ -234,19 +236,16 @@ def _create_suite(
     from failsim.scenario.suite.table import Table, read_table  # noqa: PLC0415
 
     with (
-        exit_on(ScenarioError, ClusterError, ValueError, OSError, prefix="failsim: cannot write the suite: "),
-        _all_or_nothing() as created,
+        exit_on(ScenarioError, ClusterError, ValueError, prefix="failsim: cannot write the suite: "),
         sharing(),
         without_text(),
     ):
         scenario = load_designs(_load_new(file, text) if text else file)[0].scenario
         plan = read_certain_plan(scenario)
         roles = starter_suite.choose_roles(plan, name)
-        if not _SUITE_FOLDER.is_dir():
-            _SUITE_FOLDER.mkdir()
-            created.append(str(_SUITE_FOLDER))
-        if text:
-            _create_yaml(file, text, _SCHEMA_FILE, created)
+        _check_suite_folder()
+        if text:  # the tests read it
+            _save({Path(file): _with_schema_line(file, text, _SCHEMA_FILE)})
 
         drift = Drift(_SUITE_FOLDER, to_relative(file, Path()))
         originals = {path: _read_file(path) for path in (_TABLE, drift.file, *_SUITE_FOLDER.glob("*.y*ml"))}
@@ -255,13 +254,14 @@ def _create_suite(
         earlier_rows = list(table)
         role = roles[0] if name else None
         update = suite_update.SuiteUpdate(plan, table, role, accept=accept, budget=budget, renames=drift.renames)
-        replaced, count = _measure_tests(update, file, created)
+        new, replaced, count = _measure_tests(update, file)
         applied, remaining = update.apply()
-        replaced |= drift.update(role, accept=accept or not earlier_rows, matches_table=not update.is_behind)
-        _configure_pytest(created)
-        _create_schema(_SCHEMA_FILE, created)
-        # The table comes first. If the process is killed, the next run converts the files that have no objective.
-        _save(({_TABLE: table.to_bytes()} if list(table) != earlier_rows else {}) | replaced, originals, created)
+        is_first = not earlier_rows and not drift.problem  # an unreadable lock may be a file of the user's
+        replaced |= drift.update(role, accept=accept or is_first, matches_table=not update.is_behind)
+        new |= _configure_pytest() | _choose_schema(_SCHEMA_FILE)
+        # The order lets the next run finish the work after a kill. It would take a test that has a row but no file for
+        # a deleted one. It converts the files that are older than the table.
+        _save(new | ({_TABLE: table.to_bytes()} if list(table) != earlier_rows else {}) | replaced, originals)
 
     if text:
         _print_assumptions(scenario)
@@ -314,25 +314,24 @@ def _print_differences(
         click.echo(f"{_TABLE} matches the cluster{'' if drift.problem else '; there is nothing to accept'}.")
 
 
-def _measure_tests(update: SuiteUpdate, file: str, created: list[str]) -> tuple[dict[Path, bytes], int]:
-    """Write the missing test files, and measure every test. Return the files to replace, and the number of tests."""
+def _measure_tests(update: SuiteUpdate, file: str) -> tuple[dict[Path, bytes], dict[Path, bytes], int]:
+    """Measure every test. Return the missing test files, the files to replace, and the number of tests."""
     from failsim.report.console.progress import progress_bar  # noqa: PLC0415
 
     files, replaced = update.choose_files(_SUITE_FOLDER, to_relative(file, _SUITE_FOLDER))
     found = {path: update.list_tests(path, data) for path, data in files.items()}
     tests = [(path, *each) for path in found for each in found[path].items()]
+    missing = [path for path in files if not _read_file(path)]
     # A new file names whichever cluster is being compared.
-    _require_tested(file, sorted({test.suite_cluster for path, _, test in tests if path.exists()}))
-    for path, data in files.items():
-        # A general test is written even if it fits nothing yet, because it may fit a new role.
-        if not path.exists() and (found[path] or not re.search(rb"only_if: .*recorded", data)):
-            _create(str(path), data.decode(), created)
+    _require_tested(file, sorted({test.suite_cluster for path, _, test in tests if path not in missing}))
+    # A general test is written even if it fits nothing yet, because it may fit a new role.
+    new = {path: files[path] for path in missing if found[path] or not re.search(rb"only_if: .*recorded", files[path])}
     click.echo(f"Simulating {len(tests):,} tests to set their limits.")
     with progress_bar("tests", logs=True) as draw:
         for done, each in enumerate(tests):
             draw(done, len(tests))
             update.add_test(*each)
-    return replaced, len(tests)
+    return new, replaced, len(tests)
 
 
 def _require_tested(file: str, tested: list[str]) -> None:
@@ -353,38 +352,33 @@ def _read_file(path: Path) -> bytes | None:
     return path.read_bytes() if path.exists() else None
 
 
-def _save(files: dict[Path, bytes], originals: dict[Path, bytes | None], created: list[str]) -> None:
-    """Replace all files or none. On Windows, a table that is open in Excel cannot be replaced."""
-    with ExitStack() as undo:
-        for path, data in files.items():
-            earlier = _read_file(path)
-            aside = path.with_suffix(".part")
-            if earlier != originals[path]:
-                raise ValueError(f"{path} was edited during the simulation; run the command again")
-            if earlier and not os.access(path, os.W_OK):  # on Linux, a rename would ignore that
-                raise ValueError(f"{path} is read-only; make it writable, and run the command again")
-            undo.callback(aside.unlink, missing_ok=True)
-            aside.write_bytes(data)
-            if earlier:
-                shutil.copymode(path, aside)
-            aside.replace(path)
-            if earlier is None:
-                created.append(str(path))
-            else:
-                undo.callback(path.write_bytes, earlier)
-        undo.pop_all()
+def _check_suite_folder() -> None:
+    """Create the folder, through which the tests find the cluster file."""
+    check_folder(_SUITE_FOLDER if _SUITE_FOLDER.exists() else Path(), _SUITE_FOLDER)
+    make_folder(_SUITE_FOLDER)
 
 
-def _configure_pytest(created: list[str]) -> None:
-    """Write pytest.ini, unless it would replace or hide an existing configuration."""
+def _save(files: Mapping[Path, bytes], originals: Mapping[Path, bytes | None] = {}) -> None:
+    """Write all files or none, and report the new ones. `originals`: the contents that may be replaced."""
+    kinds = {path: Update(data) for path, data in originals.items()}
+    written = write_files((path, data, kinds.get(path, NEW)) for path, data in files.items())
+    created = [path for path in written if not originals.get(path)]
+    for folder, paths in group_by(created, lambda path: path.parent).items():
+        # A long list would scroll the warnings off the screen.
+        for name in [f"{len(paths)} files in {folder}"] if folder.name and len(paths) > 2 else paths:
+            report_written(str(name))
+
+
+def _configure_pytest() -> dict[Path, bytes]:
+    """Return pytest.ini, unless it would replace or hide an existing configuration."""
     for name in filter(os.path.isfile, _PYTEST_FILES):
         if b"failsim_scenarios" in (data := Path(name).read_bytes()):
-            return
+            return {}
         if "pytest" in name or re.search(rb"\[(tool.)?pytest", data):
             settings = _PYTEST_TOML_SETTINGS if name.endswith(".toml") else _PYTEST_SETTINGS
             _print_list(f"{name} is unchanged. In its pytest section, set:", settings.splitlines())
-            return
-    _create("pytest.ini", f"[pytest]\n{_PYTEST_SETTINGS}", created)
+            return {}
+    return {Path("pytest.ini"): f"[pytest]\n{_PYTEST_SETTINGS}".encode()}
 
 
 def _guess_cluster_text(
@@ -414,12 +408,13 @@ def _cannot_be_new(file: str) -> bool:
     return os.path.exists(file) or Path(file).suffix.lower() not in SCENARIO_SUFFIXES
 
 
-def _check_new(file: str) -> None:
+def _check_new(file: str, *, is_described: bool) -> None:
+    """`is_described`: the options can give the same file again. Otherwise, refuse it before the questions."""
     path = Path(file)
     if path.suffix.lower() not in SCENARIO_SUFFIXES:
         hint = "; to guess a cluster from a change script, pass the script with --from" if os.path.isfile(file) else ""
         fail(f"{file}: the file name must end in .yaml or .yml, such as cluster.yaml{hint}")
-    if os.path.lexists(file):
+    if not is_described and os.path.isfile(file) and path.stat().st_size:
         fail(f"{file}: already exists; edit it, or give another name, as in 'failsim init other.yaml'")
 
 
@@ -427,9 +422,7 @@ def create_cluster_file(file: str, text: str) -> None:
     """Write a new cluster file if it loads, and say which defaults it relies on."""
     scenario = _load_new(file, text)
     schema_file = Path(file).parent / _SCHEMA_FILE
-    with _all_or_nothing() as created:
-        _create_yaml(file, text, schema_file, created)
-        _create_schema(schema_file, created)
+    _save({Path(file): _with_schema_line(file, text, schema_file)} | _choose_schema(schema_file))
     _print_assumptions(scenario)
 
 
@@ -445,50 +438,22 @@ def _load_new(file: str, text: str) -> Scenario:
         fail(f"{file}: not written: {error.problem}")
 
 
-@contextmanager
-def _all_or_nothing() -> Iterator[list[str]]:
-    """Yield a list for the paths that the block creates. Remove them after an error or Ctrl-C, or else report them."""
-    created: list[str] = []
-    try:
-        yield created
-    except BaseException:
-        for path in reversed(created):
-            remove = os.rmdir if os.path.isdir(path) else os.remove
-            with suppress(OSError):  # keep the original error
-                remove(path)
-        raise
-    for folder, group in groupby(filter(os.path.isfile, created), os.path.dirname):
-        names = list(group)
-        # A long list would scroll the warnings off the screen.
-        for name in [f"{len(names)} files in {folder}"] if folder and len(names) > 2 else names:
-            report_written(name)
+def _with_schema_line(file: str, text: str, schema_file: Path) -> bytes:
+    """Add a first line that gives the file completion in editors that use yaml-language-server."""
+    return f"# yaml-language-server: $schema={to_relative(schema_file, Path(file).parent)}\n{text}".encode()
 
 
-def _create_yaml(file: str, text: str, schema_file: Path, created: list[str]) -> None:
-    """Write a file whose first line gives it completion in editors that use yaml-language-server."""
-    _create(file, f"# yaml-language-server: $schema={to_relative(schema_file, Path(file).parent)}\n{text}", created)
-
-
-def _create_schema(path: Path, created: list[str]) -> None:
-    """Write the schema for editors. An existing file may be the user's, so it is only reported if it differs."""
+def _choose_schema(path: Path) -> dict[Path, bytes]:
+    """Return the schema for editors. An existing file may be the user's, so it is only reported if it differs."""
     current = schema()
-    if not os.path.lexists(path):
-        _create(str(path), json.dumps(current, separators=(",", ":")) + "\n", created)
-        return
+    if not os.path.lexists(path) or (path.is_file() and not path.stat().st_size):
+        return {path: json.dumps(current, separators=(",", ":")).encode() + b"\n"}
     with suppress(OSError, ValueError):
         if path.is_file() and json.loads(path.read_bytes()) == current:
-            return
+            return {}
     click.echo(f"{path} is unchanged, but is not this version's schema. To replace it, run:")
     click.echo(f"  failsim schema > {quote_path(str(path))}")
-
-
-def _create(file: str, text: str, created: list[str]) -> None:
-    try:
-        with Path(file).open("x", encoding="utf-8", newline="\n") as stream:
-            created.append(file)
-            stream.write(text)
-    except OSError as error:
-        fail(f"{file}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
+    return {}
 
 
 def _print_next_commands(file: str) -> None:

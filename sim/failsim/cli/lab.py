@@ -12,6 +12,7 @@ from failsim.cli.options import as_json, examples, expand_path
 from failsim.cli.output import echo_json, print_line, print_script
 from failsim.cli.output_paths import output_file
 from failsim.declarations.resource_types import ResourceType
+from failsim.files import outputs
 from failsim.gate.clusters import load_cluster
 from failsim.inventory.model import ClusterError
 from failsim.judge.result import exit_code
@@ -32,7 +33,7 @@ REFUSED = "INCONCLUSIVE: Windows refused 'reg restore'. Another run is unlikely 
 
 @click.command(epilog=examples(("failsim lab --out lab.ps1", "save the script"), ("failsim lab results.json", "")))
 @click.argument("file", metavar="[RESULTS]", required=False, callback=expand_path)
-@output_file("--out", replaces=(".ps1", ".txt"), help="Write the script to FILE instead of standard output.")
+@output_file("--out", kind=outputs.LAB_SCRIPT, help="Write the script to FILE instead of standard output.")
 @click.option("--cluster", metavar="FILE", help="Predict with the engine settings and timers of this cluster file.")
 @as_json
 def lab(file: str | None, out: str | None, cluster: str | None, as_json: bool) -> int:
@@ -46,7 +47,7 @@ def lab(file: str | None, out: str | None, cluster: str | None, as_json: bool) -
     if (file and out) or (not file and (cluster or as_json)):
         raise click.UsageError("--cluster and --json require RESULTS, and --out cannot be used with it")
     if file is None:
-        print_script("lab.ps1", out)
+        print_script("lab.ps1", out, outputs.LAB_SCRIPT)
         return 0
 
     with exit_on(ScenarioError, ClusterError):

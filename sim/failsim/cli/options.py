@@ -15,6 +15,7 @@ from failsim.cli.output_paths import output_file
 from failsim.cluster.profile import Profile
 from failsim.declarations.risks import parse_accepted
 from failsim.driver.run import RunError
+from failsim.files import outputs
 from failsim.files.path_patterns import expand_pattern
 from failsim.files.scenario_files import SKIPPED, list_yaml_files, read_keys
 from failsim.gate.internal_errors import describe_internal_error
@@ -118,9 +119,11 @@ accept = click.option(
 as_json = flag("--json", "as_json", help="Print the result as JSON.")
 verdict_as_json = flag("--json", "as_json", help="Print the result as JSON, as 'run' does.")
 story = output_file(
-    "--figure", help="Draw the story: a storyboard in a .png or .svg file, or an animated .gif (needs matplotlib)."
+    "--figure",
+    kind=outputs.FIGURE,
+    help="Draw the story: a storyboard in a .png or .svg file, or an animated .gif (needs matplotlib).",
 )
-history = output_file("--history", help="Write all events of the run to FILE, as JSON Lines.")
+history = output_file("--history", kind=outputs.HISTORY, help="Write all events of the run to FILE, as JSON Lines.")
 
 
 def choose_workers(jobs: int | None, dask: str | None) -> AbstractContextManager[tuple[Executor | None, int | None]]:

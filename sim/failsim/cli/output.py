@@ -1,19 +1,16 @@
 """Helpers that write command output to standard output and to files."""
 
 import json
-import os
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import Any
 
 import click
 
 from failsim.cli.exit_codes import fail, print_stderr
-from failsim.cli.output_paths import FILE_REMEDY, is_input_file
-from failsim.cli.output_paths import fail_to_write as fail_to_write  # noqa: PLC0414 - commands import it from here
-from failsim.files.overwrite_guard import check_output
+from failsim.files import outputs
+from failsim.files.writer import Kind, write_file
 from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.log_text import escape_json_commands, make_log_safe
@@ -68,7 +65,7 @@ def print_file(text: str, data: bytes) -> None:
         print_stderr(f"failsim: warning: {warning}")
 
 
-def print_script(name: str, out: str | None) -> None:
+def print_script(name: str, out: str | None, kind: Kind) -> None:
     """Print a PowerShell script from the package, or write it to the file `out`."""
     from importlib.resources import files  # noqa: PLC0415 - slow to import
 
@@ -78,7 +75,7 @@ def print_script(name: str, out: str | None) -> None:
         click.echo(data, nl=False)
         sys.stdout.flush()
     else:
-        write(out, data)
+        write(out, data, kind)
 
 
 def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
@@ -123,68 +120,25 @@ def write_figure(name: str, draw: Callable[[Any], object], size: tuple[float, fl
 
     with style():
         figure = drawn(draw, size)
-        write(name, as_png(figure) if name.lower().endswith(".png") else as_svg(figure))
+        write(name, as_png(figure) if name.lower().endswith(".png") else as_svg(figure), outputs.FIGURE)
 
 
 def write_story(name: str, verdict: Verdict) -> None:
     from failsim.report.figures import render_story  # noqa: PLC0415 - matplotlib is optional
 
-    write(name, render_story(verdict, name))
-
-
-def refuse_inputs(name: str, reports: Iterable[str]) -> None:
-    """Exit if one of these reports would replace an input in this folder."""
-    for path in (Path(name, report) for report in reports):
-        check_output(path)
-        if is_input_file(path):
-            fail(f"{path}: not written, because it is not an earlier report; move it, or choose another folder")
-
-
-def write_reports(name: str, reports: Mapping[str, bytes]) -> list[Path]:
-    refuse_inputs(name, reports)
-    try:
-        return folder.write_reports(Path(name), reports)
-    except OSError as error:
-        fail_to_write(str(error.filename2 or error.filename or name), error)
+    write(name, render_story(verdict, name), outputs.FIGURE)
 
 
 def write_history(name: str, verdict: Verdict) -> None:
     """Write the history as JSON Lines."""
-    write(name, to_lines(verdict.history))
+    write(name, to_lines(verdict.history), outputs.HISTORY)
 
 
-def write(name: str, data: bytes) -> None:
-    """Write a file atomically and report it."""
-    with atomic_writer(name) as file:
-        file.write(data)
+def write(name: str, data: bytes, kind: Kind) -> None:
+    write_file(Path(name), data, kind)
     report_written(name)
 
 
 def report_written(name: str) -> None:
     """Report a written file on standard error, so that standard output has only the result."""
     print_stderr(f"Wrote {name}")
-
-
-@contextmanager
-def atomic_writer(name: str) -> Iterator[BinaryIO]:
-    """Open a file for atomic replacement. A pipe or device is written directly."""
-    path = Path(name)
-    check_output(path)
-    try:
-        if path.exists() and not path.is_file() and not path.is_dir():
-            with path.open("wb") as file:
-                yield file
-            return
-        target = path.resolve()  # replace a link's target, not the link
-        aside = target.with_name(f"{target.name}.{os.getpid()}.part")
-        try:
-            with aside.open("xb") as file:
-                yield file
-            aside.replace(target)
-        finally:
-            with suppress(OSError):
-                aside.unlink()
-    except BrokenPipeError:
-        raise
-    except OSError as error:
-        fail_to_write(name, error, FILE_REMEDY)

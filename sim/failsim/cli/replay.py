@@ -8,10 +8,11 @@ from failsim.cli.exit_codes import exit_code_for_runs, exit_on, print_stderr
 from failsim.cli.options import load
 from failsim.cli.output import echo_json, print_file, print_verdict, write_history
 from failsim.cli.output import write as write_file
-from failsim.cli.output_paths import SCENARIOS, output_file
+from failsim.cli.output_paths import output_file
 from failsim.explore.runs.rerun import has_scenario_changed, load_recipe_scenario
 from failsim.explore.runs.token import TokenError, decode_token
 from failsim.explore.shrinker.target import ShrinkError
+from failsim.files import outputs
 from failsim.judge.verdict import Verdict
 from failsim.report.result_summary import summarize_run
 from failsim.syntax.yaml_document import ScenarioError
@@ -30,7 +31,7 @@ from failsim.syntax.yaml_document import ScenarioError
 @click.option(
     "--write", metavar="LABEL", help="With --shrink: the label or ID of the change whose outcome must be preserved."
 )
-@output_file("--out", replaces=SCENARIOS, help="With --shrink: write the scenario to FILE, and show its run.")
+@output_file("--out", kind=outputs.SHRUNK_SCENARIO, help="With --shrink: write the scenario to FILE, and show its run.")
 @options.flag("--verbose", help="Show every event and assumption.")
 def replay(
     token: str,
@@ -70,7 +71,7 @@ def replay(
         verdict = smallest.verdict
         verdict.file = out or ""
         if out is not None:
-            write_file(out, smallest.text.encode("utf-8"))
+            write_file(out, smallest.text.encode("utf-8"), outputs.SHRUNK_SCENARIO)
         elif not as_json:
             print_file(smallest.text, smallest.text.encode("utf-8"))
     if history is not None:

@@ -16,10 +16,11 @@ from failsim import api
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_on, exit_on_interrupt, fail, print_stderr
 from failsim.cli.options import POLICIES, PROFILES, Batch, exit_on_run_error, load
-from failsim.cli.output import FORMS, choose_formats, echo_json, refuse_inputs, report_written, write, write_reports
-from failsim.cli.output_paths import is_input_file, output_file, output_folder
+from failsim.cli.output import FORMS, choose_formats, echo_json, report_written, write
+from failsim.cli.output_paths import output_file, output_folder
 from failsim.cluster.profile import Profile
 from failsim.explore.runs.executors import DaskError
+from failsim.files import outputs
 from failsim.files.csv_text import to_csv
 from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.shared_options import USUAL_BUDGET
@@ -32,7 +33,15 @@ from failsim.log_text import make_log_safe
 from failsim.report.availability.compared import list_compared_rows, summarize_run
 from failsim.report.console.summary import show_block
 from failsim.report.console.terminal import console, print_paragraph, wrap_details
-from failsim.report.folder import ReportFormat, SpooledReports, join_reports, name_reports
+from failsim.report.folder import (
+    ReportFormat,
+    SpooledReports,
+    check_reports,
+    delete_summaries,
+    join_reports,
+    name_reports,
+    write_reports,
+)
 from failsim.report.page import comparison
 from failsim.report.suite_result import build_block
 from failsim.scenario.discovery import has_events
@@ -109,14 +118,14 @@ def report(
     """
     if settings["budget"] and not settings["check"]:
         raise click.UsageError("--budget limits the search for other timings; add --check")
+    delete_summaries(Path(folder), with_junit=not forms or ReportFormat.JUNIT in forms)
     limits = Limits(within)
     context = click.get_current_context()
     with without_text():
         batch = Batch(scenarios, profile, reports_errors=True)
     formats = choose_formats(forms, len(batch.scenarios))
     names = name_reports([scenario.file for scenario in batch.scenarios])
-    if ReportFormat.MARKDOWN in formats:  # a ticket can have such a name; say so before a long run
-        refuse_inputs(folder, [f"{name}.md" for name in names])
+    check_reports(Path(folder), names, formats)
     reports = SpooledReports(context.with_resource(SpooledTemporaryFile(_MAX_IN_MEMORY)))  # noqa: SIM115
     with exit_on(DaskError, prefix="failsim: "), options.choose_workers(jobs, dask) as (executor, workers):
         chosen = RunSettings(is_alone=batch.is_single, **settings)
@@ -144,11 +153,9 @@ def report(
             is_interrupted = True
         block = build_block(outcomes, changes, advice, batch.invalid)
         joined = join_reports([each.rendered for each in (*results, *invalid)], formats, block)
-        if is_input_file(Path(folder, "index.md")):  # earlier releases left a page of the user's alone
-            joined.pop("index.md", None)
         reports.add(without_empty(joined))
         reports.sort(joined)
-        paths = write_reports(folder, reports)
+        paths = write_reports(Path(folder), reports)
     if has_out:
         click.echo("".join(f"{path}\n" for path in paths), nl=False)
     else:  # a suite has hundreds of files, which would push the failures out of sight
@@ -229,8 +236,8 @@ def _log_tests(
     help="Windows Server family to compare (repeatable).",
 )
 @click.option("--seed", type=int, help="Choose timings and optional faults at random, using this seed in each run.")
-@output_file("--page", help="Write a web page on which one time slider controls all runs.")
-@output_file("--csv", help="Write a CSV table with a row for each run and role.")
+@output_file("--page", kind=outputs.PAGE, help="Write a web page on which one time slider controls all runs.")
+@output_file("--csv", kind=outputs.COMPARISON_TABLE, help="Write a CSV table with a row for each run and role.")
 @options.as_json
 def compare(
     scenarios: Sequence[str],
@@ -265,9 +272,9 @@ def compare(
             verdicts[setting] = api.run(scenario, seed=seed, policy=policy)
 
     if page is not None:
-        write(page, comparison(verdicts).encode("ascii"))
+        write(page, comparison(verdicts).encode("ascii"), outputs.PAGE)
     if csv is not None:
-        write(csv, to_csv(list_compared_rows(verdicts)))
+        write(csv, to_csv(list_compared_rows(verdicts)), outputs.COMPARISON_TABLE)
 
     if as_json:
         echo_json({setting: verdict.to_json() for setting, verdict in verdicts.items()})

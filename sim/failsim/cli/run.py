@@ -15,7 +15,8 @@ from failsim.cli.options import Batch, exit_on_run_error
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.explore.reruns.dependencies import list_run_dependencies
 from failsim.explore.runs import open_choices
-from failsim.files.folders import make_folder
+from failsim.files import outputs
+from failsim.files.writer import open_output, write_files
 from failsim.gate.known_failures import find_excuse, suggest_accepting
 from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.history.jsonl import to_lines
@@ -26,7 +27,14 @@ from failsim.report.console.scenario_result import show_scenario, show_scenario_
 from failsim.report.console.summary import show_mark, show_notes
 from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.figure_names import STORY_SUFFIXES
-from failsim.report.folder import render_reports
+from failsim.report.folder import (
+    ReportFormat,
+    check_reports,
+    delete_summaries,
+    name_reports,
+    render_reports,
+    write_reports,
+)
 from failsim.report.last_line import mark_run
 from failsim.report.page import page as render_page
 from failsim.report.result_summary import summarize_run
@@ -61,13 +69,14 @@ To create scenario tests: failsim init {0} --suite"""
 @options.flag("--naive", help="Simulate every heartbeat and poll individually (slower, same result).")
 @options.flag("--json", "as_json", help="Print the result as JSON (a list for several scenarios).")
 @options.flag("--guess", help="For training: show the commands, then wait for Enter to show the result.")
-@output_file("--page", help="Write an HTML report with an interactive timeline.")
+@output_file("--page", kind=outputs.PAGE, help="Write an HTML report with an interactive timeline.")
 @options.story
-@output_file("--history", help="Write every simulated event to FILE, one JSON object per line.")
+@output_file("--history", kind=outputs.HISTORY, help="Write every simulated event to FILE, one JSON object per line.")
 @output_folder("--images", help="Write the final contents of the simulated quorum disk to DIR.")
 @output_folder("--report", "folder", help="Also write the reports of 'failsim report' to DIR.")
 @output_file(
     "--stream",
+    kind=outputs.HISTORY,
     help="For very long runs: write events to FILE as they occur, without checking expectations.",
 )
 def run(
@@ -97,6 +106,8 @@ def run(
     Exit code 0: every expectation is met; a loss that none covers is a WARNING. 1: an expectation is not met.
     2: invalid input. 3: inconclusive, because a line could not be analyzed.
     """
+    if folder is not None:
+        delete_summaries(Path(folder), with_junit=True)
     batch = Batch(scenarios, profile)
     loaded = batch.scenarios
     several = not batch.is_single
@@ -108,6 +119,7 @@ def run(
     if stream is not None:
         return _stream(stream, loaded[0], as_json, naive=naive, **settings)
 
+    formats = _prepare_reports(folder, loaded)
     shows_cluster = not as_json and _are_only_clusters(loaded, several=several)
     verdicts: list[Run] = []
     reported: list[Run] = []
@@ -133,7 +145,7 @@ def run(
         _write_images(images, loaded[0], **settings)
         output.report_written(images)
     if folder is not None and batch.error_code != INTERNAL_ERROR:  # the other files alone could look like a pass
-        output.write_reports(folder, render_reports(reported, output.choose_formats((), len(reported))))
+        write_reports(Path(folder), render_reports(reported, formats))
         output.report_written(folder)
     _write_files(verdicts, reported, history, page, figure)
 
@@ -179,6 +191,15 @@ def _check_outputs(paths: dict[str, str | None], stream: str | None, *, several:
         output.check_figure(figure, STORY_SUFFIXES)
 
 
+def _prepare_reports(folder: str | None, scenarios: Sequence[Scenario]) -> set[ReportFormat]:
+    """Return the formats of `--report`, once their files are known to be replaceable."""
+    if folder is None:
+        return set()
+    formats = output.choose_formats((), len(scenarios))
+    check_reports(Path(folder), name_reports([scenario.file for scenario in scenarios]), formats)
+    return formats
+
+
 def _require_empty_folder(path: str | None) -> None:
     if path is not None and any(Path(path).glob("*")):
         fail(f"{path}: the folder is not empty; choose an empty or new folder")
@@ -191,7 +212,7 @@ def _write_files(
     if history is not None:
         output.write_history(history, verdicts[0])
     if page is not None:
-        output.write(page, render_page(reported[0]).encode("ascii"))
+        output.write(page, render_page(reported[0]).encode("ascii"), outputs.PAGE)
     if figure is not None:
         output.write_story(figure, verdicts[0])
 
@@ -236,7 +257,10 @@ def _stream(name: str, scenario: Scenario, as_json: bool, **settings: Any) -> in
     digest = sha256()
     with exit_on_run_error(scenario):
         events = api.stream(scenario, **settings)
-    with exit_on_interrupt(f"{scenario.file}: interrupted: {INCOMPLETE_RUN}"), output.atomic_writer(name) as file:
+    with (
+        exit_on_interrupt(f"{scenario.file}: interrupted: {INCOMPLETE_RUN}"),
+        open_output(Path(name), outputs.HISTORY) as file,
+    ):
         for count, event in enumerate(events, 1):  # noqa: B007 - count is used after the loop
             line = to_lines((event,))
             digest.update(line)
@@ -249,11 +273,5 @@ def _stream(name: str, scenario: Scenario, as_json: bool, **settings: Any) -> in
 
 
 def _write_images(name: str, scenario: Scenario, **settings: Any) -> None:
-    folder = Path(name)
-    try:
-        for path, data in api.images(scenario, **settings).items():
-            file = folder.joinpath(*path.split("/"))
-            make_folder(file.parent)
-            file.write_bytes(data)
-    except OSError as error:
-        output.fail_to_write(name, error)
+    images = api.images(scenario, **settings)
+    write_files(((Path(name, path), data, outputs.NEW) for path, data in images.items()), makes_folders=True)

@@ -20,8 +20,9 @@ from failsim.cli import options
 from failsim.cli.exit_codes import exit_on, fail, print_errors, print_stderr, suggest_option
 from failsim.cli.fix import fix, fix_options
 from failsim.cli.output import echo_json, print_format, write
-from failsim.cli.output_paths import SCENARIOS, output_file
+from failsim.cli.output_paths import output_file
 from failsim.explore.check_result import Check
+from failsim.files import outputs
 from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_pattern
 from failsim.gate.check import INVALID_INPUT, Detail, build_report, describe_error
@@ -218,10 +219,10 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 @output_file(
     "--scenario",
     "out",
-    replaces=SCENARIOS,
+    kind=outputs.SCRIPT_SCENARIO,
     help="Save a copy of the procedure and cluster as a scenario file. Later edits of the script are not tested.",
 )
-@output_file("--page", help="Write an HTML report for the person who approves the change.")
+@output_file("--page", kind=outputs.PAGE, help="Write an HTML report for the person who approves the change.")
 @fix_options
 @options.flag("--timeline", help="Also show the timeline of commands and cluster events.")
 @options.flag("--verbose", help="Also show every change, deciding assumptions and replay tokens.")
@@ -365,7 +366,7 @@ def _check_one(
     for line in (report or result).remarks:
         print_stderr(line)
     if page is not None:
-        write(page, result.to_html().encode("utf-8", "surrogatepass"))
+        write(page, result.to_html().encode("utf-8", "surrogatepass"), outputs.PAGE)
     if form is not None and report is not None:
         print_format(form, [report])
     elif as_json:
@@ -500,4 +501,4 @@ def _refuse_for_one_check(paths: Sequence[str], given: Mapping[str, object], *, 
 def _write_scenario(name: str, scenario: Scenario) -> None:
     if not scenario.text:
         fail(f"failsim: --scenario {name}: not supported if the procedure or cluster file reads other files")
-    write(name, scenario.text.encode("utf-8", "surrogatepass"))
+    write(name, scenario.text.encode("utf-8", "surrogatepass"), outputs.SCRIPT_SCENARIO)

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from failsim.api import load_designs
 from failsim.cli import options
 from failsim.cli.exit_codes import INTERNAL_ERROR, exit_on, fail, print_internal_error, print_stderr
-from failsim.cli.output import check_figure, echo_json, write, write_figure
-from failsim.cli.output_paths import SCENARIOS, output_file
+from failsim.cli.output import check_figure, echo_json, report_written, write, write_figure
+from failsim.cli.output_paths import output_file
 from failsim.design.baseline import compare, describe_slow_ends
 from failsim.design.components import list_hints, with_redundant, with_roles
 from failsim.design.conclusion import conclude
@@ -49,8 +49,9 @@ from failsim.design.table import (
 from failsim.driver.core.budget import Budget
 from failsim.explore.checker.search import INTERRUPTED, StopSearch
 from failsim.explore.runs.executors import DaskError, cpu_count
+from failsim.files import outputs
 from failsim.files.csv_text import to_csv
-from failsim.files.folders import make_folder
+from failsim.files.writer import write_files
 from failsim.history.names import RoleNames
 from failsim.inventory.model import ClusterError
 from failsim.judge.outages.estimate_wording import describe_coverage
@@ -131,10 +132,10 @@ class _SingleChoice(click.Choice[str]):
 @options.flag("--markdown", help="With --baseline: print Markdown for a pull request.")
 @click.option("--suggest/--no-suggest", "suggests", default=True, help="Try improvements, if there is only one design.")
 @click.option("--cell", metavar="FAILURE", help="Only write the scenario of this failure to the file --out.")
-@output_file("--out", replaces=SCENARIOS, help="With --cell: the scenario file to write.")
-@output_file("--page", help="Also write the result as a web page.")
-@output_file("--figure", help="Also draw the table in a .png or .svg file (needs matplotlib).")
-@output_file("--csv", help="Also write the answer for each failure and role as CSV.")
+@output_file("--out", kind=outputs.FAILURE_SCENARIO, help="With --cell: the scenario file to write.")
+@output_file("--page", kind=outputs.PAGE, help="Also write the result as a web page.")
+@output_file("--figure", kind=outputs.FIGURE, help="Also draw the table in a .png or .svg file (needs matplotlib).")
+@output_file("--csv", kind=outputs.SURVIVAL_TABLE, help="Also write the answer for each failure and role as CSV.")
 @options.flag("--strict", help="Fail on warnings, and on findings other than margins.")
 @options.accept
 @options.within
@@ -233,7 +234,7 @@ def survive(
             _show_ending(results, conclusion, skips_changes=reviews.skips_changes)
     finally:  # a reader such as `head` may close the pipe
         if csv is not None:
-            write(csv, to_csv(list_csv_rows(results)))
+            write(csv, to_csv(list_csv_rows(results)), outputs.SURVIVAL_TABLE)
         if page or figure:
             table = build_table(results, find_suggestions(), full=full, verbose=True)
         if page is not None:
@@ -545,23 +546,18 @@ def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:
         hint = suggest_closest(cell, list(map(str, combinations.values()))) or "; --csv FILE lists the names"
         fail(f"{design.name}: unknown failure '{cell}'{hint}")
 
-    files = {path.parent / name.replace("\\", "/"): data for name, data in design.files.items()}
-    for file, data in files.items():
-        if file.is_file() and file.read_bytes() != data:
-            fail(f"{file}: already exists with other content; choose another folder for --out")
-
-    write(str(path), Survival(design, ()).scenario_text(combinations[cell.lower()]).encode("utf-8", "surrogatepass"))
-    for file, data in files.items():
-        if not file.is_file():
-            with exit_on(OSError, prefix=f"{file}: cannot be written: "):
-                make_folder(file.parent)
-            write(str(file), data)
+    files = [(path.parent / name.replace("\\", "/"), data, outputs.NEW) for name, data in design.files.items()]
+    text = Survival(design, ()).scenario_text(combinations[cell.lower()])
+    files.append((path, text.encode("utf-8", "surrogatepass"), outputs.FAILURE_SCENARIO))
+    for file in write_files(files, makes_folders=True):
+        report_written(str(file))
 
 
 def _write_page(name: str, table: SurvivalTable, conclusion: _Verdict | None, results: Sequence[Survival]) -> None:
     pictures = list_pictures(results[0].design, results[0].edits)
     names = (each.design.scenario.cluster.name for each in results)
-    write(name, render_survival_page(table, conclusion, map(build_diagram, results), pictures, names).encode("ascii"))
+    page = render_survival_page(table, conclusion, map(build_diagram, results), pictures, names)
+    write(name, page.encode("ascii"), outputs.PAGE)
 
 
 def _write_figure(name: str, table: SurvivalTable) -> None:

@@ -12,6 +12,8 @@ import click
 from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import Batch
 from failsim.cli.output import echo_json
+from failsim.files import outputs
+from failsim.files.writer import check_file
 from failsim.gate.known_failures import find_excuse
 from failsim.json_types import Document
 from failsim.judge.result import exit_code
@@ -32,6 +34,7 @@ STARTED = "failsim.started"
 """The key of the time at which the command began. All of its scenarios share one time limit."""
 _BRIEF = "failsim.brief_summaries"
 _RESULT = "failsim.result"
+_FILE_KINDS = {"page": outputs.PAGE, "csv": outputs.SWEEP_TABLE, "figure": outputs.FIGURE}
 _PASSED = {exit_code(passed): passed for passed in (True, False, None)}
 
 
@@ -98,6 +101,9 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
             if options.get(option) and not is_matrix:
                 fail(f"failsim: --{option} accepts only one scenario; run each scenario separately")
 
+        for variant in variants:
+            _check_files(_options_for(variant.variant, options))
+
         out = console()
         documents = context.meta[_DOCUMENTS] = list[object]()
         results: dict[str, MarkedResult] = {}
@@ -134,10 +140,16 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
     return run_all
 
 
+def _check_files(options: dict[str, Any]) -> None:
+    for option, kind in _FILE_KINDS.items():
+        if file := options.get(option):
+            check_file(Path(file), kind)
+
+
 def _options_for(variant: str, options: dict[str, Any]) -> dict[str, Any]:
     """Give a variant its own files and folder."""
     own = dict(options)
-    for option in ("page", "csv", "figure"):
+    for option in _FILE_KINDS:
         if file := options.get(option):
             own[option] = f"{file.removesuffix(Path(file).suffix)}-{variant}{Path(file).suffix}"
     if folder := options.get("out"):

@@ -1,1 +1,1 @@
-"""The user's files: encodings, wildcards in paths, and protection from being overwritten."""
+"""The user's files: encodings, wildcards in paths, and the writer of all outputs."""

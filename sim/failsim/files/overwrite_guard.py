@@ -19,6 +19,7 @@ Identity = tuple[int, int] | str
 _INPUTS: ContextVar[dict[Identity, str] | None] = ContextVar("inputs", default=None)
 _OUTPUTS: ContextVar[tuple[Path, ...]] = ContextVar("outputs", default=())
 
+_STDIN = "<stdin>"
 _NEVER_REPORTS = (".ps1", ".psm1", ".cmd", ".bat", ".sql", ".reg", ".hiv", "cluster.json")
 """Endings of files that are inputs even if failsim only found them in a folder."""
 
@@ -52,7 +53,7 @@ def protect(source: Path | IO[str] | IO[bytes], *, found: bool = False) -> None:
     inputs = _INPUTS.get()
     if inputs is None or (identity := _identity(source)) is None:
         return
-    name = str(source) if isinstance(source, Path) else "<stdin>"
+    name = str(source) if isinstance(source, Path) else _STDIN
     inputs.setdefault(identity, name)
     for output in _OUTPUTS.get():
         check_output(output)
@@ -67,8 +68,10 @@ def check_output(path: Path) -> None:
     """Raises OverwriteError if writing to this path would overwrite an input."""
     inputs = _INPUTS.get() or {}
     identity = _identity(path)
-    if identity is not None and identity in inputs:
-        which = "an input" if inputs[identity] == str(path) else f"the input {inputs[identity]}"
+    name = None if identity is None else inputs.get(identity)
+    # If another program has replaced an input, its former inode may belong to a new file.
+    if name is not None and (name == _STDIN or _identity(Path(name)) == identity):
+        which = "an input" if name == str(path) else f"the input {name}"
         raise OverwriteError(f"{path}: not written, because it is also {which}; choose another output path")
 
 

@@ -144,7 +144,7 @@ class SuiteUpdate:
 
     def choose_files(self, folder: Path, cluster: str) -> tuple[dict[Path, bytes], dict[Path, bytes]]:
         """Return the files that use the table, and those of them that replace one. `cluster`: relative to `folder`."""
-        tests = {path: path.read_bytes() for path in sorted(folder.glob("*.y*ml"))}
+        tests = {path: data for path in sorted(folder.glob("*.y*ml")) if (data := path.read_bytes())}  # else missing
         templates = {folder / name: data for name, data in read_templates(cluster).items()}
         replaced = {
             path: templates[path].replace(b"\n", b"\r\n") if b"\r\n" in tests[path] else templates[path]

@@ -109,7 +109,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     if written or not left:
         terminalreporter.line(f"{len(written)} written; review them as a diff" if written else "all are up to date")
     if left:
-        terminalreporter.line(f"{left} not written, because only passing scenarios are saved")
+        terminalreporter.line(f"{left} not written; see the failures above")
 
 
 def _show_suite(terminal: pytest.TerminalReporter, config: pytest.Config, reports: list[pytest.TestReport]) -> None:

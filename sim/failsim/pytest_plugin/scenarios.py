@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from failsim.files.folders import make_folder
 from failsim.files.scenario_files import locate_golden
 from failsim.pytest_plugin.items import NOTED, FailsimItem, OutcomeError, is_enabled, near, readable
 from failsim.pytest_plugin.notes import list_properties
@@ -170,13 +169,15 @@ class ScenarioItem(FailsimItem):
         return _locate_golden(self, self.scenario.variant)
 
     def _update(self, actual: str) -> None:
+        from failsim.files import outputs, writer  # noqa: PLC0415
+
         path = self.golden
         if _read(path) == actual:
             return
-        make_folder(path.parent)
-        aside = path.with_name(f"{path.name}.{os.getpid()}.part")
-        aside.write_text(actual, encoding="utf-8", newline="\n")
-        aside.replace(path)
+        try:
+            writer.write_files([(path, actual.encode(), outputs.GOLDEN_VERDICT)], makes_folders=True)
+        except writer.WriteError as error:
+            raise OutcomeError(str(error), [str(error)]) from None
         self.user_properties.append((UPDATED, near(path)))
 
     def _compare(self, verdict: Verdict) -> None:

@@ -3,22 +3,21 @@
 Names:     those of the scenario files, made valid on NTFS (and so everywhere) and unique regardless of case.
 Size:      the pages of a large suite link to one script and style sheet. Of its similar tests that pass, one has a
            timeline. The page and the trace of each other one have its own result, and refer to that *example*.
-Invariant: all reports are rendered before any is written, and each file is written atomically.
-Never:     any other file is deleted or changed.
+Invariant: all reports are rendered before any is written. An index never outlives the pages that it sums up: it is
+           deleted before the first test runs, and written last.
 """
 
-import errno
 import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from enum import StrEnum
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, NamedTuple
 
-from failsim.files.folders import make_folder
+from failsim.files import outputs
+from failsim.files.writer import Report, check_file, delete_output, write_files
 from failsim.judge.verdict import Verdict
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.last_line import mark_run
@@ -49,6 +48,18 @@ class ReportFormat(StrEnum):
     QUESTION = "question"
     """A page for a classroom exercise, which shows the commands and hides the outcome."""
 
+
+_KINDS = {
+    ReportFormat.PAGE: {".html": outputs.PAGE},
+    ReportFormat.MARKDOWN: {".md": outputs.MARKDOWN},
+    ReportFormat.TRACE: {".trace.json": outputs.TRACE},
+    ReportFormat.FIGURE: {".svg": outputs.FIGURE, ".png": outputs.FIGURE},
+    ReportFormat.QUESTION: {"-question.html": outputs.PAGE},
+}
+"""The files of one test, by how their names end."""
+
+_INDEXES = {"index.html": outputs.PAGE, "index.md": outputs.MARKDOWN_INDEX}
+_SHARED = _INDEXES | {"junit.xml": outputs.JUNIT, "failsim.js": outputs.PAGE_SCRIPT, "failsim.css": outputs.PAGE_STYLE}
 
 DEFAULT_FORMATS = tuple(form for form in ReportFormat if form is not ReportFormat.QUESTION)
 
@@ -160,26 +171,32 @@ def join_reports(
     return found
 
 
+def delete_summaries(folder: Path, *, with_junit: bool) -> None:
+    """Delete the earlier indexes, so that none can say PASS after a command that fails or is killed."""
+    for name in (*_INDEXES, "junit.xml") if with_junit else _INDEXES:
+        delete_output(folder / name, _SHARED[name])
+
+
+def check_reports(folder: Path, names: Sequence[str], forms: Collection[ReportFormat]) -> None:
+    """Refuse, before the tests with these names run, a file of the user's that a report would replace."""
+    files = [f"{name}{end}" for name in names for form in forms for end in _KINDS.get(form, ())]
+    if len(names) > 1:
+        files += (f"index{end}" for form in forms for end in _KINDS.get(form, ()) if f"index{end}" in _INDEXES)
+    if ReportFormat.JUNIT in forms:
+        files.append("junit.xml")
+    for file in sorted(files):
+        check_file(folder / file, _get_kind(file))
+
+
 def write_reports(folder: Path, reports: Mapping[str, bytes]) -> list[Path]:
-    """Write the files, creating the folder if necessary. On OSError, no partial file remains."""
-    make_folder(folder)
-    for path in (folder / name for name in reports):
-        if path.is_dir():
-            raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR), str(path))
-    asides: list[tuple[Path, Path]] = []
-    try:
-        for name, data in reports.items():
-            aside = folder / f"{name}.{os.getpid()}.part"
-            asides.append((aside, folder / name))
-            with aside.open("xb") as file:
-                file.write(data)
-        for aside, path in asides:
-            aside.replace(path)
-    finally:
-        for aside, _ in asides:
-            with suppress(OSError):
-                aside.unlink()
-    return [path for _, path in asides]
+    """Write all files or none, creating the folder if necessary. Raises WriteError."""
+    write_files(((folder / name, data, _get_kind(name)) for name, data in reports.items()), makes_folders=True)
+    return [folder / name for name in reports]
+
+
+def _get_kind(name: str) -> Report:
+    own = (kind for kinds in _KINDS.values() for end, kind in kinds.items() if name.endswith(end))
+    return _SHARED.get(name) or next(own)
 
 
 def sanitize_filename(name: str) -> str:

@@ -32,11 +32,14 @@ def test_the_demo_writes_its_page_and_says_where(
     assert "With the fix" in (tmp_path / "failsim-demo.html").read_text(encoding="ascii")
 
 
-def test_demo_still_prints_when_its_page_cannot_be_written(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
-    status, out, _ = called(capsys, "demo", "--page", str(tmp_path / "no-folder" / "x.html"))
-    assert status == 0
-    assert "Could not write the web page " in " ".join(out.split())
-    assert "Use --page to choose another path" in " ".join(out.split())
+def test_demo_still_prints_when_its_default_page_cannot_be_written(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("failsim-demo.html").write_bytes(b"mine")
+    status, out, _ = called(capsys, "demo")
+    assert (status, Path("failsim-demo.html").read_bytes()) == (0, b"mine")
+    assert "failsim-demo.html: not written, because" in " ".join(out.split())
 
 
 def test_runs_are_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:

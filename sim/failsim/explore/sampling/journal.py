@@ -9,6 +9,7 @@ Invariant: a line counts entirely or not at all, and each seed counts once. Dama
 Errors:    `JournalError` for the journal of another sweep, or an unusable folder.
 """
 
+import re
 import zlib
 from collections.abc import Collection, Iterator
 from hashlib import sha256
@@ -23,6 +24,9 @@ from failsim.json_types import Frozen, encode_text
 
 FORMAT = 1
 NAME = "sweep.log"
+
+# The start of any line, or all that a cut or a power loss has left of the first. Damage can have hit the others.
+_JOURNAL = rb"(?:\A|\n)[0-9a-f]{8} [\[{]|\A[0-9a-f]{0,8} ?\0*\Z"
 
 
 class JournalError(ValueError):
@@ -76,6 +80,8 @@ class SweepJournal:
             data = self.path.read_bytes() if self.path.exists() else b""
         except OSError as error:
             raise JournalError(f"{folder}: cannot use this folder: {error.strerror}; choose another one") from None
+        if not re.search(_JOURNAL, data):
+            raise JournalError(f"{self.path}: not a sweep log; choose another folder")
 
         self._ends_mid_line = bool(data) and not data.endswith(b"\n")
         identity = msgspec.json.encode(replace(heading, scenario=""))  # the scenario's file may move

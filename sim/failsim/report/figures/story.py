@@ -85,7 +85,7 @@ def _animate(panels: list[Panel]) -> bytes:
     palette = Image.fromarray(samples).quantize(255, Image.Quantize.MAXCOVERAGE)
     first, *others = (frame.quantize(palette=palette, dither=Image.Dither.NONE) for frame in frames)
     out = io.BytesIO()
-    first.save(out, "GIF", save_all=True, append_images=others, duration=durations, loop=0)
+    first.save(out, "GIF", save_all=True, append_images=others, duration=durations, loop=0, comment="failsim")
     return out.getvalue()
 
 

@@ -18,6 +18,8 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from failsim import __version__
+from failsim.files import outputs
+from failsim.files.writer import write_file
 from failsim.history.fates import LOSSES
 from failsim.json_types import Document, JsonObject
 from failsim.judge.outages.estimate import NO_ESTIMATE
@@ -175,9 +177,9 @@ def _render_aside(summary: Summary) -> str:
 
 
 def write(text: str, path: str | Path) -> Path:
-    """Write the page to a file and return its path. Raises OSError."""
+    """Write the page to a file and return its path. Raises OSError, also if the file is not an earlier page."""
     file = Path(path)
-    file.write_text(text, encoding="ascii", newline="\n")
+    write_file(file, text.encode("ascii"), outputs.PAGE)
     return file
 
 
