@@ -48,9 +48,11 @@ def barriers(text, shell="powershell"):
 def enclose(text, copied=(), shell="powershell", features=()):
     """The script with the lines that edit Port enclosed, and without the routine; None if that is not possible."""
     group = [at for at, line in enumerate(text.split("\n")) if "Port" in line]
-    removal = Removal("App", write().key, frozenset(["cmdlets", *features]), copied)
+    removal = Removal("App", write().key, frozenset(["cmdlets", *features]), copied, dict.fromkeys(group, copied))
     result = (enclose_batch_lines if shell == "cmd" else enclose_statements)(barriers(text, shell), group, removal)
-    return result and re.sub(r"(?s)[^\n]*\n(#|rem) Added by failsim.*?\n(\}|:checkpoint_end)\n\n", "", result.text)
+    if result is None or result.barrier:
+        return None
+    return re.sub(r"(?s)[^\n]*\n(#|rem) Added by failsim.*?\n(\}|:checkpoint_end)\n\n", "", result.text)
 
 
 # --- removing the checkpoint
@@ -114,7 +116,7 @@ def test_a_script_that_uses_a_variable_of_the_function_has_a_name_clash():
     ("text", "source"),
     [
         (EDIT, ""),
-        ("Set-ItemProperty @oldPort", ""),
+        ("$old = @{ Path = 'HKLM:\\SOFTWARE\\App'; Name = 'port' }\nSet-ItemProperty @old # Port", ""),
         (f"Invoke-Command B {{ {EDIT} }}", "-CopyFrom B "),
         (f"Invoke-Command -Session $s {{ {EDIT} }}", "-CopyFrom $s.ComputerName "),
         (
@@ -129,12 +131,13 @@ def test_a_value_is_copied_from_the_edited_computer(text, source):
 
 def test_a_subkey_is_copied_but_not_the_checkpointed_key():
     keys = [write(key=key, value=None, data=None) for key in (write().key, write().key / "Sub")]
-    assert "\n} -CopyValues 'Sub\\'\n" in enclose(EDIT, keys)
+    assert "\n} -CopyValues 'Sub\\'\n" in enclose(r"New-Item HKLM:\SOFTWARE\App\Sub # Port", keys)
 
 
 def test_a_long_list_of_values_continues_on_the_next_line():
     lines = enclose(EDIT, [write(value=f"Value{number}") for number in range(20)]).split("\n")
-    assert (lines[2][-1], lines[3][-9:]) == (",", "'Value19'")
+    assert lines[2].endswith(",")
+    assert lines[3].endswith("'Value19', 'Port'")
     assert max(map(len, lines)) <= rewrites.MAX_WIDTH
 
 
@@ -230,22 +233,15 @@ def test_the_dry_run_switch_cannot_change_while_the_checkpoint_is_removed(name):
         (f"{EDIT} -WhatIf:$x; {EDIT} CODE", "", "-WhatIf:$X"),
         (f"{EDIT} -WhatIf:$x; {EDIT} CODE", "-WhatIf: $y", "-WhatIf: $x"),
         (f"{EDIT} -WhatIf:(-not $x); {EDIT} CODE", "", "-WhatIf:(-not $x)"),
-        (f"Invoke-Command A {{ if (-not $using:CODE) {{ {EDIT} }} }}", "DryRun", "isSet"),
         (f"param($x)\nInvoke-Command A {{ param(CODE) {EDIT} -WhatIf:CODE }} -ArgumentList $x", "$inner", "$x"),
         (f"Invoke-Command A {{\n{EDIT}\nif ($x) {{ CODE }}\n}}", "Move-ClusterGroup B", "Get-ClusterGroup B"),
-        (f"Invoke-Command A {{ param($d) if (-not $d) {{ {EDIT} }} }} -ArgumentList $CODE", "DryRun", "isSet"),
-        (f"Invoke-Command A {{ if (-not $options.CODE) {{ {EDIT} }} }}", "DryRun", "IsSet"),
         (f"$common = @{{CODE      = $x}}\n{EDIT} @common", "WhatIf", "Verbose"),
         (f"$common.Add('CODE', $x)\n{EDIT} @common", "WhatIf", "Verbose"),
-        (f"$go = !$CODE\nInvoke-Command A {{ if ($using:go) {{ {EDIT} }} }}", "DryRun", "isSet"),
-        (f"$b = {{ param($d) if (!$d) {{ {EDIT} }} }}\nInvoke-Command A $b -ArgumentList $CODE", "DryRun", "isSet"),
         (f"Invoke-Command A {{ $CODE = $using:DryRun; {EDIT} }}", "WhatIfPreference", "unused"),
-        (f"Invoke-Command A {{ if ($using:mode -ne 'CODE') {{ {EDIT} }} }}", "DryRun", "Fast"),
-        (f"Invoke-Command A {{ switch ($using:mode) {{ CODE {{ }} default {{ {EDIT} }} }} }}", "DryRun", "Fast"),
-        (f"if (!$CODE) {{ $go = $true }}\nInvoke-Command A {{ if ($using:go) {{ {EDIT} }} }}", "DryRun", "isSet"),
-        (f"function F($d) {{\nInvoke-Command A {{ if (!$using:d) {{ {EDIT} }} }}\n}}\nF $CODE", "DryRun", "isSet"),
         (f"$common.CODE\n{EDIT} @common", "Add('WhatIf', $x)", "Remove('WhatIf')"),
         (f"$common = @{{CODE = $x}}\n{EDIT} @common", "WhatIf", "Verbose"),
+        (f"if ($x) {{ function CODE {{ }} }}\n{EDIT}", "Set-ItemProperty", "Write-Log"),
+        (f"if ($x) {{ Set-Alias CODE Write-Host }}\n{EDIT}", "Set-ItemProperty", "log"),
         (f"{EDIT} -WhatIf:CODE", "([bool]($x))", "([bool]$x)"),
         (f"{EDIT}\nif ($x) {{ CODE }}\n{EDIT}", "./failover.ps1", "Get-Date"),
         (f"{EDIT}\nif ($x) {{ Stop-Service CODE }}\n{EDIT}", "ClusSvc", "Spooler"),

@@ -99,7 +99,7 @@ def test_the_removal_stays_in_a_function_that_has_a_dry_run(body, is_inside):
 def test_no_removal_encloses_a_named_block_that_has_a_dry_run(name):
     block = f"$edit = {{ if (-not $using:{name}) {{ {EDIT} }} }}"
     found = fix("a.ps1", f"param([switch]${name})", block, STOP, "copy a b", "Invoke-Command POST1 $edit", START)
-    assert ("Remove-ClusterCheckpoint" in found.text) is (name == "IsSet")
+    assert "Remove-ClusterCheckpoint" not in found.text
 
 
 def test_the_switch_of_a_log_does_not_skip_the_removal_for_a_function_that_ignores_it():

@@ -73,6 +73,7 @@ from failsim.scripts.runbook.repair.fix_candidates import (
     ON_PASSIVE_NODE,
     FixCandidate,
     FixCandidates,
+    find_all_writes,
     find_key_wiping_lines,
     find_lost_lines,
     find_rollback_writes,
@@ -427,7 +428,8 @@ class _Search:
     `rejected`: why the changes that would have helped the latest version are unsafe. `remedies`: manual fixes.
     `effort`: how many events the trial runs may still have.
     `searches`: builds the cases of each text that was loaded. `seen`: the texts that need no further trial.
-    `rollbacks`: the writes of each rollback, by original line. `moves_back`: as in `Correction`.
+    `rollbacks`: the writes of each rollback, by original line. `writes`: the same for all lines.
+    `moves_back`: as in `Correction`.
     `trials`: how many texts a quick search may still load; None for a full search.
     """
 
@@ -441,6 +443,7 @@ class _Search:
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.required_owners: list[tuple[str, str]] = []
         self.rollbacks = find_rollback_writes(original.searched)
+        self.writes = find_all_writes(case.verdict for case in original.searched.tried)
         self.moves_back = _find_moves_back(original)
         self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
         self.seen = {text}
@@ -474,6 +477,9 @@ class _Search:
         """Record the rollbacks in a version's cases. Return the original lines of those that need another fix now."""
         new = set()
         inserted = find_inserted_lines(text)
+        for line, writes in find_all_writes(case.verdict for case in result.searched.tried).items():
+            if 0 <= line < len(origins) and line not in inserted:
+                self.writes.setdefault(origins[line], []).extend(writes)
         for line, rollback in find_rollback_writes(result.searched).items():
             if 0 <= line < len(origins) and line not in inserted:
                 known = self.rollbacks.get(origins[line])
@@ -610,8 +616,9 @@ class _Search:
     def _list_safe_changes(self, start: _Version) -> Iterator[_Version | None]:
         """Yield each safe version that is one change away from `start`, and None after each group of candidates."""
         rollbacks = {at: self.rollbacks[line] for at, line in enumerate(start.origins) if line in self.rollbacks}
+        writes = {at: self.writes[line] for at, line in enumerate(start.origins) if line in self.writes}
         for run in start.distinct_runs:
-            for candidate in FixCandidates(run, self.shell, self.scenario, rollbacks):
+            for candidate in FixCandidates(run, self.shell, self.scenario, rollbacks, writes):
                 if self.effort <= 0:
                     return
                 if candidate is None:

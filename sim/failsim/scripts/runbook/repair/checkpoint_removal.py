@@ -6,6 +6,7 @@ unless the loop changes a role or has a dry run. A rollback also *copies* its va
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise, takewhile
+from types import MappingProxyType
 from typing import NamedTuple
 
 from failsim.files.text import get_indent
@@ -16,6 +17,7 @@ from failsim.scenario.script_protocol import SUCCESS_CODES
 from failsim.scripts.powershell.runtime.command_sites import list_statements
 from failsim.scripts.runbook.loading.infer import relative_key
 from failsim.scripts.runbook.repair import batch_exits
+from failsim.scripts.runbook.repair.batch_dry_runs import always_edits, split_condition
 from failsim.scripts.runbook.repair.checkpoint_routine import (
     BATCH_COPY,
     COPY_FUNCTION,
@@ -26,6 +28,7 @@ from failsim.scripts.runbook.repair.checkpoint_routine import (
     find_inserted_lines,
     insert_routine,
 )
+from failsim.scripts.runbook.repair.copied_values import MAKES_BACKUP, WritesByLine, imports_deletion, list_copied
 from failsim.scripts.runbook.repair.dry_runs import find_switch
 from failsim.scripts.runbook.repair.protected_statements import (
     EDITS,
@@ -50,7 +53,10 @@ from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.powershell.source_text import find_start
 from failsim.syntax.quoting import quote_powershell
-from failsim.syntax.sequences import distinct, has_instance, select_instances
+from failsim.syntax.sequences import distinct, group_by, has_instance, select_instances
+
+HAS_DRY_RUN = "the script can skip the edit, as in a dry run, and the fix would still change the checkpoint"
+UNKNOWN_VALUES = "the fix must copy every edited value to the owner node, and failsim cannot list or copy them all"
 
 _OF_OWN_BLOCK = re.compile(r"return|trap|\$(?:args|input|psboundparameters|myinvocation)")
 """The names that have another meaning in a script block."""
@@ -74,6 +80,8 @@ _REG_EDIT = re.compile_nocase(
 )
 """A `reg add` or `reg import` without its redirections, but with a loop that is on the same line."""
 
+_BATCH_EDIT = re.compile_nocase(r'\breg(?:\.exe)?"?\s+(?:add|delete|import|restore|copy)\b|\bregedit\b')
+
 _REMOTE_ADD = re.compile_nocase(r'\sadd\s+"?\\\\(?!%COMPUTERNAME%)')
 r"""A `reg add` on another computer, even if a variable hides the hive: `\\%%N\%KEY%`."""
 
@@ -82,6 +90,7 @@ class Removal(NamedTuple):
     """A checkpoint to remove. `resource`: its holder; empty if the script must look that up.
 
     `features`: those that the routine needs. `copied`: the writes that must also reach the role's new owner node.
+    `writes`: those of the script in all cases, from which the list of copied values is completed.
     `per_edit`: each run of the edit has another key, so the script looks up the checkpoint by the edit's own path.
     `is_passive`: the edit may be on a passive node. Without `features`, it is only copied, and the checkpoint stays.
     `per_round`: only the edit is enclosed, and not the loop around it.
@@ -91,6 +100,7 @@ class Removal(NamedTuple):
     key: KeyPath
     features: frozenset[str]
     copied: Sequence[Write] = ()
+    writes: WritesByLine = MappingProxyType({})
     per_edit: bool = False
     is_passive: bool = False
     per_round: bool = False
@@ -104,11 +114,14 @@ class Enclosed(NamedTuple):
     """A text whose edits run without their checkpoint. `has_copy`: it copies them.
 
     `is_untested`: an added checkpoint command can fail without changing the script's exit code.
+    `barrier`: why there is no such text that is safe. `lines`: those that run in the routine, if they exceed the group.
     """
 
     text: str
     has_copy: bool = False
     is_untested: bool = False
+    barrier: str = ""
+    lines: Sequence[int] = ()
 
 
 def enclose_statements(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> Enclosed | None:
@@ -118,17 +131,26 @@ def enclose_statements(barriers: FixBarriers, group: Sequence[int], removal: Rem
     sites = [site for edit in edits for site in tree.find_around(edit, is_remote_call) or [edit]]
     loops = sites
     if barriers.is_repeated(group) and not (removal.per_edit or removal.is_passive or removal.per_round):
-        loops = [loop for site in sites for loop in _find_whole_loops(barriers, site)]
+        loops = [loop for site in sites for loop in _find_whole_loops(barriers, site, edits)]
         removal = _without_needless_copy(barriers, group, removal)
     if not sites:
         return None
-    return _enclose(barriers, loops, edits, removal) or _enclose(barriers, sites, edits, removal)
+    whole = _enclose(barriers, loops, edits, removal)
+    return whole if loops == sites or (whole and whole.text) else _enclose(barriers, sites, edits, removal)
+
+
+def has_no_dry_run(barriers: FixBarriers, group: Sequence[int]) -> bool:
+    """Whether the statements of these lines of PowerShell always make an edit."""
+    edits = _find_edits(barriers.tree, group)
+    statements = barriers.tree.find_statements(edits)[0] if edits else ()
+    return bool(statements) and find_switch(barriers, statements, edits) == ""
 
 
 def _without_needless_copy(barriers: FixBarriers, group: Sequence[int], removal: Removal) -> Removal:
-    """These lines may edit every node themselves."""
-    nodes = {edit.node for edit in barriers.run.edits if edit.line_index in group}
-    return removal._replace(copied=()) if len(nodes) == len(barriers.nodes) else removal
+    """These lines may make each of their edits on every node themselves."""
+    edits = group_by((edit for edit in barriers.run.edits if edit.line_index in group), lambda edit: repr(edit.what))
+    counts = {len({edit.node for edit in same}) for same in edits.values()}
+    return removal._replace(copied=()) if counts == {len(barriers.nodes)} else removal
 
 
 def _enclose(
@@ -139,25 +161,30 @@ def _enclose(
     text = barriers.tree.text
     features = set(removal.features)
     arguments = _write_arguments(tree, edits[0], removal)
-    paths = _write_paths(removal)
-    if not arguments or paths is None:
+    if not arguments:
         return None
 
+    copied: list[Write] = []
+    lines: list[int] = []
     exits_early = False  # an `exit` in the block, or in a function that it calls, sets its code before the add
     # A function or named block is enclosed at each of its uses.
     is_direct = all(any(site in tree.climb(edit) for edit in edits) for site in sites)
     for part in [sites] if is_direct else [[site] for site in sorted(set(sites), key=lambda site: -site.at)]:
         if (source := _find_source(barriers, part) if removal.copied else "") is None:
             return None
-        statements, rest = tree.find_statements(part)
-        if rest and "$?" in map(get_name, rest[0].walk()):  # the function would reset it
-            statements += rest[:1]
-        if not statements or (switch := find_switch(barriers, statements, edits)) is None:
+        if not (statements := _find_block(tree, part)):
             return None
+        if (switch := find_switch(barriers, statements, edits)) is None:
+            return Enclosed("", barrier=HAS_DRY_RUN)
+        writes = _list_copied(barriers, statements, removal)
+        if writes is None or (paths := _write_paths(removal.key, writes)) is None:
+            return Enclosed("", barrier=UNKNOWN_VALUES)
+        copied += writes
+        lines += (line for each in statements for line in tree.lines_of(each))
         start = find_start(statements[0])
         end = tree.find_end(statements[-1])
         code = blank_prose(text[start:end], "powershell")
-        assigned = {name for each in statements for node in each.walk() for name in list_assigned(node)}
+        assigned = _list_all_assigned(statements)
         has_many = len(set(part)) > 1
         # The arguments are evaluated before the statements run.
         current = {"_", "psitem"} if removal.per_edit or has_many else set()
@@ -177,7 +204,29 @@ def _enclose(
 
     if source:  # the edit is remote
         features.discard("owner")
-    return Enclosed(_insert_functions(text, barriers, removal, features), bool(paths), exits_early)
+    text = _insert_functions(text, barriers, removal._replace(copied=copied), features)
+    return Enclosed(text, bool(paths), exits_early, lines=sorted(barriers.with_routines(lines)))
+
+
+def _list_all_assigned(statements: Sequence[ast.Node]) -> set[str]:
+    return {name for statement in statements for node in statement.walk() for name in list_assigned(node)}
+
+
+def _find_block(tree: ScriptTree, sites: Sequence[ast.Node]) -> ast.Nodes:
+    """The statements of these sites, and the next one if it reads `$?`, which the function would reset."""
+    statements, rest = tree.find_statements(sites)
+    return statements + rest[:1] if rest and "$?" in map(get_name, rest[0].walk()) else statements
+
+
+def _list_copied(barriers: FixBarriers, statements: Sequence[ast.Node], removal: Removal) -> list[Write] | None:
+    """The writes that the routine must copy for these statements; None if they are not known, or it cannot."""
+    writes = list_copied(barriers, statements, removal.key, removal.writes) if removal.copied else []
+    if writes is None or not removal.is_passive:
+        return writes
+    # The routine for a passive node creates the keys of its values, and deletes none.
+    if any(write.value is None and write.is_deletion for write in writes):
+        return None
+    return [write for write in writes if write.value is not None]
 
 
 def _can_enclose(barriers: FixBarriers, statements: Sequence[ast.Node], *, has_many: bool) -> bool:
@@ -246,11 +295,11 @@ def _write_arguments(tree: ScriptTree, edit: ast.Node, removal: Removal) -> str:
     return f"$null {path}" if re.fullmatch(r'\$[\w:.]+|"(?:[^"$]|\$[\w{]|\$\(\$[\w:.]+\))*"', path) else ""
 
 
-def _write_paths(removal: Removal) -> list[str] | None:
+def _write_paths(checkpoint: KeyPath, writes: Sequence[Write]) -> list[str] | None:
     """The words that list the values and keys to copy; None if a name is not known, or has a backslash."""
     paths = []
-    for write in removal.copied:
-        subkey = as_typed(write.key)[len(as_typed(physical(removal.key))) :]
+    for write in writes:
+        subkey = as_typed(write.key)[len(as_typed(physical(checkpoint))) :]
         name = write.value or ""
         if write.value == "" or "\\" in name or UNKNOWN_TEXT.search(f"{subkey} {name}"):
             return None
@@ -293,17 +342,19 @@ def _find_edits(tree: ScriptTree, group: Sequence[int]) -> list[ast.Node]:
     return [node for node in edits if not get_name(node).startswith(("get-", ".get", "test-"))] or edits
 
 
-def _find_whole_loops(barriers: FixBarriers, site: ast.Node, depth: int = 4) -> list[ast.Node]:
+def _find_whole_loops(
+    barriers: FixBarriers, site: ast.Node, edits: Sequence[ast.Node], depth: int = 4
+) -> list[ast.Node]:
     """The outermost loops around an edit that leave every role as it is, or else the edit itself."""
     tree = barriers.tree
     loops = tree.find_around(site, lambda node: node is not site and _is_loop(node)) if depth else []
     statements = (statement for loop in loops for statement in tree.find_statements([loop])[0])
     if not loops or any(
-        find_switch(barriers, [each], ()) is None or barriers.may_change_cluster(tree.lines_of(each))
+        find_switch(barriers, [each], edits) is None or barriers.may_change_cluster(tree.lines_of(each))
         for each in statements
     ):
         return [site]
-    return [outer for loop in loops for outer in _find_whole_loops(barriers, loop, depth - 1)]
+    return [outer for loop in loops for outer in _find_whole_loops(barriers, loop, edits, depth - 1)]
 
 
 def _is_loop(node: ast.Node) -> bool:
@@ -433,17 +484,23 @@ def enclose_batch_lines(barriers: FixBarriers, group: Sequence[int], removal: Re
         edits[-1] += " || cmd /c exit 1"
     # `if` and `for` cover their whole line. On its own line, the rest would also run when the edit does not.
     is_escaping = rest and re.match(r"(?i)\s*@?(?:for\b|if\b.*(?:&&|\|\|\s*(?:[^(\s].*|\(.*\)\s*)[&|]))", last)
-    copies = _write_batch_copies(barriers, group, removal)
     # A jump among the edits would leave the checkpoint removed.
-    if is_escaping or copies is None or not barriers.runs_through(edits):
+    if is_escaping or not barriers.runs_through(edits):
         return None
     if barriers.has_skipped_move(range(start, end - 1 if rest else end)):
         return None
 
+    # The checkpoint commands repeat the condition of a single edit.
+    condition, command = split_condition(edits[0]) if len(edits) == 1 else ("", edits[0])
+    if not always_edits(barriers, [command, *edits[1:]], start, group):
+        return Enclosed("", barrier=HAS_DRY_RUN)
+    if (copies := _write_batch_copies(barriers, group, removal)) is None:
+        return Enclosed("", barrier=UNKNOWN_VALUES)
+
     indent = get_indent(lines[start])
     arguments = f'"{removal.resource}" "{removal.name}"'
-    below = (indent + line for line in (*copies, f"call :checkpoint add {arguments}{rest}"))
-    above = f"{indent}call :checkpoint remove {arguments}"
+    below = (indent + line for line in (*copies, f"{condition}call :checkpoint add {arguments}{rest}"))
+    above = f"{indent}{condition}call :checkpoint remove {arguments}"
     if "wait" in removal.features:
         above += " wait"
     text = "\n".join((*lines[:start], above, *edits, *below, *lines[end:]))
@@ -493,12 +550,21 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
     if not removal.copied:
         return []
     copies = []
-    for line in group:
-        if not _REG_EDIT.match(barriers.lines[line]):
+    for line in range(group[0], group[-1] + 1):
+        count = sum(len(_BATCH_EDIT.findall(barriers.code[at])) for at in barriers.with_routines([line]))
+        if not (count or line in group):
+            continue
+        # A repeated command must be the line's only edit, and its variables must still have their values.
+        changed = barriers.with_routines(range(line, group[-1] + 1))
+        is_stale = any(barriers.list_assigned_on(at) & barriers.list_used([line]) for at in changed)
+        if count != 1 or is_stale or not _REG_EDIT.match(barriers.lines[line]):
             return None
-        keys = distinct(as_typed(write.key) for write in removal.copied)
-        remote = _repeat_reg(barriers, line)
-        copies += [remote] if remote else [rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys]
+        if remote := _repeat_reg(barriers, line):
+            copies.append(remote)
+        elif keys := _list_imported_keys(barriers, line, removal):
+            copies += (rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys)
+        else:
+            return None
     is_local = not any(_has_remote_key(barriers, line) or _REMOTE_ADD.search(barriers.lines[line]) for line in group)
     others = 'if /i not "%%Z"=="%COMPUTERNAME%" ' if is_local else ""
     is_guarded = is_local and removal.resource and "owner" in removal.features
@@ -508,12 +574,25 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
     return [opening, why, *(f"    {copy} >nul || {batch_exits.SET_FLAG}" for copy in copies), ")"]
 
 
+def _list_imported_keys(barriers: FixBarriers, line: int, removal: Removal) -> list[str]:
+    """The keys whose values a line may set. Empty: they are not known, or it deletes, which `reg copy` does not."""
+    writes = list(removal.writes.get(line, ()))
+    if imports_deletion(barriers):
+        return []
+    if MAKES_BACKUP.search(barriers.run.text):  # the real backup can have any key that the script edits
+        writes += (write for each in removal.writes.values() for write in each if not write.is_deletion)
+    elif any(re.search(r"%~?[1-9*]|\bset\s*/p", barriers.code[at]) for at in barriers.find_data_inputs(line)):
+        return []
+    return list(distinct(as_typed(write.key) for write in writes if physical(removal.key).covers(write.key)))
+
+
 def _find_batch_loop(barriers: FixBarriers, group: Sequence[int]) -> range | None:
     """The outermost `for` block around these lines that runs to its end and leaves every role as it is."""
     for part in enclosing_items(barriers.procedure.root, group[0]) if barriers.is_repeated(group) else ():
         loop = range(part.first, part.after)
         is_loop = re.match(r"(?i)\s*@?for\s", barriers.code[part.first]) and group[-1] in loop
         is_whole = is_loop and barriers.runs_through(barriers.lines[part.first : part.after])
+        is_whole = is_whole and always_edits(barriers, barriers.lines[part.first : part.after], part.first, group)
         if is_whole and not barriers.may_change_cluster(loop):
             return loop
     return None

@@ -32,13 +32,18 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.repair import retarget, rewrites
 from failsim.scripts.runbook.repair.checkpoint_removal import (
+    HAS_DRY_RUN,
+    UNKNOWN_VALUES,
     Enclosed,
     Removal,
     copy_batch_edits,
     enclose_batch_lines,
     enclose_statements,
+    has_no_dry_run,
 )
 from failsim.scripts.runbook.repair.checkpoint_routine import has_name_clash
+from failsim.scripts.runbook.repair.copied_values import WritesByLine
+from failsim.scripts.runbook.repair.dry_runs import is_intercepted
 from failsim.scripts.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.node_dependencies import may_copy_to_owner, writes_node_data
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, is_comment
@@ -108,6 +113,14 @@ def find_key_wiping_lines(run: TracedRun) -> list[int]:
     return sorted(lost & (creating - deleting))
 
 
+def find_all_writes(verdicts: Iterable[Verdict]) -> dict[int, list[Write]]:
+    """The writes of these runs, by line."""
+    by_line: dict[int, list[Write]] = {}
+    for write in (write for verdict in verdicts for write in verdict.writes):
+        by_line.setdefault(find_write_line(write), []).append(write.event)
+    return by_line
+
+
 def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
     """The writes of each rollback or retry, by line: it edits a key again after a start.
 
@@ -141,11 +154,24 @@ def find_rollback_writes(searched: Searched) -> dict[int, RollbackLine]:
 
 
 class FixCandidates:
-    """The changes to one text. Lines count from 0. `rollbacks`: as `find_rollback_writes` returns them."""
+    """The changes to one text. Lines count from 0.
+
+    `rollbacks`: as `find_rollback_writes` returns them. `writes`: those of the text's other cases.
+    `uncopied`: the lines of a rollback whose values cannot all be copied, so that a removal would keep only some.
+    """
 
     def __init__(
-        self, run: TracedRun, shell: str, scenario: Scenario, rollbacks: Mapping[int, RollbackLine] | None = None
+        self,
+        run: TracedRun,
+        shell: str,
+        scenario: Scenario,
+        rollbacks: Mapping[int, RollbackLine] | None = None,
+        writes: WritesByLine | None = None,
     ) -> None:
+        self.writes = find_all_writes([run.verdict])
+        for line, others in (writes or {}).items():
+            self.writes.setdefault(line, []).extend(others)
+        self.uncopied: set[int] = set()
         self.scenario = scenario
         self.rollbacks = rollbacks or {}
         self.run = run
@@ -303,8 +329,11 @@ class FixCandidates:
     ) -> dict[int, str] | None:
         """The replacements that make these lines run on these nodes; None if one of them cannot."""
         remote = {effect.line_index for effect in self.run.effects if effect.remote and not self.procedure.prose}
+        tree = self.procedure.tree
         replacements = {}
         for line in lines:
+            if line not in remote and any(is_intercepted(tree, node) for node in tree.on_line(line)):
+                return None  # another computer would make the edit in a dry run too
             changed = rewrites.run_on_nodes(self.procedure, line, nodes, keep=keep, remote=line in remote)
             if not changed:
                 return None
@@ -433,10 +462,12 @@ class FixCandidates:
                     if is_online and enclose is enclose_statements and "pssession" not in self.run.text.lower():
                         yield from self._propose_owner_lookup(group, removal.resource)
                     features = frozenset() if is_online else removal.features
-                    if copy := enclose(self.barriers, group, removal._replace(features=features, is_passive=True)):
+                    copy = enclose(self.barriers, group, removal._replace(features=features, is_passive=True))
+                    if copy and may_copy_to_owner(copy.lines, self.barriers, removal.key, self._get_owner(removal)):
                         how = "" if is_online else ", without the checkpoint where the role may be offline"
                         summary = f"copy the edit on {{lines}} to the owner node{how}"
-                        yield FixCandidate(copy.text, summary, group, is_untested=copy.is_untested)
+                        barrier = copy.barrier or self._explain_other_file(group)
+                        yield FixCandidate(copy.text, summary, group, barrier=barrier, is_untested=copy.is_untested)
             yield None
 
     def _propose_owner_lookup(self, group: Sequence[int], resource: str) -> Iterator[FixCandidate]:
@@ -457,7 +488,11 @@ class FixCandidates:
             return False
         if holder is None or self.verdict.begin.profile != "wsfc" or is_unsettled(self.scenario, key):
             return False
-        return not is_machine_wide(key) and may_copy_to_owner(group, self.barriers, key, holder.node.lower())
+        return not is_machine_wide(key) and may_copy_to_owner(group, self.barriers, key, self._get_owner(removal))
+
+    def _get_owner(self, removal: Removal) -> str:
+        """The first owner node of a checkpoint's resource, in lowercase."""
+        return self.verdict.begin.resources[removal.resource].node.lower()
 
     # --- checkpoint commands
 
@@ -519,8 +554,11 @@ class FixCandidates:
 
     def _propose_removal(self, group: Sequence[int], copied: Sequence[Write] = ()) -> Iterator[FixCandidate]:
         """The checkpoint removed before the lines and added after them."""
-        if barrier := NAME_CLASH if has_name_clash(self.run.text) else self.barriers.to_enclose(group):
+        barrier = NAME_CLASH if has_name_clash(self.run.text) else self.barriers.to_enclose(group)
+        if barrier := barrier or self._explain_other_file(group):
             yield FixCandidate("", "", group, barrier=barrier)
+            return
+        if not (copied or self.uncopied.isdisjoint(group)):
             return
         if not (copied or self.procedure.prose) and self._follows_lost_edit(group):
             return
@@ -542,22 +580,33 @@ class FixCandidates:
                     barrier = ON_PASSIVE_NODE if is_passive else UNSETTLED
                 removal = removal._replace(resource="", features=removal.features | {"lookup"})
 
-            for text, has_copy, untested in self._enclose(group, resource, removal):
-                # A batch file repeats its `reg add`, which takes no data from the edited node.
-                repeats = self.shell == "cmd" and "reg copy" not in text and self._may_copy(group, removal)
-                if (
-                    has_copy
-                    and not repeats
-                    and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key))
-                ):
+            for enclosed in self._enclose(group, resource, removal):
+                if enclosed.barrier == UNKNOWN_VALUES:
+                    self.uncopied.update(group)
+                if enclosed.has_copy and self._has_unsafe_copy(group, enclosed, resource, removal):
                     continue
-                copy = ", copy the edit in case the role has moved," if has_copy else ""
+                copy = ", copy the edit in case the role has moved," if enclosed.has_copy else ""
                 summary = f"remove {subject} before {{lines}}{copy} and add it back afterward"
                 if "pause" in removal.features:
                     summary += "; a failed resource is stopped meanwhile"
                 if "wait" in removal.features:
                     summary += "; first wait until the role is not pending"
-                yield FixCandidate(text, summary, lines, barrier=barrier, is_untested=untested)
+                obstacle = barrier or enclosed.barrier
+                yield FixCandidate(enclosed.text, summary, lines, barrier=obstacle, is_untested=enclosed.is_untested)
+
+    def _has_unsafe_copy(self, group: Sequence[int], enclosed: Enclosed, resource: str, removal: Removal) -> bool:
+        """Whether the routine would copy outdated data, or a node's own."""
+        # A batch file repeats its `reg add`, which takes no data from the edited node.
+        if self.shell == "cmd" and "reg copy" not in enclosed.text and self._may_copy(group, removal):
+            return False
+        edited = [*group, *enclosed.lines]
+        return self._may_copy_stale_data(edited, resource, removal.key) or self._has_own_data(edited, removal.key)
+
+    def _explain_other_file(self, group: Sequence[int]) -> str:
+        """Why no routine can enclose these lines: another script makes their edits, and may have a dry run."""
+        files = [write.location.file for write in self._list_lost_on(group) if write.location and write.location.file]
+        is_script = files and not self.procedure.prose
+        return f"the edit is in {files[0]}, which may skip it in a dry run" if is_script else ""
 
     def _follows_lost_edit(self, group: Sequence[int]) -> bool:
         """Whether a script loses an earlier edit during the same stop, which must get its own removal first.
@@ -583,7 +632,8 @@ class FixCandidates:
         if copied and self._is_on_owner(group):
             features |= {"owner"}
         for resource, key in distinct(self._list_obstacles(group)):
-            yield Removal(resource, key, features, [write for write in copied if physical(key).covers(write.key)])
+            covered = [write for write in copied if physical(key).covers(write.key)]
+            yield Removal(resource, key, features, covered, self.writes)
 
     def _list_checkpoints(self, line: int) -> list[KeyPath]:
         """The checkpointed keys that a line edits."""
@@ -640,6 +690,8 @@ class FixCandidates:
             for each in removal, removal._replace(per_round=True):
                 if enclosed := enclose(self.barriers, group, each):
                     yield enclosed
+        elif not (procedure.prose or has_no_dry_run(self.barriers, group)):
+            yield Enclosed("", barrier=HAS_DRY_RUN)
         elif not (removal.copied or removal.per_edit):
             lost = [write.event for write in self._list_lost_on(group)]
             is_deleted = any(event.is_deletion and event.key.covers(physical(key)) for event in lost)

@@ -219,7 +219,12 @@ class FixBarriers:
         if self.shell == "powershell":
             passed = (node for node in self.tree.on_line(line) if _STOPS_OR_WAITS.fullmatch(get_name(node)))
             is_conditional = is_conditional or not all(is_harmless_node(node, self.tree, ()) for node in passed)
-        if is_conditional or self._list_assigned(line) or self._reads_state(line) or not self._runs_only(line, allowed):
+        if (
+            is_conditional
+            or self.list_assigned_on(line)
+            or self._reads_state(line)
+            or not self._runs_only(line, allowed)
+        ):
             return f"the edit depends on the commands before it in {quote_line(text)}"
         return ""
 
@@ -271,7 +276,7 @@ class FixBarriers:
         names = (get_name(node) for line in lines for node in self.tree.on_line(line))
         return {name[1:].rpartition(":")[2] for name in names if name.startswith("$")}
 
-    def _list_assigned(self, line: int, by: tuple[type, ...] = (ast.Assignment, ast.Increment)) -> set[str]:
+    def list_assigned_on(self, line: int, by: tuple[type, ...] = (ast.Assignment, ast.Increment)) -> set[str]:
         if self.shell != "powershell":
             code = self.code[line].lower()
             computed = re.findall(r"(\w+)\s*[-+*/]?=", " ".join(_ARITHMETIC.findall(code)))
@@ -317,7 +322,7 @@ class FixBarriers:
 
     def assigns_output(self, line: int) -> bool:
         """Whether a line of PowerShell stores the output of a program, or of a cmdlet that may query its computer."""
-        return bool(self._list_assigned(line)) and not self._runs_only(line, _SAME_ON_EACH_NODE, _JUMPS)
+        return bool(self.list_assigned_on(line)) and not self._runs_only(line, _SAME_ON_EACH_NODE, _JUMPS)
 
     def _statement(self, line: int) -> Sequence[int]:
         """The lines of a simple statement or an assignment; only the line itself for a loop or a condition."""
@@ -336,12 +341,12 @@ class FixBarriers:
         """The lines that set each variable. A function's parameters are set by its callers."""
         setters: dict[str, list[int]] = defaultdict(list)
         for line, text in enumerate(self.code):
-            for name in (*self._list_assigned(line, (ast.Node,)), *re.findall(r"%%(\w)\s+in\b", text, re.IGNORECASE)):
+            for name in (*self.list_assigned_on(line, (ast.Node,)), *re.findall(r"%%(\w)\s+in\b", text, re.IGNORECASE)):
                 setters[name.lower()].append(line)
             if "foreach-object" in self._commands[line]:  # the pipeline up to here sets `$_`
                 first = self._find_part(line).first
                 setters["psitem"] = setters["_"] = [*setters["_"], *range(first, line + 1)]
-            for name in self._list_assigned(line, (ast.Parameter,)):
+            for name in self.list_assigned_on(line, (ast.Parameter,)):
                 setters[name] += self.procedure.callers(line)
         return setters
 
@@ -409,12 +414,12 @@ class FixBarriers:
         shared = {
             at
             for at in self.with_routines(using)
-            if used.isdisjoint(self._list_assigned(at)) and not _KEEPS_STATE.search(self.code[at])
+            if used.isdisjoint(self.list_assigned_on(at)) and not _KEEPS_STATE.search(self.code[at])
         }
         setting = []
         for line in lines:
             own = {line} | (self.with_routines([line]) - shared)
-            if self._is_used({name for at in own for name in self._list_assigned(at)}, using):
+            if self._is_used({name for at in own for name in self.list_assigned_on(at)}, using):
                 setting.append(line)
         return setting
 
@@ -430,10 +435,10 @@ class FixBarriers:
             return found + [at for at, _, text in commands if text and at in lines and not is_harmless_program(text)]
 
         # A loop's variable keeps its last value, which matters unless the edit has its own loop.
-        inputs = self.list_used(edit).difference(*(self._list_assigned(at, (ast.ForEach,)) for at in edit))
+        inputs = self.list_used(edit).difference(*(self.list_assigned_on(at, (ast.ForEach,)) for at in edit))
         for at in lines:
             is_harmless = all(is_harmless_node(node, self.tree, self._routines) for node in self.tree.on_line(at))
-            if not is_harmless or inputs & self._list_assigned(at, (ast.ForEach,)):
+            if not is_harmless or inputs & self.list_assigned_on(at, (ast.ForEach,)):
                 found.append(at)
         return found
 
@@ -473,7 +478,7 @@ class FixBarriers:
                 statement = range(line, end + 1 if has_command else end)
             for at in sorted({line, *statement} - dependent):
                 dependent.add(at)
-                names = self._list_assigned(at, (ast.Node,))
+                names = self.list_assigned_on(at, (ast.Node,))
                 if follow and names:
                     waiting += [other for other in range(len(self.lines)) if self._is_used(names, [other])]
 

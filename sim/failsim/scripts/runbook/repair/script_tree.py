@@ -33,11 +33,14 @@ class ScriptTree:
         """The nodes that begin on a line."""
         return self._by_line.get(line, ())
 
+    def get_parent(self, node: ast.Node | None) -> ast.Node | None:
+        return self._parents.get(id(node))
+
     def climb(self, node: ast.Node | None) -> Iterator[ast.Node]:
         """Yield a node and those around it, the innermost first."""
         while node is not None:
             yield node
-            node = self._parents.get(id(node))
+            node = self.get_parent(node)
 
     def find_around(self, node: ast.Node, is_wanted: Callable[[ast.Node], bool], depth: int = 4) -> list[ast.Node]:
         """The nearest wanted node around this one, or around each use of the function or named block that has it."""
