@@ -16,32 +16,31 @@ from markdown_text import code_block, escape, join_page, table
 SOURCE = Path(__file__).parent.parent
 
 SECTIONS = {
-    "Run and check scenarios": "run check sweep survive loss_map blame shrink replay stream images",
-    "Load scenarios": "load loads variants find_scenarios Scenario",
-    "Scripts and collected clusters": "check_procedure runbook owner_conditions audit import_cluster",
+    "Run and check scenarios": "run check sweep survive loss_map shrink replay",
+    "Load scenarios": "load loads variants Scenario",
+    "Scripts and collected clusters": "check_procedure audit import_cluster",
     "Drive a simulation": """Simulation harness.views.Role harness.views.Node harness.views.CommandResult
         harness.views.RegistryView""",
     "Programs and crashes": "Program SharedFolder crashes Stopping",
     "Hypothesis": """strategies.runs strategies.schedules strategies.scenarios strategies.ClusterMachine
         strategies.OperatorMachine""",
     "The pytest fixture": "pytest_plugin.hooks.Failsim",
-    "Results": "Run judge.verdict.WriteGroup Check Sweep Survival ProcedureResult Verdict",
+    "Results": "Run judge.write_verdicts.WriteGroup Check Sweep Survival ProcedureResult Verdict",
 }
 """The names in each section, relative to the package `failsim`."""
 
-ONLY_NAMED = {
-    "Parts of a run's result": """judge.verdict.WriteVerdict Fate Cause AnomalyKind
-        judge.findings.lost_settings.LostSetting history.account.Entry history.account.Location
-        judge.conditions.OwnerCondition judge.conditions.OtherOwner report.moment.Moment""",
-    "Parts of a check": """explore.check.CheckedWrites explore.check.CheckedOutcome
-        explore.checker.availability.CheckedAvailability explore.checker.availability.Guarantee""",
-    "Parts of a sweep": """explore.sweep.SweptWrites explore.sweep.SweptAvailability explore.sweep.SweptRole
-        explore.sweep.Share""",
-    "Parts of a design review": "design.results.Cell design.results.Answer design.results.Survives",
-    "Other results": "LossMap Shrunk explore.blame.SmallestFix scripts.runbook.result.Correction Audit",
-    "[Errors](python.md#errors)": "ScenarioError ClusterError TokenError SimulationError MapError",
+PARTS = {
+    "`Run.writes`": ("judge.write_verdicts.WriteVerdict", "label node fate cause why advice"),
+    "`Check.writes`": ("explore.check_result.CheckedWrites", "always fates"),
+    "`Check.availability`": ("explore.checker.availability.CheckedAvailability", "comes_back keeps_quorum"),
+    "`Sweep.writes`": ("explore.sweep.SweptWrites", "fates causes"),
+    "`Sweep.availability`": ("explore.sweep.SweptAvailability", "runs roles quorum_lost"),
+    "`Survival.cells`": ("design.results.Cell", "combination roles quorum"),
+    "`ProcedureResult.fix`": ("scripts.runbook.result.Correction", "text summary verdict refusal manual"),
+    "The result of `shrink`": ("Shrunk", "text verdict"),
+    "The result of `audit`": ("Audit", "passed reasons findings risks"),
 }
-"""The public names that the page lists without a description."""
+"""For each part of a result, the class of its items and their main attributes. The page does not name the class."""
 
 DETAILS = "\n\nDetails:\n"
 """Begins the part of a docstring that only `help()` shows."""
@@ -235,12 +234,11 @@ def read_docstrings(name: str) -> dict[str, str]:
     return {member: docstring for member, (_, docstring) in _list_members(module, definition).items()}
 
 
-def _list_other_names() -> Iterator[tuple[str, str]]:
-    for subject, text in ONLY_NAMED.items():
-        names = [f"failsim.{name}" for name in text.split()]
-        for name in names:
-            _require(name)
-        yield subject, ", ".join(f"`{name}`" for name in names)
+def _list_parts() -> Iterator[tuple[str, str]]:
+    for part, (name, attributes) in PARTS.items():
+        if unknown := set(attributes.split()) - read_docstrings(f"failsim.{name}").keys():
+            raise ValueError(f"{name} lacks {', '.join(sorted(unknown))}; correct PARTS in sim/docs/api_reference.py")
+        yield part, ", ".join(f"`{attribute}`" for attribute in attributes.split())
 
 
 def _describe(name: str) -> Iterator[str]:
@@ -250,8 +248,8 @@ def _describe(name: str) -> Iterator[str]:
         yield from _describe_function(name, definition, ast.get_docstring(definition) or "")
     else:
         yield f"### {definition.name}"
-        if definition.name not in CREATED_BY_USERS:
-            yield f"Class `{name}`. {SEE_ALSO.get(definition.name, '')}".rstrip()
+        if definition.name in SEE_ALSO:
+            yield SEE_ALSO[definition.name]
         yield from _describe_class(name, module, definition)
 
 
@@ -267,7 +265,11 @@ def page() -> str:
             anchor = re.sub(r"\W", "", heading.lower())
             links.append(f"[`{name.rpartition('.')[2]}`](#{anchor})")
         contents.append((section, ", ".join(links)))
-    blocks += ["## Other public names", table(("Subject", "Names"), _list_other_names())]
+    blocks += ["## Parts of results", table(("Part", "Attributes"), _list_parts())]
+    blocks.append(
+        "`failsim.Fate`, `failsim.Cause` and `failsim.AnomalyKind` are the enumerations of the "
+        "[fates and causes](fates.md). For the exceptions, see [Errors](python.md#errors)."
+    )
     api = _parse("failsim.api")
     assert api is not None
     introduction = [

@@ -27,6 +27,8 @@ saves and restores checkpoints.
     Core             cluster, judge, declarations, history, checkpoint, registry
     Base             syntax, files, log_text, rules, json_types
 
+`stored` converts what users stored with other releases.
+
 Names are imported on first use, so `import failsim` is fast.
 """
 
@@ -57,7 +59,7 @@ if TYPE_CHECKING:
         variants,
     )
     from failsim.design.results import Survival
-    from failsim.explore.maps.loss_map import MapError
+    from failsim.explore.maps.drawing import MapError
     from failsim.explore.runs.token import TokenError
     from failsim.explore.shrink import Shrunk
     from failsim.gate.audit import audit
@@ -136,7 +138,7 @@ _HOMES = {
     "Check": "failsim.results",
     "Fate": "failsim.history.fates",
     "LossMap": "failsim.results",
-    "MapError": "failsim.explore.maps.loss_map",
+    "MapError": "failsim.explore.maps.drawing",
     "ProcedureResult": "failsim.scripts.runbook.result",
     "SharedFolder": "failsim.harness.storage.folders",
     "Program": "failsim.harness.programs.program",

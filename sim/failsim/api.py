@@ -55,11 +55,11 @@ from failsim.scenario.discovery import load_discovered
 from failsim.scenario.loading.sharing import sharing
 from failsim.scenario.model import Scenario, UnknownCheckpoints
 from failsim.scenario.notes import Origin
-from failsim.scenario.renamed_choices import rename_choices
 from failsim.scenario.script_protocol import InputError
 from failsim.scenario.times import Time, to_microseconds
 from failsim.scripts.runbook.options import ProcedureOptions, with_settings
 from failsim.simulated.run import collect_final_images, start_run
+from failsim.stored.tokens import rename_choices
 from failsim.syntax import yaml_writer
 from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import quoted

@@ -921,7 +921,7 @@ chapters:
         statement: 'Before Windows Server 2008, a resource that remains failed is not retried unless RetryPeriodOnFailure is set.'
         source: ['KB 228923']
         strength: documented
-        code: [failsim.cluster.properties.resource_default]
+        code: [failsim.declarations.settings.stored_default]
         pins:
           - tests/driver/test_clauses.py::test_failed_resource_is_retried_when_configured
           - scenarios/ping-pong.yaml
@@ -962,7 +962,7 @@ chapters:
         statement: 'A resource is restarted up to RestartThreshold times (3) within RestartPeriod (900 s). After that, its group fails over.'
         source: ['fact 65', 'MSDN resources-restartthreshold', 'MSDN resources-restartperiod']
         strength: documented
-        code: [failsim.cluster.resource.Recover, failsim.cluster.resource.LetFailureLapse, failsim.cluster.properties.resource_default]
+        code: [failsim.cluster.resource.Recover, failsim.cluster.resource.LetFailureLapse, failsim.declarations.settings.stored_default]
         pins:
           - tests/driver/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
       - id: one-restart
@@ -1071,7 +1071,7 @@ chapters:
         statement: 'Properties that have not been set show their documented defaults.'
         source: ['fact 63', 'fact 64', 'fact 65', 'fact 66', 'fact 67']
         strength: documented
-        code: [failsim.driver.execution.listings.describe_resource, failsim.driver.execution.listings.describe_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
+        code: [failsim.driver.execution.listings.describe_resource, failsim.driver.execution.listings.describe_group, failsim.declarations.settings.stored_default]
         pins:
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: service-name
@@ -1303,7 +1303,7 @@ chapters:
         statement: 'By default, a group does not fail back.'
         source: ['fact 69', 'MSDN groups-autofailbacktype']
         strength: documented
-        code: [failsim.cluster.properties.group_default, failsim.cluster.group.FailBack]
+        code: [failsim.declarations.settings.stored_default, failsim.cluster.group.FailBack]
         pins:
           - tests/driver/test_clauses.py::test_failback_happens_only_when_enabled
       - id: failback

@@ -5,7 +5,6 @@ import pytest
 import failsim
 from failsim.api import as_scenario
 from failsim.explore.check import check
-from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.history.events import EventLog
 from failsim.report.console.story import reword_events
 
@@ -57,15 +56,3 @@ def test_a_short_interruption_is_survived_in_every_timing(options):
 def test_the_timeline_has_one_row_for_an_unreachable_role():
     rows = reword_events(failsim.run(scenario(UNPLUG)).reading).values()
     assert [row.text for row in rows if row and "reach" in row.text] == ["R is unreachable: node A is unplugged"]
-
-
-@pytest.mark.parametrize(
-    ("fault", "networks", "is_old"),
-    [(UNPLUG, ["AB"], False), (CRASH, ["A", "B"], False), (CRASH, ["AB"], True)],
-    ids=["unplug", "subnets", "after the edit for a stretched subnet"],
-)
-def test_a_file_with_new_keys_has_no_earlier_result(fault, networks, is_old):
-    networks = {f"Net{nodes}": {"role": "mixed", "nodes": list(nodes)} for nodes in networks}
-    sites = {"East": ["A"], "West": ["B"]}
-    stored = as_scenario(scenario(fault, release=2016, networks=networks, sites=sites, site_aware=False))
-    assert bool(explain_upgrade(stored, lambda _: True)) == is_old

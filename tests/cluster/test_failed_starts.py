@@ -279,32 +279,6 @@ def test_the_warning_names_the_instance_if_the_statement_reaches_its_node(tmp_pa
 DISABLED = f"{GROUP}\nregistry: {{B: {{'{KEY}': {{Start: 4}}}}}}"
 
 
-@pytest.mark.quick(one_in=3)
-@pytest.mark.parametrize(
-    ("text", "cluster", "rules"),
-    [
-        (on("A", LOGIN), GROUP, "missing-on-replica"),
-        ("Get-ClusterGroup", DISABLED, "cluster-service-disabled"),
-        (on("A", LOGIN), DISABLED, "cluster-service-disabled, missing-on-replica"),
-    ],
-)
-def test_a_strict_failure_names_a_comment_that_works(tmp_path, text, cluster, rules):
-    comment = f"failsim: ignore[{rules}] REASON"
-    result = check_strictly(tmp_path, "a.ps1", text, cluster)
-    assert (result.exit_code, "If a warning is intended" in result.output) == (1, True)
-    assert f"add the comment '{comment}' above line 1." in " ".join(result.output.split())
-
-    result = check_strictly(tmp_path, "a.ps1", f"# {comment}\n{text}", cluster)
-    assert (result.exit_code, "is intended" in result.output) == (0, False), result.output
-
-
-@pytest.mark.quick(one_in=2)
-@pytest.mark.parametrize("other", ["Stop-ClusterGroup Pay", r"reg add HKLM\SOFTWARE\Shop /v Port /d 1 /f"])
-def test_another_failure_has_no_upgrade_note(tmp_path, other):
-    result = check_strictly(tmp_path, "a.ps1", on("A", LOGIN) + other)
-    assert (result.exit_code, "is intended" in result.output) == (1, False)
-
-
 @pytest.mark.parametrize(
     ("storage", "warns"),
     [

@@ -221,7 +221,8 @@ def test_check_finds_a_fault_during_the_migration():
 
 
 def test_an_unreadable_drain_setting_is_reported():
-    assert "DrainOnShutdown must be 0 or 1" in read_notes(REBOOT, properties={"DrainOnShutdown": "never"})
+    with pytest.raises(failsim.ScenarioError, match=r"\['DrainOnShutdown'\]: DrainOnShutdown must be 0 or 1"):
+        read_notes(REBOOT, properties={"DrainOnShutdown": "never"})
 
 
 @pytest.mark.sampled(one_in=5)

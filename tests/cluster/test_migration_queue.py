@@ -89,8 +89,6 @@ NOTES = {
     "only the hosts' limit": (2022, None, {LIMIT: 4}, "It takes precedence and is 1 by default"),
     "the hosts' limit before Server 2022": (2019, None, {LIMIT: 4}, ""),
     "the cluster's limit before Server 2022": (2019, 4, {}, "is ignored before release 2022"),
-    "a word": (2022, "many", {}, "must be a whole number"),
-    "a negative number": (2022, -1, {}, "must be a whole number"),
 }
 
 
@@ -103,3 +101,9 @@ def test_a_limit_that_may_not_apply_gets_a_note(release, value, defaults, text):
 def test_the_clusters_limit_does_not_change_the_history_that_a_released_token_replays():
     stated, plain = host(properties={PARALLEL: 4}).run(), host().run()
     assert facts_digest(stated.history) == facts_digest(plain.history)
+
+
+@pytest.mark.parametrize("value", ["many", -1])
+def test_an_invalid_limit_is_an_error(value):
+    with pytest.raises(failsim.ScenarioError, match=f"{PARALLEL} must be a whole number"):
+        host(2022, properties={PARALLEL: value}).load()

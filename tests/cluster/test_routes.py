@@ -8,7 +8,6 @@ from failsim.cluster.properties import heartbeat_threshold
 from failsim.declarations.assumptions import HEARTBEATS
 from failsim.explore.check import check
 from failsim.explore.reruns.assumed_settings import list_assumed_settings
-from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.history.events import Command
 from failsim.history.notes import INEFFECTIVE_FAULT
 from failsim.report.quorum import count_votes
@@ -86,15 +85,6 @@ THRESHOLDS = {
 @pytest.mark.parametrize(("cluster", "missed"), THRESHOLDS.values(), ids=THRESHOLDS)
 def test_the_threshold_follows_sites_and_subnets(cluster, missed):
     assert heartbeat_threshold(as_scenario(scenario(UNPLUG, **cluster)).cluster, "A", "B") == missed
-
-
-def test_an_older_test_learns_the_edit_that_keeps_its_threshold():
-    def passes(each):
-        return failsim.run(each).availability.roles["G"].downtime < 20_000_000
-
-    stored = as_scenario(scenario({"fault": "crash", "node": "A"}, sites=SITES, site_aware=False))
-    assert not passes(stored)
-    assert "set 'CrossSubnetThreshold: 10' under 'properties:'" in explain_upgrade(stored, passes).text
 
 
 UNPLUGGED = {

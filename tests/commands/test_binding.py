@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-import failsim
 from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, FileReaders
 from failsim.commands.binding import Argument, bind
 from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS, cmdlet
@@ -111,12 +110,3 @@ def test_an_error_has_a_code(line: str, code: CommandErrorCode) -> None:
     with pytest.raises(CommandError) as caught:
         plain(line)
     assert caught.value.code is code
-
-
-def test_a_stored_scenario_still_loads_with_confirm_on_a_cmdlet_that_lacks_it():
-    scenario = failsim.loads(
-        "scenario: x\ncluster: {nodes: [A, B], groups: {G: {resources: {R: {}}}}}\n"
-        "steps: [{at: 1s, do: 'Stop-ClusterGroup G -Confirm:$false'}]"
-    )
-    assert failsim.run(scenario).resources["R"]["state"] == "Offline"
-    assert "-Confirm is ignored" in scenario.remarks[0]

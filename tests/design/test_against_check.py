@@ -16,10 +16,10 @@ from failsim.api import load_designs
 from failsim.design import searches
 from failsim.design.failures import Kind, list_combinations
 from failsim.design.search import review
-from failsim.syntax.yaml_document import parse_to_data
 from tests import sizes
 from tests.design.random_designs import random_design
 from tests.support.disaster_recovery import add_disaster_recovery
+from tests.support.yaml_data import parse_to_data
 
 ANSWERS = {(True, True): "yes", (False, False): "no", (False, True): "chance"}
 

@@ -13,7 +13,7 @@ from failsim.design.components import list_hints, with_redundant
 from failsim.design.failures import Kind, list_combinations
 from failsim.design.parts import split_design
 from failsim.design.search import review
-from failsim.syntax.yaml_document import parse_to_data
+from tests.support.yaml_data import parse_to_data
 
 SITES = {"East": ["N1"], "West": ["N2"]}
 NETWORKS = {"Public": {"role": "mixed"}, "Other": {"role": "mixed"}}

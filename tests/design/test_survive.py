@@ -8,7 +8,7 @@ import failsim
 from failsim.api import load_designs
 from failsim.design.failures import Kind
 from failsim.design.search import review
-from failsim.explore.check import StopSearch
+from failsim.explore.checker.search import StopSearch
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 

@@ -10,7 +10,6 @@ from failsim.design.conclusion import conclude
 from failsim.design.counterparts import find_baseline
 from failsim.design.requirements import CLASSES, is_in_class, list_unmet
 from failsim.design.results import Answer, Survives
-from failsim.syntax.yaml_document import parse_to_data
 from tests.design.small_designs import (
     CHANCE,
     LAN,
@@ -27,6 +26,7 @@ from tests.design.small_designs import (
     stated,
     yes,
 )
+from tests.support.yaml_data import parse_to_data
 
 
 @pytest.mark.parametrize(

@@ -49,7 +49,7 @@ def list_losses(verdict: Verdict) -> list[str]:
     writes = [each for each in verdict.writes if each.value != "Finished"]
     finished, found = len(writes) < len(verdict.writes), []
     for write in writes:
-        is_covered = verdict.monitor.is_covered(verdict.monitor.courses[write.id].event)
+        is_covered = verdict.monitor.is_covered(verdict.monitor.records[write.id].event)
         is_moot = _sets_current_data(verdict, write) and any(
             (later.key, later.value) == (write.key, write.value) and later.id > write.id and later.survives
             for later in writes
@@ -61,7 +61,7 @@ def list_losses(verdict: Verdict) -> list[str]:
 
 def _sets_current_data(verdict: Verdict, write: WriteVerdict) -> bool:
     """Whether a write has the data that every node starts with, so that a later change makes it moot."""
-    event = verdict.monitor.courses[write.id].event
+    event = verdict.monitor.records[write.id].event
     initial = Monitor(verdict.begin).nodes.values()
     return all(each.value_at(event.key, event.value) == event.data for each in initial)
 

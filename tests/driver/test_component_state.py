@@ -10,7 +10,6 @@ from failsim.cluster.membership import HearNode
 from failsim.cluster.profile import PERIODS, TIMERS
 from failsim.driver.execution.scripting.initial_state import FORCED_QUORUM
 from failsim.history import events
-from failsim.scenario.ambiguities import ONCE_ZERO
 from failsim.simulated.run import start_run
 from tests.driver.small_cluster import EDIT, KEY, build, errors, run, script, times
 from tests.support.builder import do, fault
@@ -116,7 +115,7 @@ def test_a_timer_of_zero_works_or_is_rejected(timer):
     steps = EDIT, fault("witness-offline", at="10s", for_="300s")
     for release in (2003, 2022):
         scenario = build(*steps, release=release, nodes=["A", "B"], timing={timer: "0s"})
-        if timer in PERIODS and timer not in ONCE_ZERO:
+        if timer in PERIODS:
             with pytest.raises(failsim.ScenarioError, match="cannot be 0"):
                 failsim.run(scenario)
         else:

@@ -89,7 +89,7 @@ def test_which_rejections_fail_a_procedure(lines, passes):
     ],
 )
 def test_changes_that_a_script_does_not_undo(lines, left):
-    changes = run_procedure(*lines, expect={"changes": "survive-unless-rejected"}).monitor.temporary
+    changes = run_procedure(*lines, expect={"changes": "survive-unless-rejected"}).monitor.facts.temporary
     assert sorted(f"{each.target.name} {each.target.condition.value}" for each in changes) == left
 
 

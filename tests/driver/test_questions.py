@@ -72,4 +72,4 @@ def test_an_edit_is_lost_only_if_the_cluster_first_notices_a_stopped_service():
     ],
 )
 def test_timing_is_open_after_a_limited_wait_or_a_move_without_a_target(command, is_open):
-    assert run_procedure(command, EDIT).monitor.has_open_timing is is_open
+    assert run_procedure(command, EDIT).monitor.facts.has_open_timing is is_open

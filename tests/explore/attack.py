@@ -23,10 +23,10 @@ from unittest.mock import patch
 import failsim
 from failsim.driver.core.choices import SeededSource
 from failsim.driver.run import RunError
-from failsim.explore.check import StopSearch, check
+from failsim.explore.check import check
 from failsim.explore.check_result import Check
 from failsim.explore.checker import slicing_plan
-from failsim.explore.checker.search import Progress
+from failsim.explore.checker.search import Progress, StopSearch
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.runs.outcome import summarize_outcome
 from failsim.explore.runs.rerun import run_scenario

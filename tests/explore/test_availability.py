@@ -16,11 +16,10 @@ from click.testing import CliRunner
 
 import failsim
 from failsim.cli import main
-from failsim.explore.check import StopSearch
 from failsim.explore.checker import availability
 from failsim.explore.checker.assumptions import initial_assumptions
 from failsim.explore.checker.downtime import longest_downtime
-from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
+from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction, StopSearch
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.zone import Zone
 from failsim.scenario.model import Scenario

@@ -10,12 +10,12 @@ import failsim
 from failsim.explore.checker import strategy
 from failsim.explore.checker.fingerprint import Fingerprints
 from failsim.explore.repair.counterfactual import LossCase, RepeatableRun, ScenarioChange
-from failsim.explore.repair.trial import run_baseline
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.history.account import RATES_NOT_COVERED
 from failsim.scenario.model import Scenario
 from failsim.scripts.batch.state import ScriptFrame
 from failsim.scripts.runbook.disturbances.catalog import list_disturbances, with_disturbance
+from tests.support.baselines import run_baseline
 
 SECOND = 1_000_000
 WRITE = r"reg add HKLM\SOFTWARE\R /v V /t REG_DWORD /d 1 /f"

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.cli.runbook import runbook
-from failsim.explore.repair.trial import run_baseline
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history.fates import Fate
 from failsim.judge.fixes.advice import USE_CLUSTER_COMMAND
@@ -25,6 +24,7 @@ from failsim.scripts.runbook import procedure as procedure_check
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.procedure import describe_fix
 from tests.library import ROOT
+from tests.support.baselines import run_baseline
 from tests.support.builder import Draft, do, fault, nodes
 
 APP = r"SOFTWARE\Fabrikam\App"

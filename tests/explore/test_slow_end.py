@@ -152,16 +152,6 @@ def test_a_slow_end_that_runs_out_of_time_is_no_clean_pass():
         assert "unknown: the time is up" in checked.all_warnings[0].text
 
 
-def test_an_upgrade_note_has_every_edit_that_strict_needs():
-    cluster = {"release": "2012 R2", "nodes": ["N1", "N2", "N3"], "roles": {"Shop": {"type": "Virtual Machine"}}}
-    [note] = (each.text for each in failsim.run(build("9s", cluster=cluster)).deciding if each.code == "upgrade")
-    assert "'heartbeats_missed: 5'" in note
-    assert "'limits: regression'" in note
-
-    edited = build("9s", cluster=cluster | {"timing": {"heartbeats_missed": 5}}, limits="regression")
-    assert failsim.run(edited, strict=True).passed is True
-
-
 def test_each_repetition_of_a_deadline_must_hold_at_the_slow_end():
     """The first repetition comes before the crash, and the second waits for an unmeasured start."""
     online = {"at": "0s", "repeat": 2, "every": "11s", "within": "30s", "expect": {"roles": {"Shop": {"online": True}}}}

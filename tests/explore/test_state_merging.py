@@ -10,9 +10,9 @@ import pytest
 
 import failsim
 from failsim.api import as_scenario
-from failsim.explore.check import StopSearch, check
+from failsim.explore.check import check
 from failsim.explore.checker import strategy
-from failsim.explore.checker.search import HISTORIES, PathSearch, gc_disabled
+from failsim.explore.checker.search import HISTORIES, PathSearch, StopSearch, gc_disabled
 from failsim.explore.checker.state_merging import START, MergingSearch
 from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario

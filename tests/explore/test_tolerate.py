@@ -194,7 +194,7 @@ def test_only_a_rejection_that_the_fault_caused_has_no_warning(before, command, 
     steps = [*before, {"at": "60s", "on": "A", "do": command}]
     pinned = {"may": [CRASH | {"node": struck}], "choices": {"may/1/1": 1, "may/1/at/1": at}}
     monitor = failsim.run(scenario(*steps, nodes="ABC", expect={}, until="65s", **pinned)).monitor
-    assert monitor.has_disturbance_begun
+    assert monitor.facts.has_disturbance_begun
     assert len(monitor.refused) == 1
     assert bool(list(list_failed_steps(monitor))) is is_warned
 

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.files.text import TextError, is_code_page, read_text
+from failsim.files.text import TextError, decode, encode_text, is_code_page, read_text
 
 LINE = "reg add HKLM\\SOFTWARE\\Contoso /v Ort /d Zürich"
 
@@ -18,10 +18,8 @@ LINE = "reg add HKLM\\SOFTWARE\\Contoso /v Ort /d Zürich"
     [
         (LINE.encode(), "utf-8"),
         (codecs.BOM_UTF8 + LINE.encode(), "utf-8"),
-        (LINE.encode("utf-16"), "utf-16-le"),
-        (LINE.encode("utf-16-le"), "utf-16-le"),
-        (codecs.BOM_UTF16_BE + LINE.encode("utf-16-be"), "utf-16-be"),
-        (LINE.encode("utf-16-be"), "utf-16-be"),
+        (LINE.encode("utf-16"), "utf-16le"),
+        (codecs.BOM_UTF16_BE + LINE.encode("utf-16-be"), "utf-16be"),
         (LINE.encode("cp1252"), "cp1252"),
     ],
 )
@@ -43,9 +41,10 @@ def test_the_code_page_can_be_named() -> None:
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        ("Grüße\nä".encode()[:-1], "2:1: byte 0xc3 is not valid UTF-8; the file may be truncated"),
-        ("ab\nc".encode("utf-16")[:-1], "2:1: byte 0x63 is not valid UTF-16-LE"),
-        (b"\x7fELF\1\1\0\0\0\0", "1:1: expected a text file, found binary data"),
+        (codecs.BOM_UTF8 + "Grüße\nä".encode()[:-1], "1:1: the file is damaged"),
+        ("ab\nc".encode("utf-16")[:-1], "1:2: found a null byte: the file is binary, truncated, or UTF-16 without"),
+        (LINE.encode("utf-16-le"), "1:2: found a null byte"),
+        (b"\x7fELF\1\1\0\0\0\0", "1:7: found a null byte"),
     ],
 )
 def test_invalid_text_is_reported_with_its_position(data: bytes, message: str) -> None:
@@ -61,3 +60,22 @@ def test_arbitrary_bytes_are_decoded_or_rejected(data: bytes, code_page: int) ->
     except TextError as error:
         place = (error.line, error.column)
     assert min(place) >= 1
+
+
+@pytest.mark.parametrize("data", [b"", codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE])
+def test_an_empty_file_has_no_text_and_no_warning(data, caplog):
+    assert (read_text(data).text, read_text(data).assumed, caplog.text) == ("", False, "")
+
+
+@pytest.mark.parametrize("code_page", [1252, 1251, 932])
+def test_no_installed_guesser_is_asked(code_page, monkeypatch):
+    monkeypatch.setattr("bs4.dammit._chardet_dammit", lambda _: pytest.fail("asked a guesser"))
+    for byte in range(1, 256):
+        data = b"a" + bytes([byte]) + b" b"
+        decoded = decode(data, code_page)
+        assert encode_text(decoded.text, decoded.encoding).decode(decoded.encoding) == decoded.text
+
+
+def test_a_file_that_is_invalid_in_the_stated_code_page_is_refused():
+    with pytest.raises(TextError, match="code page 932"):
+        read_text(b"a\x81 b", 932)

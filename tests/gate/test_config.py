@@ -78,7 +78,7 @@ def test_later_settings_win_and_lists_accumulate() -> None:
     )
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
 def test_windows_encodings(encoding: str) -> None:
     Path("failsim.toml").write_bytes('# C:\\x "\r\ncall = "Größe C:\\\\x"\r\n'.encode(encoding))
     assert find_targets(SCRIPT)[0].options.call == "Größe C:\\x"

@@ -133,13 +133,3 @@ def with_context(context):
 def test_a_damaged_context_is_refused(context):
     with pytest.raises(HistoryError):
         Verdict(from_lines(with_context(context)))
-
-
-def test_the_released_attributes_of_a_ledger_still_work():
-    monitor = procedure("throw 'x'").run().monitor
-    assert (monitor.stopped, monitor.step_count) == (True, 1)
-    monitor.stopped = False
-    assert monitor.facts.stopped is False
-    assert monitor.script_texts == {1: "throw 'x'"}
-    monitor.locate(2, monitor.locations[2], (7,))
-    assert monitor.callers == {2: (7,)}

@@ -14,8 +14,7 @@ from typing import Any
 
 from failsim.cluster import database, reconfiguration
 from failsim.cluster.migration import CLUSTER_LIMIT, HOST_LIMIT
-from failsim.cluster.properties import resource_default
-from failsim.declarations.settings import ONLY_IN_DEFAULTS, effective_value
+from failsim.declarations.settings import ONLY_IN_DEFAULTS, effective_value, stored_default
 from failsim.driver.core.world import World
 from failsim.driver.execution import listings
 from failsim.driver.execution.scripting import cmdlet_objects
@@ -227,7 +226,7 @@ def _add_cloud_witness(job, plan):
 
 
 def _restart_settings(plan):
-    return {name: resource_default(plan, name) for name in ("RestartAction", "RestartThreshold", "RestartPeriod")}
+    return {name: stored_default(plan, name) for name in ("RestartAction", "RestartThreshold", "RestartPeriod")}
 
 
 def _resource(world: World, name: str, more: Mapping[str, object] | str) -> dict[str, Any]:

@@ -55,7 +55,7 @@ def test_an_audit_with_a_gap_is_inconclusive(
 ) -> None:
     status, out, _ = called(capsys, "audit", str(collect(tmp_path, files, **more)), "--json")
     result = json.loads(out)
-    assert (status, result["passed"], result["findings"]) == (3, False, [])
+    assert (status, result["passed"], result["findings"]) == (3, None, [])
     assert reason in result["inconclusive"][0]
     page = render_audit_page(audit(tmp_path))
     assert "INCONCLUSIVE" in page

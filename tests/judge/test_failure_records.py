@@ -9,7 +9,7 @@ from msgspec.structs import replace
 import failsim
 from failsim.gate.known_failures import find_excuse
 from failsim.history.fates import Cause, Fate
-from failsim.judge.failures.failure import Failure, FailureLine, Subject
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.judge.failures.uncertainty import AllCases
@@ -47,12 +47,6 @@ def test_the_released_arguments_give_the_same_line_and_key(kind):
         assert (str(released), released.key) == (str(failure), failure.key)
         assert name_failure(str(released)) == name_failure(str(failure))
         assert str(replace(released, name="other")) != str(failure)
-
-
-def test_a_line_can_be_made_from_text():
-    line = FailureLine("quorum: lost")
-    line.key = "quorum"
-    assert (line, line.key) == ("quorum: lost", "quorum")
 
 
 @pytest.mark.parametrize(("cause", "expected"), [(Cause.UNSAVED, True), (Cause.WRONG_NODE, False)])

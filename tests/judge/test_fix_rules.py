@@ -4,10 +4,10 @@ import re
 
 import failsim
 from failsim.history.fates import Fate
+from failsim.history.notes import MAX_LISTED
 from failsim.judge.fixes.advice import SAMPLES, USE_CLUSTER_COMMAND, Advice
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.what_if import EDIT_DURATION, postpone_events
-from failsim.judge.wording import MAX_LISTED
 from failsim.registry import KeyPath
 from tests.judge.tables import assert_text, table
 from tests.judge.two_nodes import (

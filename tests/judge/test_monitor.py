@@ -28,7 +28,7 @@ WRITES = ("set", "app", "delete", "delete-key", "parameter")
 
 def verdict(monitor: Monitor) -> object:
     """Fate and cause of each write by its name, and the kinds of anomalies."""
-    judged = {course.name: judge(monitor, write) for write, course in monitor.courses.items()}
+    judged = {course.name: judge(monitor, write) for write, course in monitor.records.items()}
     fates = tuple((name, found.fate, found.cause) for name, found in sorted(judged.items()))
     return fates, frozenset(each.kind for each in anomalies(monitor, 0))
 

@@ -9,9 +9,9 @@ import failsim
 from failsim.history.events import Saved
 from failsim.history.jsonl import from_lines, to_lines
 from failsim.history.ledger import HistoryError
+from failsim.history.notes import MAX_LISTED
 from failsim.judge.loss_windows.losses import Losses
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MAX_LISTED
 from tests.judge.tables import assert_text, table
 from tests.judge.two_nodes import (
     ADD,

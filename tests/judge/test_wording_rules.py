@@ -58,17 +58,11 @@ def test_choices():
         ),
         "open-ended": ("open-ended", None, False, "the window is open-ended"),
         "pair": ("pair", None, False, "a loss that takes two disturbances is never tolerated"),
-        "double failure": (
-            "double-failure",
-            None,
-            True,
-            "the change is saved, and its restore fails only if a second failure interrupts it",
-        ),
     },
 )
 def test_loss_picture(kind, length, accepted, text):
     window = LossWindow(label="edit", location=Location(3), kind=WindowKind(kind), rules=(), failures=(), length=length)
-    assert (window.accepted, window.describe_under("somebody moves G")) == (accepted, f"if G is moved, {text}")
+    assert (window.tolerated, window.describe_under("somebody moves G")) == (accepted, f"if G is moved, {text}")
     assert (window.to_json()["line"], window.to_json()["seconds"]) == (3, length and length / 1e6)
 
 

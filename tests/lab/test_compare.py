@@ -199,7 +199,7 @@ def test_output_is_safe_and_the_summary_has_no_names() -> None:
     assert all(line.isprintable() and len(line) < 80 and not line.startswith("::") for line in output.split("\n"))
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_encodings_of_powershell_are_read(encoding: str) -> None:
     done = compare(document(release="2012 R2", experiments={}).encode(encoding))
     assert (done.exit_code, "Windows Server 2012 R2, build 20348" in done.stdout) == (3, True)

@@ -143,12 +143,6 @@ def test_a_check_that_works_before_a_change_can_fail_after_it(tmp_path, shell, c
         assert check(tmp_path, shell, main=text.replace("BACK", "UNDO~WAIT")) == PASS
 
 
-def test_a_monitor_has_the_released_tables_of_calls():
-    monitor = as_steps("function F { EDIT }~F~F~UNDO").run().monitor
-    assert list(monitor.callers.values()) == [(2,), (3,)]
-    assert len(set(monitor.positions.values())) == 3
-
-
 def test_a_report_lists_equal_commands_on_one_line_once():
     draft = as_steps("SAVED; if ($false) { EDIT; EDIT }")
     for each in draft, draft.having(cases="all"):

@@ -86,33 +86,7 @@ def test_assumptions_share_one_line_unless_verbose() -> None:
     assert list(summarize_notes(notes, verbose=True)) == [f"a, b, c: {text}" for text in reversed(texts.values())]
 
 
-def test_a_golden_verdict_from_before_a_correction_names_the_edit(project: Project) -> None:
-    text = "cluster: {release: 2022, nodes: [A, B, C], groups: {R: {resources: {Web: {}}}}%s}\n"
-    text += "steps: [{fault: crash, node: A}]\nexpect: {quorum: kept}\n"
-    project.write("a.yaml", text % ", timing: {heartbeats_missed: 10}")
-    project.run("a.yaml", "--failsim-update").assert_outcomes(passed=1)
-
-    project.write("a.yaml", text % "")
-    result = project.run("a.yaml")
-    result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(
-        ["*failsim notes (not failures)*", "a.yaml: Changed in 0.8.0: *'heartbeats_missed: 10' under 'timing:'."]
-    )
-
-
 HYPER_V = "cluster: {release: 2012 R2, nodes: [A, B, C], groups: {R: {resources: {VM: {type: Virtual Machine}}}}%s}\n"
-
-
-def test_golden_verdicts_name_the_edit_of_0_9(project: Project) -> None:
-    project.write("a.yaml", "cluster: cluster.yaml\nsteps: [{fault: crash, node: A}]\nexpect: {quorum: kept}\n")
-    project.write("cluster.yaml", HYPER_V % ", timing: {heartbeats_missed: 5}")
-    project.run("a.yaml", "--failsim-update").assert_outcomes(passed=1)
-
-    project.write("cluster.yaml", HYPER_V % "")
-    result = project.run("a.yaml")
-    result.assert_outcomes(failed=1)
-    line = "Changed in 0.9.0: *'heartbeats_missed: 5' under 'timing:'."
-    result.stdout.fnmatch_lines([f"a.yaml: {line}"])
 
 
 def test_a_golden_verdict_in_any_folder_marks_regression_limits(project: Project) -> None:
@@ -121,6 +95,5 @@ def test_a_golden_verdict_in_any_folder_marks_regression_limits(project: Project
     options = "a.yaml", "-o", "failsim_verdicts=saved"
     result = project.run(*options, "--failsim-strict", "-v")
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*Changed in 0.9.0: *'limits: regression'*"])
     project.run(*options, "--failsim-update").assert_outcomes(passed=1)
     project.run(*options, "--failsim-strict").assert_outcomes(passed=1)

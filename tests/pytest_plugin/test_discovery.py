@@ -45,4 +45,4 @@ def test_a_golden_verdict_can_have_another_encoding_and_run_length(project, enco
     golden.write_text(text.replace("overwrite", "merge"), encoding)
     project.run("one.yaml").assert_outcomes(failed=1)
     golden.write_bytes(text.encode(encoding) + b"\xff")
-    project.run("one.yaml").stdout.fnmatch_lines(["reports/verdicts/one.txt:*not valid UTF*--failsim-update*"])
+    project.run("one.yaml").stdout.fnmatch_lines(["reports/verdicts/one.txt:*the file is*--failsim-update*"])

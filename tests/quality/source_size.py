@@ -3,6 +3,7 @@
 Imports, comments and line breaks cost nothing, and a docstring costs one token, so squeezing the layout gains nothing.
 """
 
+import ast
 import io
 import re
 import tokenize
@@ -10,7 +11,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 SOURCE = ROOT / "sim" / "failsim"
-COUNTED = {"NAME", "OP", "NUMBER", "STRING", "FSTRING_START"}
+COUNTED = {tokenize.NAME, tokenize.OP, tokenize.NUMBER, tokenize.STRING}
 
 
 def read_subsystems() -> dict[str, list[str]]:
@@ -21,27 +22,16 @@ def read_subsystems() -> dict[str, list[str]]:
 
 
 def count_tokens(code: str) -> int:
-    """Count as Python 3.11 does, for which an f-string is one token. Later versions split it into its parts."""
-    count = open_f_strings = 0
-    first_word = None  # of the statement
-    for token in tokenize.generate_tokens(io.StringIO(code).readline):
-        kind = tokenize.tok_name[token.type]
-        if kind in COUNTED and not open_f_strings:
-            first_word = first_word or token.string
-            count += first_word not in ("import", "from")
-        elif kind == "NEWLINE":
-            first_word = None
-        if kind == "FSTRING_START":
-            open_f_strings += 1
-        elif kind == "FSTRING_END":
-            open_f_strings -= 1
-    return count
+    imports = (node for node in ast.walk(ast.parse(code)) if isinstance(node, ast.Import | ast.ImportFrom))
+    free = {line for node in imports for line in range(node.lineno, (node.end_lineno or 0) + 1)}
+    tokens = tokenize.generate_tokens(io.StringIO(code).readline)
+    return sum(token.type in COUNTED and token.start[0] not in free for token in tokens)
 
 
 def measure_subsystems() -> dict[str, int]:
     subsystems = read_subsystems()
     subsystem_of = {package: name for name, packages in subsystems.items() for package in packages}
-    subsystem_of |= {"__init__": "Interfaces", "__main__": "Interfaces"}
+    subsystem_of |= {"__init__": "Interfaces", "__main__": "Interfaces", "stored": "Input"}
     sizes = dict.fromkeys(subsystems, 0)
     for path in SOURCE.rglob("*.py"):
         package = path.relative_to(SOURCE).parts[0].removesuffix(".py")

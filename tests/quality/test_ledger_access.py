@@ -18,8 +18,8 @@ def list_assignments(code):
 
 
 def test_assignments_are_found():
-    code = "world.ledger.stopped |= True\nmonitor.records[1] = ledger.facts"
-    assert list_assignments(code) == ["stopped", "records"]
+    code = "world.ledger.logged |= True\nmonitor.records[1] = ledger.facts"
+    assert list_assignments(code) == ["logged", "records"]
 
 
 @pytest.mark.slow

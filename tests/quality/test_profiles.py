@@ -11,8 +11,9 @@ from failsim.cluster import database
 from failsim.cluster.generation import Generation, Number
 from failsim.cluster.plan import under
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS, Profile, timing
-from failsim.cluster.properties import failover_threshold, group_default, resource_default
+from failsim.cluster.properties import failover_threshold
 from failsim.cluster.votes import Model
+from failsim.declarations.settings import stored_default
 from failsim.report.console.profile import show_differences, show_profile
 from failsim.report.console.terminal import console
 from tests.library import NAMES, scenario
@@ -68,7 +69,7 @@ def test_a_restart_is_delayed_from_2012_on() -> None:
     """MSDN resources-restartdelay (fact 66)."""
     for release, delay in (("2008 R2", 0), ("2012", 500), ("2016", 500)):
         plan = failsim.loads(f"scenario: s\ncluster: {{profile: wsfc, release: '{release}', nodes: [NODE1]}}\n").cluster
-        assert resource_default(plan, "RestartDelay") == delay
+        assert stored_default(plan, "RestartDelay") == delay
 
 
 def test_a_group_fails_over_to_every_other_node_once() -> None:
@@ -85,7 +86,7 @@ def test_explicit_settings_survive_a_change_of_generation() -> None:
     ).cluster
     other = under(plan, Profile.WSFC)
     assert (other.timing["heartbeat"], other.timing["arbitration_wait"]) == (2_000_000, 7_000_000)
-    assert group_default(other, "FailoverThreshold") == 4
+    assert stored_default(other, "FailoverThreshold") == 4
     assert under(other, Profile.NT4) == plan
 
 

@@ -372,16 +372,16 @@ MALFORMED = [
         codecs.BOM_UTF16_BE + HEAD.encode("utf-16-be"),
         "1:1: the file is encoded as UTF-16BE, which regedit does not read; save",
     ),
-    (HEAD.encode("utf-16-be"), "1:1: the file is encoded as UTF-16BE"),
+    (HEAD.encode("utf-16-be"), "1:1: found a null byte"),
     (
         HEAD.encode("utf-16-le"),
-        "1:1: the file is encoded as UTF-16LE without a byte order mark; save it as UTF-16LE with",
+        "1:2: found a null byte: the file is binary, truncated, or UTF-16 without a byte order mark",
     ),
     (
         codecs.BOM_UTF16_LE + (HEAD + "ab").encode("utf-16-le")[:-1],
         "3:2: byte 0x62 is not valid UTF-16-LE; the file may be truncated or corrupt",
     ),
-    (KEY.encode() + '"Größe ä'.encode()[:-1], "4:8: byte 0xc3 is not valid UTF-8; the file may be truncated"),
+    (KEY.encode() + '"Größe ä'.encode()[:-1], "4:1: the string is not closed"),
     # keys
     (HEAD + "[HKLM\\SOFTWARE]", "3:2: .reg files do not accept the abbreviation 'HKLM'; write HKEY_LOCAL_MACHINE"),
     (HEAD + "[-HKLM\\SOFTWARE]", "3:3: .reg files do not accept the abbreviation 'HKLM'"),

@@ -7,7 +7,6 @@ from failsim.declarations.faults import describe_fault
 from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.phases import round_phases
 from failsim.report.outage_bars import list_outage_bars
-from failsim.report.result_summary import summarize_run
 from tests.support.builder import do, fault, nodes
 
 QUORUM = {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"}
@@ -103,12 +102,6 @@ def test_a_sweep_says_if_it_fixes_the_witness_holder():
 def test_each_clause_of_a_reason_has_its_subject(step, reason):
     (outage,) = run(step).outages["Orders"]
     assert outage.reason == reason
-
-
-def test_a_file_of_unknown_age_mentions_a_release_only_if_verbose():
-    summary = summarize_run(run(CRASH, limit="40s"))
-    assert "Changed in" not in " ".join(summary.list_notes())
-    assert "Changed in 0.8.0" in " ".join(summary.list_notes(verbose=True))
 
 
 @pytest.mark.parametrize(

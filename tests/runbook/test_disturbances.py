@@ -86,9 +86,9 @@ def test_within_limits_the_whole_call(tmp_path: Path, monkeypatch) -> None:
     """Not of each disturbance."""
     begun = []
 
-    def search_all(*how: Any, since: float, max_memory: None) -> Check:
+    def search_all(*how: Any, since: float, max_memory: None, merge: Any) -> Check:
         begun.append(since)
-        return explore.search_all(*how, since=since, max_memory=max_memory)
+        return explore.search_all(*how, since=since, max_memory=max_memory, merge=merge)
 
     monkeypatch.setattr(runbook, "search_all", search_all)
     cluster, change = tmp_path / "cluster.yaml", tmp_path / "change.txt"

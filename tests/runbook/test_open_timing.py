@@ -43,7 +43,7 @@ def test_a_script_that_passes_in_every_timing_keeps_its_single_run():
 
 @pytest.mark.parametrize("text", [f"{EDIT}\n{RESTART}", f"{EDIT}\nMove-ClusterGroup App -Node N2"])
 def test_a_script_that_waits_leaves_no_timing_open(text):
-    assert not failsim.run(failsim.runbook("a.ps1", CLUSTER, text=text)).monitor.has_open_timing
+    assert not failsim.run(failsim.runbook("a.ps1", CLUSTER, text=text)).monitor.facts.has_open_timing
 
 
 @pytest.mark.parametrize(

@@ -16,8 +16,9 @@ from click.testing import CliRunner
 
 import failsim
 from failsim.cli import main
-from failsim.explore.check import StopSearch, check
+from failsim.explore.check import check
 from failsim.explore.check_result import Check
+from failsim.explore.checker.search import StopSearch
 from failsim.gate.config import ConfigError, find_targets
 from failsim.history.account import Location
 from failsim.limits.time_limit import check_within

@@ -10,10 +10,12 @@ from msgspec.structs import replace
 import failsim
 from failsim import check_procedure
 from failsim.cli import main
-from failsim.explore.check import StopSearch, check
+from failsim.explore.check import check
+from failsim.explore.checker.search import StopSearch
+from failsim.explore.checker.window_search import DISTURBANCE
 from failsim.gate.config import find_targets
 from failsim.judge.loss_windows.loss_window import WindowKind
-from failsim.scripts.runbook.disturbances.risk import DISTURBANCE, accept_stops, measure_windows
+from failsim.scripts.runbook.disturbances.risk import accept_stops, measure_windows
 from failsim.scripts.runbook.disturbances.stops import require_undoing
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions
 from failsim.scripts.runbook.result import ProcedureResult

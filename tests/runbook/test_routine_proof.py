@@ -22,8 +22,8 @@ from failsim.scripts.runbook.repair.checkpoint_routine import (
     find_unchanged_lines,
     insert_routine,
 )
-from failsim.scripts.runbook.repair.former_routines import FORMER_TEMPLATES
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
+from failsim.stored.routines import FORMER_TEMPLATES
 from tests.support.builder import nodes
 from tests.support.two_role_checks import EDIT, START, STOP, UNDO
 

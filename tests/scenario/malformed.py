@@ -301,7 +301,7 @@ CASES = [
 ]  # fmt: skip
 
 BYTES = [
-    ("not UTF-8", b"\xef\xbb\xbfscenario: caf\xe9\n", 1, 14, "byte 0xe9 is not valid UTF-8"),
+    ("not UTF-8", b"\xef\xbb\xbfscenario: caf\xe9\n", 1, 1, "the file is damaged"),
     ("no bytes", b"", 1, 1, "the file is empty"),
 ]
 """Cases that need raw bytes: name, bytes, line, column, fragment."""

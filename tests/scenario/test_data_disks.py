@@ -3,7 +3,6 @@
 import pytest
 
 import failsim
-from failsim.judge.findings.upgrade_notes import explain_new_warnings
 
 DTC = {"Disk D:": {"type": "Physical Disk"}, "DTC": {"depends_on": ["Disk D:"]}}
 
@@ -68,9 +67,3 @@ def test_the_limit_on_automatic_replicas_applies_to_each_group_of_an_instance():
     ]
     run = failsim.run(document(*groups) | {"steps": []})
     assert ["at most 2 automatic replicas in CRM" in note.text for note in run.all_warnings] == [True]
-
-
-@pytest.mark.parametrize(("root", "is_from_0_8"), [("C:\\Data", True), ("E:\\", False)])
-def test_only_a_warning_that_0_8_added_says_so(root, is_from_0_8):
-    warnings = failsim.run(document(instance(disks=["Log (L:)"], data_root=root))).all_warnings
-    assert (len(warnings), any(explain_new_warnings(warnings))) == (1, is_from_0_8)

@@ -10,7 +10,8 @@ from jsonschema import Draft202012Validator
 from failsim.scenario.editor_schema import schema
 from failsim.scenario.loader import loads
 from failsim.scenario.schema import CLUSTER, SCENARIO
-from failsim.syntax.yaml_document import ScenarioError, parse_to_data
+from failsim.syntax.yaml_document import ScenarioError
+from tests.support.yaml_data import parse_to_data
 
 ROOT = Path(__file__).parents[2]
 EDITOR = Draft202012Validator(schema())

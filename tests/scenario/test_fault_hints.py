@@ -7,7 +7,8 @@ import pytest
 
 import failsim
 from failsim.scenario.loader import loads
-from failsim.syntax.yaml_document import ScenarioError, parse_to_data
+from failsim.syntax.yaml_document import ScenarioError
+from tests.support.yaml_data import parse_to_data
 
 PAGE = Path(__file__).parents[2] / "sim/docs/reference/faults.md"
 ROWS = dict(re.findall(r"(?m)^\| (.+?) \| `(\{fault: .+?\})`", PAGE.read_text("utf-8")))

@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.design.candidates import list_candidates
 from failsim.design.model import Design
-from failsim.syntax.yaml_document import parse_to_data
+from tests.support.yaml_data import parse_to_data
 
 SQL = "sql_server: {version: 2019, network_name: VS, role: R, owner: A}"
 SERVICE = "{type: Generic Service}"

@@ -94,18 +94,6 @@ def test_an_objective_that_applies_to_nothing_is_rejected(write, text, row, mess
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", ["run --verbose", "check --verbose"])
-def test_the_upgrade_line_appears_only_where_its_edit_works(write, command):
-    def call(*content):
-        result = CliRunner().invoke(main, [*command.split(), write(*content), "--strict"], catch_exceptions=False)
-        return result.exit_code, "add 'limits: regression' to the scenario" in " ".join(result.output.split())
-
-    assert call(CRASH) == call(LITERAL) == (1, True)
-    assert call(CRASH + "limits: regression") == call(LITERAL + "limits: regression") == (0, False)
-    assert call(CRASH + "limits: objective") == call(FROM_TABLE, "Shop,objective,own,26s") == (1, False)
-
-
-@pytest.mark.slow
 def test_a_shrunk_test_keeps_the_kind_of_its_limits(write):
     name = write(FROM_TABLE, "Shop,test,tight,5s", "tight.yaml")
     assert failsim.loads(failsim.shrink(failsim.run(f"{name}::shop").replay).text).has_regression_limits

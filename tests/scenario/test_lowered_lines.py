@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from failsim.stored.inputs import IS_TOKEN
 from tests.support.two_role_checks import CLUSTER, EDIT, UNDO
 
 ADD = r"reg add HKLM\SOFTWARE\App /f /v"
@@ -71,7 +72,10 @@ def test_a_quoted_redirection_sign_is_data():
         f'''powershell -Command "{ADD} X /d ''"''',
     ],
 )
-def test_a_command_that_earlier_releases_ran_still_loads_and_is_inconclusive(line, others):
+def test_a_further_target_is_an_error_and_in_a_token_inconclusive(line, others):
     cluster = CLUSTER.resource("G", "App", parameters={"ServiceName": "AppSvc"})
-    scenario = cluster.steps({"do": [line, *others]}).load()
+    with pytest.raises(failsim.ScenarioError):
+        cluster.steps({"do": [line, *others]}).load()
+    with IS_TOKEN.set(True):
+        scenario = cluster.steps({"do": [line, *others]}).load()
     assert failsim.run(scenario).passed is None

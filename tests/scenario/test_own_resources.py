@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim import ScenarioError, loads
 from failsim.sql_server.instance import PRODUCT_KEY
+from failsim.stored.inputs import IS_TOKEN
 
 INSTANCE = "version: 2019, network_name: VS, role: R"
 GROUP = "version: 2022, availability_group: R, listener: LSN"
@@ -61,8 +62,8 @@ def test_a_contradiction_is_reported(resource, key, origin):
     problem = f"{key} is 'X', but '{origin}' is "
     with pytest.raises(ScenarioError, match=problem):
         load(f"{resource}: {{parameters: {{{key}: X}}}}")
-    [remark] = load(f"{resource}: {{properties: {{{key}: X}}}}").remarks
-    assert f"warning: {problem}" in remark
+    with pytest.raises(ScenarioError, match=problem):
+        load(f"{resource}: {{properties: {{{key}: X}}}}")
 
 
 def test_resources_are_recognized_by_type():
@@ -170,10 +171,12 @@ def test_errors(entry, resources, problem):
         ("storage: {SAN: {holds: [Cluster Disk 1]}}", ""),
     ],
 )
-def test_a_file_that_uses_a_generated_name_keeps_its_meaning(cluster, more):
-    scenario = load(f"Backup: {{{DISK}}}", cluster=cluster, more=more)
+def test_a_file_that_uses_a_generated_name_opens_only_in_a_token(cluster, more):
+    with pytest.raises(ScenarioError, match=r"(?i)cluster disk 1"):
+        load(f"Backup: {{{DISK}}}", cluster=cluster, more=more)
+    with IS_TOKEN.set(True):
+        scenario = load(f"Backup: {{{DISK}}}", cluster=cluster, more=more)
     assert requirements(scenario)[ENGINE] == f"{NAME} & Cluster Disk 1"
-    assert ["are kept beside the file's own" in remark for remark in scenario.remarks] == [True]
 
 
 def test_the_default_disk_is_not_the_witness():

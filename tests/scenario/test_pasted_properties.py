@@ -1,11 +1,15 @@
 """Values are read as PowerShell, DSC and T-SQL write them, and a pasted property that matters is never dropped."""
 
+import re
+
 import pytest
 from jsonschema import Draft202012Validator
 
 import failsim
 from failsim.scenario.editor_schema import schema
-from failsim.syntax.yaml_document import parse_to_data
+from failsim.stored.inputs import IS_TOKEN
+from failsim.syntax.yaml_document import ScenarioError
+from tests.support.yaml_data import parse_to_data
 
 EDITOR = Draft202012Validator(schema())
 ROLE = "roles: {Shop: {service: ShopSvc, %s}}"
@@ -106,8 +110,12 @@ PASTED = "roles: {Other: {}, Shop: {resources: {Svc: {properties: {%s}, %s}, Ip:
         (("ResourceType: Virtual Machine", "", "", "GroupType: VirtualMachine"), "A", None),
     ],
 )
-def test_a_pasted_owner_applies_and_a_conflict_is_a_warning(parts, owner, warning):
-    scenario = load(PASTED % parts)
+def test_a_pasted_owner_applies_and_a_conflict_is_an_error(parts, owner, warning):
+    if warning:
+        with pytest.raises(ScenarioError, match=re.escape(warning)):
+            load(PASTED % parts)
+    with IS_TOKEN.set(bool(warning)):
+        scenario = load(PASTED % parts)
     assert scenario.cluster.first_owner("Shop") == owner
     assert list(scenario.cluster.groups) == ["Other", "Shop"]
     assert [warning in text for text in list_warnings(scenario)] == ([True] if warning else [])

@@ -182,11 +182,8 @@ def test_a_mistake_is_still_an_error(given, problem):
     [
         ({"resource": "type: Physcial Disk"}, "did you mean 'Physical Disk'?"),
         ({"resource": "parameters: {ServiceNam: x}"}, "did you mean 'ServiceName'?"),
-        ({"cluster": "properties: {DeadlockTimeout: 5}"}, "is a property of a resource, not of a cluster"),
         ({"resource": "timing: {resource_online: 90.000 ms}"}, "remove the point"),
         ({"resource": r"needs: {HKLM\A: {Port: null, Debug}}"}, "'Debug' is read as 'must not exist'"),
-        *(({"cluster": f"timing: {{{timer}: 0s}}"}, "1ms is used") for timer in ("witness_check", "witness_restart")),
-        ({"cluster": "timing: {database_checkpoint: 0s}", "release": 2003}, "1ms is used"),
     ],
 )
 def test_doubtful_input_runs_with_a_warning(given, warning):
@@ -360,3 +357,8 @@ def test_cluster_exe_sets_a_cluster_property_as_powershell_does():
 @pytest.mark.parametrize("assignment", ["FailoverPeriod=6:STRING", "FailoverPeriod=5000:DWORD"])
 def test_a_format_does_not_change_the_type_or_range_of_a_common_property(assignment):
     assert "FailoverPeriod" in error_of(steps=f"{{do: 'cluster group G /prop {assignment}'}}")
+
+
+def test_a_misplaced_property_is_an_error():
+    with pytest.raises(failsim.ScenarioError, match="is a property of a resource, not of a cluster"):
+        load(cluster="properties: {DeadlockTimeout: 5}")

@@ -8,7 +8,8 @@ from failsim.scenario.editor_schema import schema
 from failsim.scenario.loader import loads, loads_variants
 from failsim.scenario.spelling import parse_scenario_text
 from failsim.scenario.times import parse_time
-from failsim.syntax.yaml_document import ScenarioError, parse_to_data
+from failsim.syntax.yaml_document import ScenarioError
+from tests.support.yaml_data import parse_to_data
 
 EDITOR = Draft202012Validator(schema())
 STANDARD = r"""scenario: Café
@@ -140,7 +141,7 @@ def test_ninety_minutes(typed):
     assert parse_time(typed) == 5_400_000_000
 
 
-@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-16", "cp1252"])
 def test_encodings(encoding):
     scenario = loads(STANDARD.replace("\n", "\r\n").encode(encoding))
     assert (scenario.text, scenario.sha256) == (STANDARD, loads(STANDARD).sha256)

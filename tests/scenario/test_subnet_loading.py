@@ -5,7 +5,6 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.driver.core.witness_holder import place_core_group
-from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 
 NETWORKS = "networks: {N1: {role: mixed, subnet: 10.1.0.0/19%s}, N2: {role: mixed, subnet: 10.2.0.0/19%s}}"
@@ -144,13 +143,6 @@ def test_an_override_settles_a_doubt(tmp_path):
 def test_the_core_group_starts_with_the_address_of_its_node():
     plan = place_core_group(load(f"{ONE}, {CORE}", STATED), "B").cluster
     assert [plan.resources[f"IP Address 10.{number}.0.5"].online for number in (1, 2)] == [False, True]
-
-
-def test_the_edit_of_the_upgrade_note_restores_the_result():
-    edit = "networks: {LAN: {role: mixed, nodes: [A, B]}}"
-    assert edit in explain_upgrade(load(f"{ONE}, {CORE}"), lambda each: failsim.run(each).passed).text
-    edited = load(f"{ONE}, {CORE}", edit)
-    assert (failsim.run(edited).passed, list_risks(edited)) == (True, [])
 
 
 def test_stretching_each_client_network_leaves_no_doubt():

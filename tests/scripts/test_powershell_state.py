@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import pytest
 
 from failsim.scripts.powershell.runtime.binding import Argument
-from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage, Scope, deep_copy, state_key
+from failsim.scripts.powershell.runtime.frames import Continuation, Scope, deep_copy, state_key
 from failsim.scripts.powershell.runtime.state import PSState
 from tests.scripts.alone import KEY, Alone
 
@@ -43,17 +41,6 @@ def test_the_options_of_a_scope_are_in_its_key(option: str, value: object) -> No
     scope = Scope(None)
     setattr(scope, option, value)
     assert _key(deep_copy(scope, {})) == _key(scope) != _key(Scope(None))
-
-
-def test_the_released_names_of_fields_work_as_arguments_and_attributes() -> None:
-    stage = PipelineStage(None, None, does="Get-Item")
-    stage.full = True
-    assert (stage.command_name, stage.does, stage.is_closed) == ("Get-Item", "Get-Item", True)
-    assert replace(stage, does="program").command_name == "program"
-    assert _key(deep_copy(stage, {})) == _key(PipelineStage(None, None, command_name="Get-Item", is_closed=True))
-
-    scope = Scope(None)
-    assert scope.kinds is scope.type_constraints
 
 
 def test_keys_distinguish_nesting_types_and_shared_references() -> None:

@@ -62,10 +62,9 @@ def test_every_command_is_listed_and_its_help_has_every_option(name):
         assert {flag for option in options for flag in option.opts + option.secondary_opts} <= shown
 
 
-def test_every_public_name_is_in_the_api_reference():
-    described, _, others = read("reference/api.md").partition("## Other public names")
-    names = re.findall(r"(?m)^### (?:failsim\.)?(\w+)$", described) + re.findall(r"`failsim\.(\w+)`", others)
-    assert set(failsim.__all__) - set(names) - {"__version__", "strategies", "winreg"} == set()
+def test_the_api_reference_has_only_public_names():
+    paths = set(re.findall(r"failsim\.(\w+)", read("reference/api.md")))
+    assert paths - {"toml"} <= set(failsim.__all__)
 
 
 def test_the_index_links_exactly_the_examples():

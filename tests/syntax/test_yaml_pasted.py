@@ -3,8 +3,9 @@
 import pytest
 import yaml
 
-from failsim.syntax.yaml_document import ScenarioError, compose, parse_to_data
+from failsim.syntax.yaml_document import ScenarioError, compose
 from failsim.syntax.yaml_writer import write
+from tests.support.yaml_data import parse_to_data
 
 CURLY = str.maketrans("<>«»", "\u2018\u2019\u201c\u201d")
 

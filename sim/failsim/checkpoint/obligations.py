@@ -30,15 +30,12 @@ class Obligations(Frozen, kw_only=True):
     resumes_monitoring: bool = True
 
     def for_history(self) -> dict[str, bool]:
-        """Return the settings for the `begin` event.
-
-        Replay tokens contain a hash of that event. To keep older tokens valid, `NEWER_SETTINGS` appear only if false.
-        """
+        """Return the settings for the `begin` event, which lists `FINE_POINTS` only if they are false."""
         settings = msgspec.structs.asdict(self)
-        return {name: value for name, value in settings.items() if name not in NEWER_SETTINGS or not value}
+        return {name: value for name, value in settings.items() if name not in FINE_POINTS or not value}
 
 
-NEWER_SETTINGS = ("offline_waits_for_saves", "first_checkpoint_from_owner", "resumes_monitoring")
+FINE_POINTS = ("offline_waits_for_saves", "first_checkpoint_from_owner", "resumes_monitoring")
 MSCS = Obligations()
 MONITORING = Obligations(saves_on_offline=False)
 """The documented behavior of Server 2008 and later (facts 176, 178), which matches measurements (fact 150)."""

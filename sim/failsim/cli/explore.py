@@ -17,11 +17,12 @@ from failsim.cli.variants import STARTED, SWEEPS, each_variant, is_one_of_severa
 from failsim.driver.core.budget import use_budget
 from failsim.explore.blame import SCHEDULES
 from failsim.explore.check_result import Check
-from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIES, Reduction
+from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.search_position import describe_position
 from failsim.explore.checker.strategy import StartMerging
 from failsim.explore.fault_timing.failing_times import MAX_BRANCHES
-from failsim.explore.maps.loss_map import LossMap, MapError, loss_map
+from failsim.explore.maps.drawing import MapError
+from failsim.explore.maps.loss_map import LossMap, loss_map
 from failsim.explore.maps.phases import list_axes
 from failsim.explore.maps.picture import draw_phases
 from failsim.explore.runs import open_choices
@@ -190,7 +191,6 @@ def blame(
 @options.within
 @options.max_memory
 @options.jobs_searching
-@options.search_algorithm
 @options.duration(
     "--tolerate", help="Accept a loss that needs a fault within TIME, such as 1s, between a change and its save."
 )
@@ -219,7 +219,6 @@ def check(
     within: int | None,
     max_memory: int | None,
     jobs: int | None,
-    search: str,
     tolerate: int | None,
     strict: bool,
     policy: Policy | None,
@@ -267,8 +266,7 @@ def check(
     with exit_on_run_error(found):
         result = None
         if page is not None or not windows:  # a map replaces the list of outcomes, except on the page
-            reductions = HISTORIES if search == "histories" else DEFAULT_REDUCTIONS
-            limited = at_most, jobs, within, reductions, limits.since, max_memory
+            limited = at_most, jobs, within, limits.since, max_memory
             result = search_all(found, policy, until, *limited, stops_early=not (as_json or windows))
         stopped = result is not None and result.interrupted
         drawing = _compute_map(found, windows, policy, until, at_most, limits) if windows and not stopped else None
@@ -319,7 +317,6 @@ def search_all(
     at_most: int,
     jobs: int,
     within: int | None = None,
-    reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS,
     since: float | None = None,
     max_memory: int | None = None,
     merge: StartMerging | None = None,
@@ -340,7 +337,6 @@ def search_all(
                 at_most,
                 jobs,
                 within,
-                reductions,
                 since,
                 draw,
                 notify,

@@ -21,7 +21,6 @@ from failsim.files.scenario_files import SKIPPED, list_yaml_files, read_keys
 from failsim.gate.internal_errors import describe_internal_error
 from failsim.gate.shared_options import FLAGS, VALUES
 from failsim.limits.memory_limit import parse_size
-from failsim.scenario.discovery import has_events as has_events  # noqa: PLC0414 - a released name
 from failsim.scenario.discovery import load_discovered
 from failsim.scenario.loader import load_variants
 from failsim.scenario.loading.sharing import sharing
@@ -103,9 +102,6 @@ _jobs = partial(number, "--jobs")
 jobs = _jobs(help="Number of worker processes (default: one per CPU).")
 dask = click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
 jobs_searching = _jobs(help="Number of worker processes (default: 1).")
-search_algorithm = click.option(
-    "--search", type=click.Choice(["states", "histories"]), default="states", hidden=True, help="Search algorithm."
-)
 check = flag("--check", help=FLAGS["check"])
 strict = flag("--strict", help=FLAGS["strict"])
 accept = click.option(

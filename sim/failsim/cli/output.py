@@ -2,7 +2,7 @@
 
 import json
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,11 +23,6 @@ from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING
 from failsim.scripts.report.file_report import FileReport
 
 FORMS = tuple(each.value for each in folder.ReportFormat)
-
-
-def print_json(documents: Sequence[Mapping[str, object]]) -> None:
-    """Print one document as an object, or several as a list."""
-    echo_json(documents[0] if len(documents) == 1 else documents)
 
 
 def echo_json(document: object) -> None:

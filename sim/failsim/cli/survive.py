@@ -53,10 +53,11 @@ from failsim.files import outputs
 from failsim.files.csv_text import to_csv
 from failsim.files.writer import write_files
 from failsim.history.names import RoleNames
+from failsim.history.notes import summarize_names
 from failsim.inventory.model import ClusterError
 from failsim.judge.outages.estimate_wording import describe_coverage
 from failsim.judge.result import combine_results, exit_code
-from failsim.judge.wording import convert_long_times, format_clock, format_count, join_with_and, summarize_names
+from failsim.judge.wording import convert_long_times, format_clock, format_count, join_with_and
 from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import progress_bar
 from failsim.report.console.summary import show_last_line

@@ -276,7 +276,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     """The file's `cluster:`, for the settings that are not simulated. Only a suite's records get it, never a run."""
 
     separate_monitors: ResourceNames = ()
-    """The resources whose file sets SeparateMonitor. As a property, it would change released histories."""
+    """The resources whose file sets SeparateMonitor. As a property, it would change the database, which tokens hash."""
 
     stated_ids: dict[str, int] = {}
     """The node IDs that the file states. The simulated cluster database numbers nodes by position all the same."""

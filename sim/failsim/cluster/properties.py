@@ -21,7 +21,6 @@ from failsim.declarations.settings import (
     SETTINGS,
     effective_value,
     has_setting,
-    stored_default,
     stored_value,
 )
 from failsim.history.names import NodeNames
@@ -45,8 +44,6 @@ CROSS_SITE = "CrossSiteThreshold", "CrossSiteDelay"
 
 MEDIUM = SETTINGS["Priority"].words["medium"]
 ALWAYS_ISOLATE = SETTINGS["ResiliencyLevel"].words["alwaysisolate"]
-
-resource_default = group_default = stored_default  # the released names
 
 
 def timing_of(properties: Mapping[str, Value]) -> dict[str, Span]:

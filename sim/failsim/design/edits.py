@@ -25,9 +25,10 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.history.events import ResourceState
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
+from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.loss_picture import LossPicture
-from failsim.judge.wording import format_count, join_with_and, summarize_names
+from failsim.judge.wording import format_count, join_with_and
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.loading.source import Source

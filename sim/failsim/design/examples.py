@@ -50,7 +50,7 @@ def build_scenario(design: Design, combination: Combination, part: Scenario | No
         if (failure.kind is Kind.SITE and WITNESS in failure.stops) or (failure.kind is Kind.LINK and failure.site):
             site = failure.site or failure.names[0]
             sites[site] = (*design.sites[site], WITNESS)
-    loader = StepLoader(Source(NO_FILE, None), base.cluster, stored=True, sites=sites)
+    loader = StepLoader(Source(NO_FILE, None), base.cluster, sites=sites)
     is_elsewhere = is_outside(base.cluster, combination.first)
     return replace(
         base, steps=() if is_elsewhere else loader.steps(to_yaml_node(sections["steps"]), until), until=until

@@ -42,7 +42,7 @@ class Suggestion(Frozen):
     """`cluster`: the keys of `cluster:` to replace. The lists name failures. `slower`: a role is down longer.
 
     `single` and `pairs`: the same lists for single failures, and for the pairs that both designs have.
-    `fixed`: the single points of failure that it removes. `remedies`: always empty; a released key.
+    `fixed`: the single points of failure that it removes. `remedies`: a key of the JSON that is always empty.
     """
 
     change: str

@@ -21,11 +21,12 @@ from failsim.files import csv_text
 from failsim.history.notes import (
     UNMEASURED_DURATION,
     make_assumption,
+    summarize_names,
 )
 from failsim.json_types import without_empty
 from failsim.judge.outages.estimate_wording import advise_measuring, describe_coverage
 from failsim.judge.outages.parts import Phrase, list_kinds
-from failsim.judge.wording import capitalize, format_duration, join_with_and, summarize_names
+from failsim.judge.wording import capitalize, format_duration, join_with_and
 from failsim.report.result_summary import Summary
 from failsim.report.survival.table import (
     BEST_CHANGE,

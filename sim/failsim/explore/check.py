@@ -45,7 +45,6 @@ from failsim.explore.check_stages.windows import with_windows
 from failsim.explore.check_stages.writes import Searcher, with_sampled_failures
 from failsim.explore.checker.assumptions import Assumptions, initial_assumptions
 from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, Progress, Reduction, gc_disabled
-from failsim.explore.checker.search import StopSearch as StopSearch  # noqa: PLC0414 - a released name
 from failsim.explore.checker.strategy import CheckJob, OutcomeCallback, PartialSearch, RunCache, StartMerging
 from failsim.explore.checker.tally import Tally
 from failsim.explore.parts.own import find_own_part

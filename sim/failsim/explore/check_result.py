@@ -45,7 +45,7 @@ from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 from failsim.judge.result import decide
 from failsim.judge.shown_failures import state_failure
 from failsim.judge.wording import describe_example, format_count
-from failsim.scenario.model import Fault, Scenario
+from failsim.scenario.model import Scenario
 
 SLOW_END_BRANCHES = 2_000
 """The limit of a search for the timings that are worst with slow durations."""
@@ -153,9 +153,6 @@ class Check(SearchResult, kw_only=True):
 
     availability: CheckedAvailability | None = None
     """Whether each role always `comes_back`, and whether the cluster `keeps_quorum`. None for a procedure."""
-
-    covers: tuple[Fault, ...] = ()
-    """Always empty; a released name."""
 
     unlabeled: dict[str, CheckedOutcome] = {}
     """The changes of steps without a label that do not survive in the default run or in a random one."""
@@ -385,8 +382,6 @@ class Check(SearchResult, kw_only=True):
             **self.uncertainty.to_json(),
             **self.estimate.to_json(has_regression_limits=self.scenario.has_regression_limits),
             **windows_to_json(self.loss_windows),
-            # Up to 0.7.0, the commands that a fault under `may:` hit were warnings, so programs expect this key.
-            **({"all_warnings": []} if self.scenario.may else {}),
             **notes_to_json(self.scenario_notes, self.all_warnings),
         }
         if self.sampled:

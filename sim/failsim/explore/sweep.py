@@ -54,7 +54,6 @@ from failsim.explore.runs.outcome import (
 from failsim.explore.runs.scenario_codec import pack_scenario
 from failsim.explore.sampling.confidence import confidence_interval
 from failsim.explore.sampling.journal import JournalHeader, SweepJournal
-from failsim.explore.sampling.stored_runs import find_changed_seed, normalize_wording
 from failsim.explore.sampling.uptime import (
     YEAR,
     CauseShare,
@@ -97,10 +96,11 @@ from failsim.judge.outages.estimate import Estimate as SlowEndEstimate
 from failsim.judge.outages.parts import FaultsAndEffect
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.scenario.left_out import describe_rates, list_unrated
-from failsim.scenario.loader import list_digests
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import UNITS
 from failsim.simulated.run import default_end_time
+from failsim.stored.sweeps import describe_release, find_changed_seed, normalize_wording
+from failsim.stored.tokens import list_digests
 from failsim.syntax.sequences import distinct
 
 BATCH = 5_000
@@ -132,7 +132,7 @@ class SweepError(ValueError):
 class Share(Frozen, kw_only=True):
     """One outcome of a sweep: how many runs had it, and the seed and replay token of the first one.
 
-    `fault_set`: for the reason of an outage, unless an earlier release stored the run.
+    `fault_set`: for the reason of an outage, unless the run was stored without it.
     """
 
     count: int
@@ -205,7 +205,7 @@ class SweptRole(Frozen):
 class SweptAvailability(Frozen):
     """The availability of each role, and the runs that lose quorum, by reason.
 
-    `runs`: the number of runs behind these figures. Runs that an earlier release stored in a folder have none.
+    `runs`: the number of runs behind these figures. A stored run may have none.
     `lost_changes`: per year, by label or step, if the runs are long.
     """
 
@@ -290,11 +290,8 @@ class Sweep(SearchResult, kw_only=True):
     @property
     def failure_lines(self) -> tuple[str, ...]:
         """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
-        failed = self.failed
-        if _by_text(failed) != self.failing:  # a user's program has set only the released field
-            failed = _by_record(self.failing)
         lines = []
-        for failure, share in failed.items():
+        for failure, share in self.failed.items():
             runs = f" (in {share.count:,} of {share.runs:,} runs, first with seed {share.first_seed})"
             lines.append(str(replace(failure, condition=runs)))
         return *lines, *self.strict_failures
@@ -477,8 +474,7 @@ def _summarize_stored(
     work: SweepJob, seeds: int, current: JournalHeader, stored: JournalHeader, batches: list[SeedBatch], *, sample: int
 ) -> Sweep:
     """Summarize the runs of another model. `sample`: how many of them to repeat."""
-    release = f"{stored.release}, model {stored.model}" if stored.model else "0.5.0 or earlier"
-    note = f"These figures were stored by another release of failsim ({release})."
+    note = f"These figures were stored by another release of failsim ({describe_release(stored)})."
     remedy = "run all seeds again, choose a new folder for --out"
     if (seed := find_changed_seed(work, batches, seeds, sample)) is not None:
         difference = f"seed {seed} now has a different result"

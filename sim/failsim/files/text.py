@@ -1,7 +1,7 @@
-"""Encoding detection and decoding for `.reg` files, scripts and runbooks.
+"""Turns the bytes of a user's file into text.
 
-`read_text` tries a byte order mark, then UTF-16 (every other byte is null), then UTF-8, then an ANSI code page. A file
-does not name its code page, so the default is 1252, and `DecodedText.assumed` tells the caller to warn the user.
+`read_text` follows a byte order mark, or else reads UTF-8, or else an ANSI code page. A file does not name its code
+page, so the default is 1252, and `DecodedText.assumed` tells the caller to warn the user.
 
 Beware:   cmd.exe reads scripts in the console's code page (`syntax.batch_encoding`), not Notepad's; regedit and
           reg.exe reject UTF-16 without a byte order mark. Such program-specific behavior is left to the caller.
@@ -21,12 +21,11 @@ WESTERN_CODE_PAGE = 1252
 UTF_8 = 65001
 """The number of UTF-8 as a code page."""
 
-_MARKS = {codecs.BOM_UTF8: "utf-8", codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
-# One character of two, three or four bytes in UTF-8.
-_MULTIBYTE_UTF8 = re.compile(rb"[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}")
-_BEYOND_ASCII = re.compile(rb"[\x80-\xff]")
+_WITHOUT_TEXT = (b"", codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+_ANY_BYTES = "latin-1"
+"""The last encoding to try. It never fails, so UnicodeDammit never asks a guesser that happens to be installed."""
+
 LINE_END = re.compile(r"\r\n|\n|\r")
-_HEAD = 4096  # the number of bytes in which UTF-16 is detected
 _MULTIBYTE_CODE_PAGES = (932, 936, 949, 950, 1361, UTF_8)
 
 
@@ -40,7 +39,7 @@ class DecodedText(Frozen):
     @property
     def assumed(self) -> bool:
         """Whether the encoding is a guessed ANSI code page."""
-        return self.encoding.startswith("cp")
+        return not self.encoding.startswith("utf")
 
 
 class TextError(ValueError):
@@ -56,22 +55,28 @@ class TextError(ValueError):
         return f"{self.line}:{self.column}: {self.problem}"
 
 
+def decode(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> DecodedText:
+    """Decode any bytes, even if they are no text."""
+    from bs4 import UnicodeDammit  # noqa: PLC0415 - `failsim --help` reads no file
+
+    if data in _WITHOUT_TEXT:  # UnicodeDammit logs a warning for an empty text
+        return DecodedText("", "utf-8")
+    found = UnicodeDammit(data, user_encodings=["utf-8", f"cp{code_page}", _ANY_BYTES])
+    text = (found.unicode_markup or "").removesuffix("\x1a")
+    return DecodedText(text, found.original_encoding or _ANY_BYTES, marked=found.detector.sniffed_encoding is not None)
+
+
 def read_text(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> DecodedText:
-    """Detect a file's encoding and decode it. Raises TextError."""
-    for mark, encoding in _MARKS.items():
-        if data.startswith(mark):
-            return DecodedText(_strip_ctrl_z(_strict(data[len(mark) :], encoding)), encoding, marked=True)
-    unmarked = _detect_utf16(data[:_HEAD])
-    if unmarked is not None:
-        return DecodedText(_strip_ctrl_z(_strict(data, unmarked)), unmarked)
-    try:
-        return DecodedText(_strip_ctrl_z(data.decode("utf-8")), "utf-8")
-    except UnicodeDecodeError:
-        # If the valid multibyte characters outnumber the stray bytes, this is damaged UTF-8 and not a code page.
-        characters = _MULTIBYTE_UTF8.findall(data)
-        if len(characters) > len(_BEYOND_ASCII.findall(data)) - sum(map(len, characters)):
-            _strict(data, "utf-8")  # raises the error, with its position
-    return DecodedText(_strip_ctrl_z(decode_ansi(data, code_page)), f"cp{code_page}")
+    """Decode a text file. Raises TextError."""
+    decoded = decode(data, code_page)
+    before, null, _ = decoded.text.partition("\0")
+    if null:
+        problem = "found a null byte: the file is binary, truncated, or UTF-16 without a byte order mark"
+        raise _make_error(before, problem)
+    is_foreign = decoded.encoding == _ANY_BYTES and code_page != WESTERN_CODE_PAGE  # Latin-1 is nearly 1252
+    if is_foreign or (decoded.marked and decoded.assumed):
+        raise TextError(1, 1, f"the file is damaged, or is not in UTF-8, UTF-16 or code page {code_page}")
+    return decoded
 
 
 def decode_ansi(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> str:
@@ -79,7 +84,7 @@ def decode_ansi(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> str:
     table = _table(code_page)
     if table is not None:
         return codecs.charmap_decode(data, "strict", table)[0]
-    return _strict(data, f"cp{code_page}")
+    return decode_as(data, f"cp{code_page}")
 
 
 def encode_text(text: str, encoding: str) -> bytes:
@@ -119,26 +124,17 @@ def _table(code_page: int) -> str | None:
     return "".join(bytes((byte,)).decode(f"cp{code_page}", "ignore") or chr(byte) for byte in range(256))
 
 
-def _detect_utf16(head: bytes) -> str | None:
-    """Detect UTF-16 and its byte order from the positions of null bytes; None if there are only a few."""
-    even_nulls = head[0::2].count(0)
-    odd_nulls = head[1::2].count(0)
-    if 8 * (even_nulls + odd_nulls) <= len(head):  # at most one byte in eight
-        return None
-    if even_nulls and odd_nulls:
-        raise TextError(1, 1, "expected a text file, found binary data (null bytes)")
-    return "utf-16-le" if odd_nulls else "utf-16-be"
-
-
-def _strip_ctrl_z(text: str) -> str:
-    return text.removesuffix("\x1a")
-
-
-def _strict(data: bytes, encoding: str) -> str:
+def decode_as(data: bytes, encoding: str) -> str:
+    """Decode bytes whose encoding is known. Like Windows, keep unpaired surrogates. Raises TextError."""
     try:
         return data.decode(encoding, "surrogatepass" if encoding.startswith("utf") else "strict")
     except UnicodeDecodeError as error:
-        before = LINE_END.split(data[: error.start].decode(encoding, "replace"))
+        before = data[: error.start].decode(encoding, "replace")
         broken = data[error.start : error.start + 1].hex()
         problem = f"byte 0x{broken} is not valid {encoding.upper()}; the file may be truncated or corrupt"
-        raise TextError(len(before), len(before[-1]) + 1, problem) from None
+        raise _make_error(before, problem) from None
+
+
+def _make_error(before: str, problem: str) -> TextError:
+    lines = LINE_END.split(before)
+    return TextError(len(lines), len(lines[-1]) + 1, problem)

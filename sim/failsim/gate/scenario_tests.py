@@ -32,16 +32,16 @@ from failsim.history.notes import (
     ScenarioNotes,
     make_assumption,
     select_assumptions,
+    summarize_names,
 )
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import name_failure
-from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.outages import Outage
 from failsim.judge.outages.parts import describe_parts
 from failsim.judge.result import decide
 from failsim.judge.shown_failures import state_failure, state_timings
-from failsim.judge.wording import begin_sentence, summarize_names
+from failsim.judge.wording import begin_sentence
 from failsim.limits.time_limit import Limits
 from failsim.log_text import blank_unprintable
 from failsim.report.entry_text import use_step_keys
@@ -313,7 +313,7 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
     outcome = replace(
         outcome,
         warnings=tuple(warnings),
-        assumed=tuple(note.key for note in result.deciding if note.code != UPGRADE),
+        assumed=tuple(note.key for note in result.deciding),
     )
     if is_improved or can_accept(scenario, result.failure_lines):
         outcome = replace(outcome, accept=format_accept_command(cluster, check=settings.check, budget=settings.budget))

@@ -4,7 +4,6 @@ import json
 from collections.abc import Iterator
 from importlib.resources import files
 from pathlib import Path
-from zlib import crc32
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import resource_property
@@ -13,13 +12,9 @@ from failsim.gate.suite_weaknesses import DEFAULT_RETRY
 from failsim.scenario.suite import subjects
 from failsim.scenario.suite.rows import ALL_TESTS, Kind, fold
 from failsim.scenario.suite.table import Table
+from failsim.stored.suites import is_outdated
 
 _CLUSTER = b"cluster: ../cluster.yaml"
-_OUTDATED = (
-    *(0x953A5B67, 0x835221B5, 0x34B7D285, 0x1333C8D6, 0x59CACE9A, 0x5803D881, 0x0DBF1D1D, 0x78EA843D),
-    *(0xAEBDFFF6, 0x533BC3B8, 0x5B63698A, 0x31619743, 0x61F5F7C2, 0x7627097C, 0xCB2BA53F, 0x031CB37E),
-)
-"""The checksums of the name and text of each released test whose steps or limits have changed since."""
 
 
 def read_templates(cluster: str) -> dict[str, bytes]:
@@ -38,7 +33,7 @@ def list_outdated(tests: dict[Path, bytes], cluster: str, table: Table) -> Itera
     with_objective = {fold(row.test.name) for row in table.select(Kind.OBJECTIVE)}
     for path, data in tests.items():
         original = data.replace(b"\r\n", b"\n").replace(_to_line(cluster), _CLUSTER)
-        if crc32(path.name.encode() + original) in _OUTDATED and with_objective.isdisjoint((path.stem, ALL_TESTS)):
+        if is_outdated(path.name, original) and with_objective.isdisjoint((path.stem, ALL_TESTS)):
             yield path
 
 

@@ -27,7 +27,6 @@ from failsim.gate.scenario_tests import (
     explain_result,
 )
 from failsim.gate.suite_parts import Shared, SharedPart, choose_examples, judge_test, share_results
-from failsim.judge.findings.upgrade_notes import UPGRADE
 from failsim.limits.memory_limit import measure_memory
 from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import log_long_check
@@ -194,8 +193,7 @@ def _list_details(scenario: Scenario, result: ReportedRun, settings: RunSettings
     summary = summarize_run(result)
     if result.expected_failure and result.failures and not settings.is_alone:
         return [summary.reason]
-    notes = (note for note in result.deciding if note.code != UPGRADE)
-    details = [*(() if result.passed else explain_result(result)), *(note.short_text for note in notes)]
+    details = [*(() if result.passed else explain_result(result)), *(note.short_text for note in result.deciding)]
     if result.passed and settings.check and not scenario.check_timings:
         details.append(result.describe_timings())
     return [*details, *(summary.estimates if result.failures else ())]

@@ -16,7 +16,8 @@ from failsim.gate.known_failures import format_accept_command
 from failsim.gate.scenario_tests import RunSettings, judge_scenario, with_shared_runs
 from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite_lock import LOCK_FILE, Change, Drift
-from failsim.judge.wording import format_count, inflect, summarize_names
+from failsim.history.notes import summarize_names
+from failsim.judge.wording import format_count, inflect
 from failsim.report.suite_result import Changes, Outcome, list_failed
 from failsim.scenario.loader import expand_suite_file, load_suite_test
 from failsim.scenario.loading.sharing import share, sharing

@@ -41,6 +41,7 @@ from failsim.scenario.suite.subjects import list_roles
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH
 from failsim.scenario.times import format_time
+from failsim.stored.suites import limits_totals
 from failsim.syntax.sequences import distinct, group_by
 from failsim.syntax.yaml_document import ScenarioError, to_utf8
 
@@ -150,16 +151,16 @@ class SuiteUpdate:
             path: templates[path].replace(b"\n", b"\r\n") if b"\r\n" in tests[path] else templates[path]
             for path in list_outdated(tests, cluster, self._table)
         }
-        with_totals = [path for path in replaced if b"<outage-limit>" not in tests[path]]  # as 0.8.0 wrote them
+        with_totals = [path for path in replaced if limits_totals(tests[path])]
         if replaced and self._accept and not self._role:  # all roles share the files
-            self.notes.append(f"Replaced {format_count(len(replaced), 'unedited test file')} of an earlier release.")
+            self.notes.append(f"Replaced {format_count(len(replaced), 'unedited test file')} with the current version.")
             if with_totals:
                 self.notes.append("To keep a limit that changes below, add a row such as: ROLE,objective,crash,2min")
             self._convert({path.stem for path in with_totals if b"<outage-limit>" in replaced[path]})
             if kept := [path.name for path, data in (tests | replaced).items() if b"<limit>" in data]:
                 self.notes.append(f"These keep their totals, because of an edit or an objective: {', '.join(kept)}")
         elif replaced:
-            age = "This suite of 0.8.0 limits total downtime" if with_totals else "A test file has a newer version"
+            age = "This suite limits total downtime" if with_totals else "A test file has a newer version"
             self.notes.append(f"{age}. --accept without --role converts it.")
             replaced = {}
 

@@ -7,12 +7,13 @@ from failsim.cluster.components.storage import ASYNCHRONOUS_COPY
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.gate.suite_limits import LONG_OUTAGE, Measurement
 from failsim.history.events import EventLog
+from failsim.history.notes import summarize_names
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_elapsed, inflect, summarize_names
+from failsim.judge.wording import format_elapsed, inflect
 from failsim.report.next_step import list_causes
 from failsim.scenario.loading.source import get_value
 from failsim.scenario.suite.expansion import Test

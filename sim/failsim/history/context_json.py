@@ -20,7 +20,7 @@ from failsim.registry import KeyPath
 from failsim.syntax.reason import Reason
 
 UNSAVED: dict[type, set[str]] = {
-    RunSetup: {"paths", "script_texts"},  # these depend on the working directory, or can have passwords
+    RunSetup: {"paths"},  # these depend on the working directory
     RunFacts: {
         *("rejections", "started_with", "backup_keys", "shadow_data"),  # the driver's own state
         *("handlers", "messages", "risky_commands"),  # only the script checker reads them, in runs of its own
@@ -94,7 +94,7 @@ def _list_saved_fields(record: msgspec.Struct) -> Iterator[tuple[str, object]]:
     kind: type = type(record)
     if tag := record.__struct_config__.tag:
         yield "type", tag
-    for name, default in _find_defaults(kind).items():
+    for name, default in find_defaults(kind).items():
         value = getattr(record, name)
         value = value.value if isinstance(value, Deferred) else value
         if value != default and name not in UNSAVED.get(kind, ()):
@@ -102,7 +102,7 @@ def _list_saved_fields(record: msgspec.Struct) -> Iterator[tuple[str, object]]:
 
 
 @cache
-def _find_defaults(kind: type) -> dict[str, object]:
+def find_defaults(kind: type) -> dict[str, object]:
     """Return the default of each field, or `NODEFAULT`."""
     return {
         field.name: field.default_factory() if callable(field.default_factory) else field.default

@@ -231,7 +231,7 @@ class Mismatch(Frozen):
 
     @property
     def is_about_owner(self) -> bool:
-        return self.found.startswith("on ")  # released histories have no field for this
+        return self.found.startswith("on ")  # the event has no field for this
 
 
 class Checked(Event, kw_only=True, tag="checked"):

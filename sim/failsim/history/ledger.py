@@ -21,7 +21,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy as shallow_copy
 from itertools import chain
-from operator import attrgetter
 from typing import Any, Self
 
 import msgspec
@@ -45,8 +44,6 @@ from failsim.history.run_facts import (
     Located,
     Noted,
     RunContext,
-    RunFacts,
-    RunSetup,
 )
 from failsim.history.service_state import ObservedState
 from failsim.json_types import Frozen
@@ -308,11 +305,9 @@ class Ledger:
         self.annotate(Excused(command))
 
     def locate(
-        self, command: int, location: Location, callers: Iterable[Statement | int] = (), position: tuple[int, ...] = ()
+        self, command: int, location: Location, callers: Iterable[Statement] = (), position: tuple[int, ...] = ()
     ) -> None:
-        """Until 0.8.0, a caller was a line number."""
-        calls = tuple(Location(each).statement if isinstance(each, int) else each for each in callers)
-        self.annotate(Located(command, location, calls, position))
+        self.annotate(Located(command, location, tuple(callers), position))
 
     def add_key_copy(self, copy: KeyCopy) -> None:
         self.annotate(Copied(copy))
@@ -619,20 +614,8 @@ _HANDLERS: dict[type, Callable[[Ledger, Any], AnyEvent]] = {
 }
 
 
-def _keep_released_attribute(name: str, record: str, update: Callable[..., None]) -> None:
-    """Until 0.8.0, the setup and the facts were attributes of the ledger. The type checker rejects these names."""
-    view = property(attrgetter(f"{record}.{name}"), lambda ledger, value: update(ledger, **{name: value}))
-    setattr(Ledger, name, view)
-
-
-for _name in RunSetup.__struct_fields__:
-    _keep_released_attribute(_name, "run_setup", Ledger.configure)
-for _name in RunFacts.__struct_fields__:
-    _keep_released_attribute(_name, "facts", Ledger.learn)
-
-
 def get_context(history: Sequence[AnyEvent]) -> RunContext | None:
-    """Return the context of a finished run; None for a history from before 0.9.0."""
+    """Return the context of a finished run; None if it has none."""
     end = history[-1]
     return end.context.value if isinstance(end, events.End) and end.context else None
 

@@ -105,7 +105,6 @@ class Question(Frozen):
     Starts without changed settings count down from 0 instead, so that they do not renumber the other starts.
     So do the `LATE_EVENTS` before the first change.
 
-    `is_isolated`: a released field, which is always false.
     `is_trial`: the command works in the simulator. Its failure counts only if the script reacts
     (`scripts.runbook.failures`).
 
@@ -118,7 +117,6 @@ class Question(Frozen):
     text: str
     occurrence: int = 1
     answers: tuple[str, ...] = (TRUE,)
-    is_isolated: bool = False
     is_trial: bool = False
 
     @property

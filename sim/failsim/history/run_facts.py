@@ -42,9 +42,6 @@ class RunSetup(Frozen, kw_only=True):
     scripts: Mapping[int, int] = {}
     """For each step with a script, the first step that has the same script."""
 
-    script_texts: Mapping[int, str] = {}
-    """The text of each script, by its step. Only programs written for earlier releases read it."""
-
     script_lines: Mapping[int, tuple[int, int | None]] = {}
     """See `Scenario.script_lines`."""
 
@@ -56,9 +53,6 @@ class RunSetup(Frozen, kw_only=True):
 
     answers: Mapping[str, str] = {}
     """The answers of the run's case."""
-
-    has_cases: bool = False
-    """Whether the run is one case of a procedure. Only programs written for earlier releases read it."""
 
     stated_settings: tuple[tuple[str, int], ...] = ()
     """Each setting that the scenario states, and its line."""

@@ -167,7 +167,7 @@ class Audit(Frozen):
     edits: tuple[str, ...] = ()
 
     @property
-    def result(self) -> Result:
+    def passed(self) -> Result:
         """False for an `edited` or `missing` finding, None for other findings or incomplete data, and else True."""
         failing = [finding for finding in self.findings if finding.kind in FAILING]
         if self.is_strict and any(risk.fails_strict for risk in self.risks):
@@ -178,14 +178,9 @@ class Audit(Frozen):
         return warn_of_truth_test(self)
 
     @property
-    def passed(self) -> Result:
-        """Like `result`, but False for incomplete data, which programs written for 0.3.0 test for."""
-        return False if self.inconclusive else self.result
-
-    @property
     def exit_code(self) -> int:
         """0 (pass), 1 (fail) or 3 (inconclusive)."""
-        return exit_code(self.result)
+        return exit_code(self.passed)
 
     @property
     def reasons(self) -> tuple[str, ...]:
@@ -196,7 +191,7 @@ class Audit(Frozen):
     def __repr__(self) -> str:
         of_cluster = f" of {self.cluster!r}" if self.cluster else ""
         noun = "finding" if len(self.findings) == 1 else "findings"
-        return f"<audit{of_cluster}: {RESULT_WORDS[self.result]}; {len(self.findings)} {noun}>"
+        return f"<audit{of_cluster}: {RESULT_WORDS[self.passed]}; {len(self.findings)} {noun}>"
 
     def to_json(self) -> JsonObject:
         document: JsonObject = {

@@ -3,11 +3,11 @@
 from pathlib import PureWindowsPath
 
 from failsim.declarations.resource_types import ResourceType
+from failsim.history.notes import summarize_names
 from failsim.inventory import settings
 from failsim.inventory.json_values import as_number, as_text
 from failsim.inventory.model import Cluster, Resource
 from failsim.json_types import JsonObject, without_empty
-from failsim.judge.wording import summarize_names
 
 POOL = "Storage Spaces Direct"
 ANY_VOLUME = "Cluster Shared Volumes"

@@ -1,15 +1,14 @@
 """The findings about a run that are made after its end, mostly from other runs. Its history keeps them too."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from msgspec import ValidationError
 from msgspec.structs import replace
 
-from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
+from failsim.history.account import Status
 from failsim.history.context_json import convert_record
 from failsim.history.events import AnyEvent, Attachment
-from failsim.history.expect import Invariant
-from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, get_context
+from failsim.history.ledger import NO_CONTEXT, HistoryError, get_context
 from failsim.history.notes import ScenarioNotes
 from failsim.history.run_facts import Annotation, Noted
 from failsim.json_types import Frozen
@@ -52,23 +51,10 @@ def _hide_unreached_command(annotation: Annotation) -> Annotation:
     return annotation
 
 
-def read_findings(history: Sequence[AnyEvent], ledger: Ledger) -> LaterFindings:
-    """Return the findings that a history has. `ledger` has taken its events. Raises `HistoryError`."""
-    context = get_context(history)
-    if context is None:
-        return LaterFindings(Uncertainty(disputes=tuple(_list_possible_errors(ledger))))
+def read_findings(history: Sequence[AnyEvent]) -> LaterFindings:
+    """Return the findings that a history has. Raises `HistoryError`."""
+    context = get_context(history) or NO_CONTEXT
     try:
         return convert_record(context.findings or NO_FINDINGS, LaterFindings)
     except ValidationError as error:
         raise HistoryError(f"the 'end' event has invalid findings: {error}") from None
-
-
-def _list_possible_errors(ledger: Ledger) -> Iterator[Entry]:
-    """A history from before 0.9.0 does not say whether a script has stopped early. Its last exit code suggests it."""
-    if ledger.begin.expect.changes is not Invariant.SURVIVE:
-        return
-    for step, last in {command.step: command for command in ledger.commands.values()}.items():
-        if step and last.status and not (last.error or last.must_fail):
-            why = f"step {step} may have ended with an error, which a history from before 0.9.0 does not record"
-            remedy = "run the scenario again"
-            yield Entry(Status.UNRESOLVED, Location(0), last.text, why, remedy, step, NOTHING_CHECKED)

@@ -31,6 +31,7 @@ from failsim.history.expect import Invariant
 from failsim.history.fates import LOSSES, Cause, Fate, join_fates
 from failsim.history.jsonl import digest
 from failsim.history.notes import (
+    MAX_LISTED,
     ScenarioNote,
     ScenarioNotes,
     list_replica_notes,
@@ -56,7 +57,6 @@ from failsim.judge.findings.lost_settings import (
     find_unverified_copies,
     list_lost_settings,
 )
-from failsim.judge.findings.older_histories import list_older_entries
 from failsim.judge.findings.warnings import (
     find_removal_warnings,
     find_write_warnings,
@@ -77,7 +77,7 @@ from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFI
 from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.tracking.monitor import Monitor, monitor_history
-from failsim.judge.wording import MAX_LISTED, name_change
+from failsim.judge.wording import name_change
 from failsim.judge.write_verdicts import WriteGroup as WriteGroup  # noqa: PLC0414 - a public name
 from failsim.judge.write_verdicts import Writes as Writes  # noqa: PLC0414 - a public name
 from failsim.judge.write_verdicts import WriteVerdict as WriteVerdict  # noqa: PLC0414 - a public name
@@ -124,7 +124,7 @@ class Verdict:
         self.begin = self.monitor.begin
         self.file = self.begin.file if file is None else file
 
-        self._use_findings(read_findings(self.history, self.monitor) if monitor is None else NO_FINDINGS)
+        self._use_findings(read_findings(self.history) if monitor is None else NO_FINDINGS)
         if uncertainty is not CERTAIN:
             self.add_findings(uncertainty=uncertainty)
 
@@ -180,11 +180,6 @@ class Verdict:
         """Every registry change, by label or in time order. `writes["edit"]` has a `fate`, a `cause` and `why`."""
         return Writes([make_write_verdict(self, write) for write in self.monitor.records], self.monitor.by_label())
 
-    @property
-    def told(self) -> tuple[WriteVerdict, ...]:
-        """The former name of `listed_writes`."""
-        return self.listed_writes
-
     @cached_property
     def listed_writes(self) -> tuple[WriteVerdict, ...]:
         """The writes that reports list. If one command makes many with the same outcome, only the first is included."""
@@ -209,7 +204,7 @@ class Verdict:
 
     def name_source(self, write: int) -> str:
         """The label of the write with this ID, or else its step, such as `step 2`."""
-        command = self.monitor.commands[self.monitor.courses[write].event.command]
+        command = self.monitor.commands[self.monitor.records[write].event.command]
         return command.label or f"step {command.step}"
 
     @cached_property
@@ -443,9 +438,7 @@ class Verdict:
         """The commands that could change something and whose effect is unknown. Any of them rules out a pass."""
         if self.uncertainty.cases is not None:
             return self.uncertainty.all_unresolved
-
-        older = list_older_entries(self.history, self.monitor)
-        return *self.monitor.entries(Status.UNRESOLVED), *older, *self.uncertainty.unresolved
+        return *self.monitor.entries(Status.UNRESOLVED), *self.uncertainty.unresolved
 
     @property
     def not_reached(self) -> Entries:

@@ -4,8 +4,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from failsim.history import events
-from failsim.history.notes import MAX_LISTED as MAX_LISTED  # noqa: PLC0414 - released under this name
-from failsim.history.notes import summarize_names as summarize_names  # noqa: PLC0414 - released under this name
+from failsim.history.notes import MAX_LISTED
 from failsim.registry import as_typed
 from failsim.registry.unknown_text import show_unknown
 from failsim.syntax.sequences import distinct

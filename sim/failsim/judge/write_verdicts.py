@@ -142,7 +142,7 @@ class WriteVerdict:
 
     @property
     def location(self) -> Location | None:
-        """The file and line of the command, or None in a history from before 0.9.0."""
+        """The file and line of the command, if the history records them."""
         return self._verdict.monitor.locations.get(self.event.command)
 
     @property

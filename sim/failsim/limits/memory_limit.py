@@ -1,7 +1,6 @@
 """Sizes such as `2GB`, and the memory that this process and its workers use, for `--max-memory`.
 
-Linux and macOS report resident memory. Windows reports committed private memory, which paging does not reduce. On other
-systems, only the peak of this process is known.
+Linux and macOS report resident memory. Windows reports committed private memory, which paging does not reduce.
 """
 
 from __future__ import annotations
@@ -10,7 +9,6 @@ import os
 import re
 import sys
 from importlib import import_module
-from pathlib import Path
 
 UNITS = {"GB": 1 << 30, "MB": 1 << 20}
 
@@ -45,43 +43,13 @@ def measure_memory() -> int:
     return sum(_measure(pid) for pid in (os.getpid(), *(child.pid for child in active_children())) if pid)
 
 
-if sys.platform == "win32":
-
-    def _measure(pid: int) -> int:
-        import ctypes  # noqa: PLC0415 - only a search needs it
-
-        query_and_read = 0x1010
-        kernel = ctypes.WinDLL("kernel32")
-        kernel.OpenProcess.restype = ctypes.c_void_p
-        process = ctypes.c_void_p(kernel.OpenProcess(query_and_read, False, pid))
-        if not process:
-            return 0
-        # PROCESS_MEMORY_COUNTERS: two DWORDs, then eight sizes, of which PagefileUsage is the seventh.
-        counters = (ctypes.c_size_t * (8 // ctypes.sizeof(ctypes.c_size_t) + 8))()
-        kernel.K32GetProcessMemoryInfo(process, ctypes.byref(counters), ctypes.sizeof(counters))
-        kernel.CloseHandle(process)
-        return int(counters[len(counters) - 2])
-
-elif sys.platform == "darwin":
-
-    def _measure(pid: int) -> int:
-        import ctypes  # noqa: PLC0415 - only a search needs it
-
-        task_info, info = 4, (ctypes.c_uint64 * 12)()  # struct proc_taskinfo, whose second field is the resident size
-        ctypes.CDLL(None).proc_pidinfo(pid, task_info, ctypes.c_uint64(0), ctypes.byref(info), ctypes.sizeof(info))
-        return int(info[1])
-
-elif sys.platform == "emscripten":
-
-    def _measure(pid: int) -> int:
+def _measure(pid: int) -> int:
+    if sys.platform == "emscripten":
         return int(import_module("pyodide_js")._module.HEAP8.length)  # the WebAssembly memory, which never shrinks
+    import psutil  # noqa: PLC0415 - only a search needs it
 
-else:
-
-    def _measure(pid: int) -> int:
-        import resource  # noqa: PLC0415 - Windows lacks it
-
-        try:
-            return int(Path(f"/proc/{pid}/statm").read_bytes().split()[1]) * resource.getpagesize()
-        except OSError:  # the worker has ended, or the system has no such file
-            return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024 if pid == os.getpid() else 0
+    try:
+        memory = psutil.Process(pid).memory_info()
+    except psutil.Error:  # the worker has ended
+        return 0
+    return int(memory.vms if sys.platform == "win32" else memory.rss)

@@ -9,9 +9,8 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import StopSearch
 from failsim.explore.check_result import Check
-from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Progress, Reduction
+from failsim.explore.checker.search import Progress, StopSearch
 from failsim.explore.checker.strategy import OutcomeCallback, StartMerging
 from failsim.explore.reruns.sequence import FOR_CHECK, check_and_rerun
 from failsim.explore.runs.deadline import use_deadline
@@ -92,7 +91,6 @@ def check_within(
     at_most: int,
     jobs: int,
     within: int | None = None,
-    reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS,
     since: float | None = None,
     progress: Progress | None = None,
     news: OutcomeCallback | None = None,
@@ -119,7 +117,6 @@ def check_within(
             until=until,
             at_most=at_most,
             jobs=jobs,
-            reductions=reductions,
             news=news,
             merge=merge,
         )

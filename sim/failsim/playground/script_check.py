@@ -94,7 +94,7 @@ def detect_language(text: str, cluster: Scenario | None) -> str:
         return "powershell"
 
     plan = (cluster or loads(CLUSTERS["basic"].yaml)).cluster
-    form = detect(text, "", ScriptEnvironment(collect_cluster_names(plan), plan.nodes[0]), line_by_line=False).form
+    form = detect(text, "", ScriptEnvironment(collect_cluster_names(plan), plan.nodes[0])).form
     if form is not ProcedureForm.COMMANDS:
         return str(form)
     return "powershell" if has_powershell else "cmd"

@@ -23,7 +23,7 @@ import pytest
 
 from failsim.gate.shared_options import FLAGS, VALUES
 
-__all__ = ["HEAD", "NOTED", "ONCE", "UPDATED", "Failsim", "OutcomeError", "ScenarioFile", "ScenarioItem", "failsim"]
+__all__ = ["NOTED", "ONCE", "UPDATED", "Failsim", "OutcomeError", "ScenarioFile", "ScenarioItem", "failsim"]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -48,7 +48,6 @@ if TYPE_CHECKING or _IS_SUPPORTED:
     from failsim.pytest_plugin.hooks import Failsim, failsim
     from failsim.pytest_plugin.items import NOTED, OutcomeError
     from failsim.pytest_plugin.scenarios import ONCE, UPDATED, ScenarioFile, ScenarioItem
-    from failsim.pytest_plugin.selection import HEAD
 else:
 
     def pytest_configure(config: pytest.Config) -> None:

@@ -181,8 +181,6 @@ class ScenarioItem(FailsimItem):
         self.user_properties.append((UPDATED, near(path)))
 
     def _compare(self, verdict: Verdict) -> None:
-        from failsim.api import run  # noqa: PLC0415
-        from failsim.explore.reruns.upgrade import explain_upgrade  # noqa: PLC0415
         from failsim.report.failure_text import AVAILABILITY_HEADING, render_golden  # noqa: PLC0415
 
         path = self.golden
@@ -209,8 +207,6 @@ class ScenarioItem(FailsimItem):
             self.user_properties.append((NOTED, f"{near(self.path)}: {note}"))
         if is_reproduced(verdict):
             return
-        if upgrade := explain_upgrade(self.scenario, lambda changed: is_reproduced(run(changed))):
-            self.user_properties.append((NOTED, f"{near(self.path)}: {upgrade.text}"))
         headline = f"the result differs from {name}; to accept the change, run 'pytest --failsim-update'"
         lines = golden_text.splitlines(), shorten(render_golden(verdict)).splitlines()
         difference = unified_diff(*lines, name, "this run", n=1, lineterm="")

@@ -24,8 +24,6 @@ from failsim.syntax.sequences import without_key
 if TYPE_CHECKING:
     from failsim.gate.config import Target
 
-HEAD = 65536
-"""A released name. It no longer limits how much of a file is read."""
 
 _SCRIPTS = (".ps1", ".cmd", ".bat")  # files that are checked when named on the command line, even if not configured
 

@@ -155,16 +155,16 @@ def _text(data: bytes, source: str, code_page: int) -> texts.DecodedText:
     """Return the text of a file as regedit would read it. Raises RegTextError."""
     if data.lstrip(b" \t").startswith(HEADERS[4].encode("ascii")):
         return texts.DecodedText(texts.decode_ansi(data, code_page), f"cp{code_page}")
+    if data.startswith(codecs.BOM_UTF16_BE):
+        wanted = "save it as UTF-16LE with a byte order mark, as regedit does, or as UTF-8"
+        raise RegTextError(1, 1, f"the file is encoded as UTF-16BE, which regedit does not read; {wanted}", source)
     try:
-        found = texts.read_text(data, code_page)
+        if data.startswith(codecs.BOM_UTF16_LE):  # regedit exports any code unit, even a null or half of a pair
+            text = texts.decode_as(data.removeprefix(codecs.BOM_UTF16_LE), "utf-16-le")
+            return texts.DecodedText(text.removesuffix("\x1a"), "utf-16-le", marked=True)
+        return texts.read_text(data, code_page)
     except texts.TextError as error:
         raise RegTextError(error.line, error.column, error.problem, source) from None
-    if found.encoding.startswith("utf-16") and (not found.marked or found.encoding == "utf-16-be"):
-        big = found.encoding == "utf-16-be"
-        how = "UTF-16BE, which regedit does not read" if big else "UTF-16LE without a byte order mark"
-        wanted = "save it as UTF-16LE with a byte order mark, as regedit does, or as UTF-8"
-        raise RegTextError(1, 1, f"the file is encoded as {how}; {wanted}", source)
-    return found
 
 
 _SINGLE = 'unescaped backslash in a string; write \\\\ for a backslash and \\" for a quote'

@@ -20,7 +20,7 @@ from failsim.history.account import (
     Location,
 )
 from failsim.history.fates import LOSSES, AnomalyKind, Fate
-from failsim.history.notes import ScenarioNote, make_assumption
+from failsim.history.notes import ScenarioNote, make_assumption, summarize_names
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import (
@@ -30,7 +30,6 @@ from failsim.judge.wording import (
     format_line_ranges,
     format_release,
     inflect,
-    summarize_names,
 )
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.entry_text import describe_hint

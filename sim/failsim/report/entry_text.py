@@ -9,7 +9,8 @@ from collections.abc import Sequence
 
 from failsim.commands import reasons
 from failsim.history.account import UNKNOWN_VALUE, Entry
-from failsim.judge.wording import MAX_LISTED, join_with_and
+from failsim.history.notes import MAX_LISTED
+from failsim.judge.wording import join_with_and
 from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import HarmlessOffer, get_argument, get_kind
 from failsim.syntax.sequences import distinct

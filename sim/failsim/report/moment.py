@@ -20,7 +20,8 @@ from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath, KeyTree, as_typed, overlap, physical
 from failsim.registry.lookup import NameDict
 from failsim.report.folder import can_draw
-from failsim.report.notebook_html import escape_text, render_table
+from failsim.report.notebook_html import render_table
+from failsim.report.page.escaping import escape_html
 from failsim.report.page.registries import relevant_roots
 from failsim.report.picture.storyboard import build_moment_panel
 from failsim.syntax.reprs import make_repr
@@ -209,7 +210,7 @@ def _format_image_heading(span: CheckpointSpan, image: Image | None) -> str:
 
 def render_moment(now: Moment) -> str:
     """Render the registries and checkpoints side by side. Values that differ from the checkpoint are bold, with ≠."""
-    return "\n".join([f"<p><b>At {escape_text(format_clock(now.at))}</b></p>", *map(_render_side_by_side, now.tables)])
+    return "\n".join([f"<p><b>At {escape_html(format_clock(now.at))}</b></p>", *map(_render_side_by_side, now.tables)])
 
 
 def _render_side_by_side(table: Table) -> str:
@@ -217,11 +218,11 @@ def _render_side_by_side(table: Table) -> str:
     rows = []
     for name, entries in table.rows:
         checkpointed = {entry.shown for entry in entries[len(table.nodes) :]} - {UNCOVERED}
-        rows.append((f"<code>{escape_text(name)}</code>", *(_render_entry(entry, checkpointed) for entry in entries)))
-    return f"<p><code>{escape_text(table.key)}</code></p>\n{render_table(heads, rows)}"
+        rows.append((f"<code>{escape_html(name)}</code>", *(_render_entry(entry, checkpointed) for entry in entries)))
+    return f"<p><code>{escape_html(table.key)}</code></p>\n{render_table(heads, rows)}"
 
 
 def _render_entry(entry: Entry, checkpointed: set[str]) -> str:
-    writes = ", ".join(map(escape_text, entry.writes))
-    text = escape_text(entry.shown) + (f" ({writes})" if writes else "")
+    writes = ", ".join(map(escape_html, entry.writes))
+    text = escape_html(entry.shown) + (f" ({writes})" if writes else "")
     return f"<b>{text} ≠ checkpoint</b>" if checkpointed and entry.shown not in {*checkpointed, UNCOVERED} else text

@@ -17,8 +17,9 @@ from failsim.report.availability.run import describe_availability
 from failsim.report.colors import COLOURS
 from failsim.report.console.check_result import describe_bounds, summarize_fates
 from failsim.report.console.sweep_result import percent
-from failsim.report.notebook_html import escape_text, render_table
+from failsim.report.notebook_html import render_table
 from failsim.report.page.document import read_asset
+from failsim.report.page.escaping import escape_html
 from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import describe_region
 from failsim.report.result_summary import DEFAULT_END, Summary, get_summary, summarize_run
@@ -34,8 +35,8 @@ def render_run(verdict: Verdict) -> str:
     parts = [_title(verdict.begin.scenario, describe_setup(verdict)), *map(_write, writes[:MAX_ITEMS])]
     if len(writes) > MAX_ITEMS:
         parts.append(f"<p>and {len(writes) - MAX_ITEMS} more</p>")
-    parts += [f"<p>{escape_text(line)}</p>" for line in islice(describe_anomalies(verdict), MAX_ITEMS)]
-    parts += [f"<p>{escape_text(line)}</p>" for line in describe_availability(verdict.availability)]
+    parts += [f"<p>{escape_html(line)}</p>" for line in islice(describe_anomalies(verdict), MAX_ITEMS)]
+    parts += [f"<p>{escape_html(line)}</p>" for line in describe_availability(verdict.availability)]
     parts += _results(summarize_run(verdict))
     return "\n".join(parts)
 
@@ -48,7 +49,7 @@ def render_check(document: Document) -> str:
     parts += [_list(line for line in describe_bounds(dict(document["bounds"])) if line != DEFAULT_END)]
     for label, writes in document["writes"].items():
         summary = summarize_fates(writes, complete=document["complete"])
-        parts.append(f"<p><b>{escape_text(label)}</b> {escape_text(summary)}</p>")
+        parts.append(f"<p><b>{escape_html(label)}</b> {escape_html(summary)}</p>")
         rows = (
             (_fate(fate), _lines(shown["departures"] or ["the default timing"]))
             for fate, shown in writes["fates"].items()
@@ -69,10 +70,10 @@ def render_sweep(document: Document) -> str:
             rows.append(
                 (_fate(fate), percent(share["share"]), interval, f"{share['count']:,}", f"{share['first_seed']}")
             )
-        parts.append(f"<p><b>{escape_text(label)}</b></p>")
+        parts.append(f"<p><b>{escape_html(label)}</b></p>")
         parts.append(render_table(("result", "share", "95% confidence interval", "runs", "first seed"), rows))
         causes = ", ".join(f"{cause} {share['count']:,}" for cause, share in swept["causes"].items())
-        parts += [f"<p>Causes: {escape_text(causes)}</p>"] if causes else []
+        parts += [f"<p>Causes: {escape_html(causes)}</p>"] if causes else []
     parts.append(_list(line.text for line in describe_explored(document)))
     parts += _results(get_summary(document))
     return "\n".join(parts)
@@ -92,8 +93,8 @@ def render_loss_map(document: Document) -> str:
     regions = sorted(document["regions"], key=lambda region: list(region["bounds"].values()))
     rows = []
     for region in regions[:MAX_ITEMS]:
-        fates = ", ".join(f"{escape_text(label)} {_fate(fate)}" for label, fate in region["fates"].items())
-        rows.append((fates, escape_text(describe_region(region, document))))
+        fates = ", ".join(f"{escape_html(label)} {_fate(fate)}" for label, fate in region["fates"].items())
+        rows.append((fates, escape_html(describe_region(region, document))))
     parts.append(render_table(("result", "when"), rows))
     if len(regions) > MAX_ITEMS:
         parts.append(f"<p>and {len(regions) - MAX_ITEMS} more</p>")
@@ -106,10 +107,10 @@ def render_loss_map(document: Document) -> str:
 
 def _write(write: WriteVerdict) -> str:
     cause = f" ({write.cause})" if write.cause else ""
-    parts = [f"<p><b>{escape_text(name_write(write))}</b> is {_fate(write.fate)}{cause}</p>", _list(write.story)]
+    parts = [f"<p><b>{escape_html(name_write(write))}</b> is {_fate(write.fate)}{cause}</p>", _list(write.story)]
     fix, commands = write.advised.format_simplest(write.fate)
     if fix:
-        parts.append(f"<p>{escape_text(fix)}</p>")
+        parts.append(f"<p>{escape_html(fix)}</p>")
     if commands:
         parts.append(f"<pre>{_lines(commands, chr(10))}</pre>")
     return "\n".join(parts)
@@ -120,15 +121,15 @@ def _picture(picture: LossPicture) -> str:
 
 
 def _title(title: str, settings: str) -> str:
-    heading = "" if title.startswith(DEFAULT_TITLE) else f"<b>{escape_text(title)}</b><br>"
-    return f"<p>{heading}{escape_text(settings)}</p>"
+    heading = "" if title.startswith(DEFAULT_TITLE) else f"<b>{escape_html(title)}</b><br>"
+    return f"<p>{heading}{escape_html(settings)}</p>"
 
 
 def _results(summary: Summary) -> list[str]:
-    parts = [f"<p><b>{summary.word}</b>: {escape_text(summary.reason)}</p>"]
+    parts = [f"<p><b>{summary.word}</b>: {escape_html(summary.reason)}</p>"]
     parts.append(_list((*summary.problems, *summary.causes, *summary.unresolved, *summary.list_notes())))
     if (summary.failures or summary.has_unexpected_loss) and summary.next_step:
-        parts.append(f"<p>{escape_text(summary.next_step)}</p>")
+        parts.append(f"<p>{escape_html(summary.next_step)}</p>")
     if counted := _list(note.text for note in summary.counted):
         parts.append(f"<details><summary>{summary.describe_counted()}</summary>{counted}</details>")
     return parts
@@ -137,13 +138,13 @@ def _results(summary: Summary) -> list[str]:
 def _fate(fate: str) -> str:
     """A fate with its colour beside it; the word is enough where there is none."""
     colour = COLOURS[Fate(fate)] if fate in list(Fate) else "#FFFFFF"
-    return f'<span style="border-left: 0.7em solid {colour}; padding-left: 0.3em">{escape_text(fate.upper())}</span>'
+    return f'<span style="border-left: 0.7em solid {colour}; padding-left: 0.3em">{escape_html(fate.upper())}</span>'
 
 
 def _list(lines: Iterable[str]) -> str:
-    items = [f"<li>{escape_text(line)}</li>" for line in lines]
+    items = [f"<li>{escape_html(line)}</li>" for line in lines]
     return "\n".join(["<ul>", *items, "</ul>"]) if items else ""
 
 
 def _lines(lines: Iterable[str], between: str = "<br>") -> str:
-    return between.join(map(escape_text, lines))
+    return between.join(map(escape_html, lines))

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from failsim.declarations.durations import SECOND
 from failsim.history.expect import ExpectedRole
 from failsim.history.names import RoleNames
+from failsim.history.notes import summarize_names
 from failsim.history.service_state import ObservedState
 from failsim.json_types import Frozen
 from failsim.judge.failures.failure import Subject
@@ -22,7 +23,7 @@ from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.parts import Phrase, list_kinds
 from failsim.judge.outages.phases import list_phases, round_phases
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_duration, format_elapsed, summarize_names
+from failsim.judge.wording import format_duration, format_elapsed
 
 _PHASES = {"detection": "detecting", "start": "starting"}
 

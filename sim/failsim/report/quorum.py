@@ -9,11 +9,12 @@ from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.ledger import get_context
 from failsim.history.names import NodeNames
+from failsim.history.notes import summarize_names
 from failsim.history.run_facts import InitialVotes, RunContext
 from failsim.history.service_state import ServiceState
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters
 from failsim.judge.tracking.history_index import HistoryIndex
-from failsim.judge.wording import format_count, summarize_names
+from failsim.judge.wording import format_count
 from failsim.registry import KeyPath
 from failsim.syntax.sequences import has_instance
 

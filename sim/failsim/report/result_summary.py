@@ -16,6 +16,7 @@ from failsim.history.account import (
 )
 from failsim.history.expect import Expect
 from failsim.history.notes import (
+    MAX_LISTED,
     REJECTED_COMMAND,
     SLOW_EDIT,
     UNCHECKED_LOSS,
@@ -30,7 +31,6 @@ from failsim.json_types import Document, Frozen, JsonObject, encode_text
 from failsim.judge.failures.failure import Failure, fail_warnings
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.findings.upgrade_notes import UPGRADE, explain_new_warnings
 from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE
 from failsim.judge.loss_picture import list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
@@ -51,14 +51,7 @@ from failsim.judge.shown_failures import (
     word_failure,
 )
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import (
-    MAX_LISTED,
-    begin_sentence,
-    format_count,
-    inflect,
-    join_with_and,
-    name_result,
-)
+from failsim.judge.wording import begin_sentence, format_count, inflect, join_with_and, name_result
 from failsim.report.account import describe_failing_warnings, note_assumptions
 from failsim.report.availability.document import get_availability, get_roles, read_ranges
 from failsim.report.entry_text import use_step_keys
@@ -130,13 +123,11 @@ class Summary(Frozen):
         others = [note for note in notes if not (note.is_warning or note.client_wait or note.key in decided)]
         assumed = select_assumptions(*others, *deciding)
         hints = [note for note in (*others, *deciding) if not note.is_assumption]
-        hidden = [note for note in hints if note.code == UPGRADE and not note.brief]
-        hints = [note for note in hints if note not in hidden]
         return replace(
             self,
             warnings=tuple(self._shorten(note) for note in select_warnings(*notes)),
             shown=(*group_client_waits(notes), *hints, *(note for note in assumed if note.brief)),
-            counted=(*(note for note in assumed if not note.brief), *hidden),
+            counted=tuple(note for note in assumed if not note.brief),
         )
 
     def _shorten(self, warning: ScenarioNote) -> ScenarioNote:
@@ -280,7 +271,6 @@ def summarize_run(verdict: Verdict) -> Summary:
     notes = [
         *(note for note in verdict.scenario_notes if not note.is_warning),
         *(() if verdict.strict_failures else verdict.all_warnings),
-        *explain_new_warnings(sole_reasons),
         *(_TIMER_NOTE for role in verdict.availability.roles.values() if role.outages and role.serves_clients),
         *(_count_restart(note, get_kind(entry.why)) for entry, note in note_assumptions(verdict.assumptions).items()),
         *(
@@ -357,7 +347,6 @@ def summarize_search(
     has_loss = any(note.code == UNCHECKED_LOSS for note in warnings)
     summary = replace(summary, problems=_state_problems(failures, ()), has_unexpected_loss=has_loss)
     notes = [*_list_search_notes(document), *(() if strict else warnings)]
-    notes += explain_new_warnings(sole_reasons)
     summary = _omit_retold(summary.with_notes(notes, deciding), warnings)
     if expect and (expect.depends_on_delays or not document.get("writes")):
         # A role that can stay down has no worst downtime.

@@ -14,12 +14,12 @@ from failsim.history.account import (
 )
 from failsim.history.expect import Expect
 from failsim.history.fates import LOSSES
-from failsim.history.notes import SCRIPT_ERROR, SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote
+from failsim.history.notes import SCRIPT_ERROR, SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote, summarize_names
 from failsim.json_types import Document
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages.estimate_wording import DEFAULT_COVERAGE, describe_coverage
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import convert_long_times, format_count, inflect, summarize_names
+from failsim.judge.wording import convert_long_times, format_count, inflect
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.availability.document import get_roles, read_ranges
 from failsim.report.last_line import (

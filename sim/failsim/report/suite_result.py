@@ -9,8 +9,9 @@ from math import inf
 from pathlib import PureWindowsPath
 from typing import NamedTuple
 
+from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
-from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect, summarize_names
+from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect
 from failsim.report.expected_failure import SAMPLED, MarkedResult, combine_marked, count_results
 from failsim.report.last_line import join_clauses
 from failsim.report.result_block import ResultBlock, Section

@@ -1,7 +1,7 @@
-"""Warnings about input that has two meanings, but that earlier releases accepted. Its meaning does not change.
+"""Finds input that has two meanings.
 
 A loader of such input calls `YamlNode.warn` on its own copy of the node. `notes.read_origin` collects the warnings,
-and each becomes a note with the code `ambiguous-input`. Each says how to write either meaning without a warning.
+and each becomes a note with the code `ambiguous-input`. Each says how to write either meaning plainly.
 """
 
 from collections.abc import Collection, Iterator
@@ -19,8 +19,7 @@ DISK_LOSS_PROBLEM = (
     "For a shared disk, use 'fault: unavailable' with 'storage'"
 )
 
-ONCE_ZERO = ("witness_check", "witness_restart", "database_checkpoint")
-"""The repeat intervals that could be 0 in release 0.6.0."""
+REPEAT_INTERVALS = ("witness_check", "witness_restart", "database_checkpoint")
 
 # `N1 N2`, `N1/N2`, `N1..4` or `N1-N4`.
 _SEVERAL_NODES = re.compile(r"(?i)\w[\s,;/|&+]+\w|\d\.\.|^(.*\D)\d+-\1\d+$")

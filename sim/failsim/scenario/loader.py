@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
 from functools import partial
 from hashlib import sha256
 from pathlib import Path
@@ -50,13 +49,14 @@ from failsim.scenario.loading.standard_checkpoints import StandardCheckpoints
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.matrix import SEPARATOR, expand_matrix, select_named, select_variant, split_variant
 from failsim.scenario.model import DEFAULT_TITLE, LimitKinds, Scenario
-from failsim.scenario.notes import read_cluster_origin, read_origin
-from failsim.scenario.renamed_choices import rename_choices
+from failsim.scenario.notes import read_cluster_origin, read_origin, reject_invalid_input
 from failsim.scenario.spelling import read_document
 from failsim.scenario.validation import validate_document
 from failsim.scenario.wrong_file_hints import is_misplaced, suggest_command
 from failsim.sql_server.example_values import without_stated_ports
 from failsim.sql_server.standard_registry import standard_registry
+from failsim.stored.inputs import IS_TOKEN
+from failsim.stored.tokens import rename_choices
 from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import without_key
 from failsim.syntax.yaml_document import InputWarning, ScenarioError, YamlNode, compose, quoted, read_bytes, to_utf8
@@ -192,6 +192,8 @@ def _load_variant(source: Source, document: YamlNode, name: str, data: bytes) ->
         scenario = _load_scenario(source, document, sha256(data + name.encode()).hexdigest())
     except ScenarioError as error:
         raise explain_missing_role(error, document) from None
+    if not IS_TOKEN.get():
+        reject_invalid_input(scenario.origin, source.file)
     if name:
         title = f"{scenario.title} [{name}]"
         file = scenario.file and f"{scenario.file}{SEPARATOR}{name}"
@@ -214,17 +216,6 @@ def load_dictionary(data: Mapping[str, Any], variant: str | None = "") -> list[S
         raise locate_by_key(error, compose(text.encode("utf-8", "surrogatepass"), NO_FILE)) from None
 
 
-def list_digests(scenario: Scenario) -> list[str]:
-    """The scenario's digest, and those that tokens and sweep folders stored when it still depended on line endings."""
-    data = scenario.text.encode("utf-8", "surrogatepass")
-    if os.path.isfile(scenario.file):
-        with suppress(ScenarioError):
-            data = read_bytes(Path(scenario.file), scenario.file)
-    with_lf = data.replace(b"\r\n", b"\n")
-    digests = [sha256(content).hexdigest() for content in (with_lf, data, with_lf.replace(b"\n", b"\r\n"))]
-    return digests if digests[0] == scenario.sha256 else [scenario.sha256]
-
-
 def of_document(document: YamlNode, folder: Path | None = None) -> Scenario:
     """Build a scenario from a parsed document. Raises ScenarioError."""
     validate_document(document, NO_FILE)
@@ -233,22 +224,14 @@ def of_document(document: YamlNode, folder: Path | None = None) -> Scenario:
 
 
 def _load_scenario(source: Source, document: YamlNode, digest: str = "") -> Scenario:
-    """Load a valid document.
-
-    The file's own resources replace those that `sql_server:` generates. Earlier releases kept both, so a file that
-    relies on a generated one still loads that way, with a warning.
-    """
+    """Load a valid document. The file's own resources replace those that `sql_server:` generates."""
     replaced: list[str] = []
     try:
         scenario = _load_sections(source, document, digest, replaced)
         _check_scripts(source, document.value["cluster"], scenario, replaced)
-    except ScenarioError as error:
-        if replaced:
-            with suppress(ScenarioError):
-                scenario = _load_sections(source, document, digest, None)
-                problem = "warning: the resources that 'sql_server' generates are kept beside the file's own"
-                warning = ScenarioError(error.file, error.line, error.column, f"{problem}; otherwise: {error.problem}")
-                return replace(scenario, remarks=(*scenario.remarks, str(warning)))
+    except ScenarioError:
+        if replaced and IS_TOKEN.get():
+            return _load_sections(source, document, digest, None)
         raise
     return scenario
 
@@ -347,7 +330,7 @@ def _load_sections(source: Source, document: YamlNode, digest: str, replaced: li
     document = resolve_node_references(source, plan, document)
     until_item = document.get("until")
     until = None if until_item is None else source.time(until_item)
-    steps = StepLoader(source, plan, stored=True, sites=cluster.sites)
+    steps = StepLoader(source, plan, sites=cluster.sites)
     steps.recorded = get_value(document, "recorded", default=False)
     loaded_steps = steps.steps(document.get("steps"), until)
     may = tuple(steps.may(item) for item in entries(document.get("may")))

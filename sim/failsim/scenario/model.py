@@ -433,7 +433,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
 
     expected_failure: str = ""  # why it is known to fail; the failure is reported, but does not fail a suite
     has_longest_times: bool = False  # a run without a seed takes the upper end of each range under `timing:`
-    is_in_suite: bool = False  # it is from a file with `for_each:`, which no release before 0.8.0 could load
+    is_in_suite: bool = False  # it is from a file with `for_each:`
     suite_role: str = ""  # the role that such a test is about; empty for the whole cluster
     known_failures: tuple[str, ...] = ()  # what its suite's table expects to fail
     recorded_policies: dict[str, dict[str, str]] = {}  # that table's values, by role and item
@@ -444,7 +444,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     # Like `assumed_values`, for each node that has only some of the SQL Server instances.
     own_assumed_values: dict[str, KeyTree] = {}
 
-    # If there is such a node, `registry` as up to 0.10.0, with every instance on every node.
+    # If there is such a node, `registry` with every instance on every node. Only `stored.tokens` reads it.
     former_registry: dict[str, KeyTree] = {}
 
     @property

@@ -44,7 +44,7 @@ from failsim.scenario.unused_settings import list_unused_settings
 from failsim.sql_server.placement import find_hosts
 from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.sequences import distinct
-from failsim.syntax.yaml_document import InputWarning, YamlNode
+from failsim.syntax.yaml_document import InputWarning, ScenarioError, YamlNode, combine_errors
 
 _VOTES = ("quorum.dynamic", "quorum.dynamic_witness", "quorum.without_vote", "quorum.lower_priority")
 _WITNESS = ("quorum.witness", "quorum.witness_owner", "quorum.dynamic_witness", "sites.witness")
@@ -286,9 +286,16 @@ def list_notes(origin: Origin, plan: ClusterPlan, *, sets_witness: bool = False)
     yield from (accept_warning(code, line) for code, line in origin.accepted)
 
 
+def reject_invalid_input(origin: Origin, file: str) -> None:
+    """Raise ScenarioError for the values that only a token may have."""
+    invalid = (each for each in origin.warnings if each.is_invalid)
+    if errors := [ScenarioError(each.file or file, each.line, each.column, each.problem) for each in invalid]:
+        raise combine_errors(errors)
+
+
 def _list_ambiguous_input(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     stated = dict((*origin.settings, *origin.step_settings))
-    for key, line, problem, file in origin.warnings:
+    for key, line, problem, file, *_ in origin.warnings:
         if key != DISK_LOSS or (key in stated and plan.all_storage):
             text = f"{_locate(file or origin.file, line)}: {problem}{'' if problem.endswith('?') else '.'}"
             yield make_warning(AMBIGUOUS_INPUT, key, text, 0 if file else line)

@@ -109,8 +109,8 @@ def _spell_names(properties: YamlNode, kind: ObjectKind) -> None:
     others = (ObjectKind.PRIVATE,) if kind is ObjectKind.RESOURCE else ()
     for typed in list(properties.value):
         name = _find_name(typed, kind, *others)
-        if name is None and find_property(typed):  # earlier releases accepted these on any object
-            properties.value[typed].warn(f"properties.{typed}", describe_misplaced(typed, kind))
+        if name is None and find_property(typed):  # of another kind of object
+            properties.value[typed].warn(f"properties.{typed}", describe_misplaced(typed, kind), is_invalid=True)
         elif name and name != typed:
             _move_entry(properties, typed, properties, name)
 

@@ -146,11 +146,10 @@ def _warn_if_ambiguous(typed: YamlNode, item: YamlNode, described: Schema, key: 
             item.warn(ambiguities.DISK_LOSS, ambiguities.DISK_LOSS_PROBLEM)
         case str(name) if key == "type" and "examples" in described:
             ambiguities.check_resource_type(item, name, described["examples"])
-        case str(time) if key in ambiguities.ONCE_ZERO and re.fullmatch(r"[0.]+[a-z]+", time):
+        case str(time) if key in ambiguities.REPEAT_INTERVALS and re.fullmatch(r"[0.]+[a-z]+", time):
             item.value = "1ms"
-            item.warn(
-                f"timing.{key}", f"'{key}' is a repeat interval and cannot be 0, so 1ms is used; write that instead"
-            )
+            problem = f"'{key}' is a repeat interval and cannot be 0; write 1ms for the shortest one"
+            item.warn(f"timing.{key}", problem, is_invalid=True)
         case str(time) if any(map(is_time, list_alternatives(described))):
             ambiguities.check_time(item, key, typed.value, time)
 

@@ -7,6 +7,7 @@ from pathlib import PureWindowsPath
 from msgspec.structs import replace
 
 from failsim.commands.reasons import CORRECT_NAME, choose_last_remedy, get_remedy, is_certain_change
+from failsim.files.text import decode
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.script_protocol import Note, ShellRequest, Skipped
 from failsim.scripts.environment import ScriptEnvironment
@@ -17,7 +18,6 @@ from failsim.scripts.markers import (
     find_harmless_markers,
 )
 from failsim.syntax.reason import HarmlessOffer, get_argument
-from failsim.windows.filesystem import decode_unicode
 
 UNACCOUNTED = "failsim did not record which commands ran; this is a bug in failsim"
 
@@ -27,7 +27,7 @@ def list_marked_texts(location: Location, text: str, surroundings: ScriptEnviron
     called = surroundings.files.get(location.file, surroundings.files.get(location.file.lower()))
     texts = [(text, location.main_line)]
     if called is not None:
-        texts.append((decode_unicode(called), location.line))
+        texts.append((decode(called).text, location.line))
     return texts
 
 
@@ -35,7 +35,7 @@ def find_assumed_answer(text: str, files: Mapping[str, bytes], location: Locatio
     """Return the answer that a `failsim: assume` comment gives for the conditions on a line, if there is one."""
     called = files.get(location.file, files.get(PureWindowsPath(location.file).name.lower()))
     if called is not None:
-        return find_assumed_answers(decode_unicode(called)).get(location.line)
+        return find_assumed_answers(decode(called).text).get(location.line)
     return find_assumed_answers(text).get(location.main_line)
 
 

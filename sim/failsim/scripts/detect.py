@@ -91,8 +91,8 @@ _SHELL_LOGIC = {
 """Assignments and control flow, which need an interpreter: `$x = 1`, `foreach (`, `set A=1`, `goto end`."""
 
 
-def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_line: bool = True) -> DetectedProcedure:
-    """Classify a text. `line_by_line` is a released argument that has no effect."""
+def detect(text: str, file: str, surroundings: ScriptEnvironment) -> DetectedProcedure:
+    """Classify a text."""
     named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
     if named is not None and not _is_pasted_session(text, ProcedureForm(named)):
         return DetectedProcedure(ProcedureForm(named), text, is_file=True)

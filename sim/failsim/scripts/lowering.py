@@ -18,9 +18,7 @@ from failsim.commands.cmdlets import OUTPUT_CMDLETS
 from failsim.commands.hints import CONSOLE_COMMANDS
 from failsim.commands.parse import PROGRAMS, name_program, parse_command
 from failsim.commands.reasons import (
-    DROPPED_ARGUMENT,
     FILE_NOT_FOUND,
-    GARBLED_ARGUMENT,
     MISSING_FILE,
     NEEDS_EDIT,
     get_reason_code,
@@ -45,6 +43,7 @@ from failsim.scripts.detect import shell_for_line
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.file_commands import FILE_TOOLS
 from failsim.scripts.launch import start_script
+from failsim.stored.inputs import is_tolerated
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
@@ -75,13 +74,6 @@ _NO_OP = re.compile_nocase(
 
 _REDIRECTS_TO_FILE = re.compile_nocase(r">\s*(?!&|nul\b)[^\s>]")
 """Output redirected to a file: `> out.txt`, but not `>nul` or `2>&1`."""
-
-_FURTHER_TARGET = re.compile_nocase(
-    r"kill\b(?=.*\s[-/]fi\s|.*\s[-/]s\s|(?:.*?\s[-/](?:im|pid)\s){2})"
-    r"|wmic\b(?=.*call\s+(?:create|st\w+service))(?:.*\sor\s|.*/node:(?:[\s'@]|\S*,))"
-    r"|shutdown\b.*\s[-/]m(?::|\s+[^\s\\])"
-)
-"""A process, service or computer that earlier releases overlooked, as in `taskkill /im a.exe /im b.exe`."""
 
 
 def lower_line(line: str, shell: str, names: ClusterNames, node: str) -> list[LoweredCommand] | None:
@@ -125,7 +117,7 @@ def is_analyzable(shell: str, text: str, around: ScriptEnvironment) -> bool:
         code = request.code or get_reason_code(request.why)
         if code == MISSING_FILE:
             continue  # `if exist done.txt reg delete ...`: an earlier step may create that file
-        if _loaded_earlier(request):
+        if is_tolerated(request):
             continue
         if _parse_program(request.text) not in PROGRAM_HANDLERS:
             return False  # `mytool.exe /apply`: the caller reports the unknown command
@@ -138,11 +130,6 @@ def is_analyzable(shell: str, text: str, around: ScriptEnvironment) -> bool:
     # A run is None if the text depends on something unknown, as `reg add %KEY%` does.
     uses_file_tool = any(_parse_program(line) in FILE_TOOLS for line in text.splitlines() if line.strip())
     return None not in runs and bool(requests or uses_file_tool or _REDIRECTS_TO_FILE.search(text))
-
-
-def _loaded_earlier(skipped: Skipped) -> bool:
-    """Return whether earlier releases ran such a command. Its step still loads, and the run is inconclusive."""
-    return skipped.why in (DROPPED_ARGUMENT, GARBLED_ARGUMENT) or _FURTHER_TARGET.search(skipped.text) is not None
 
 
 def _parse_program(line: str) -> str:
@@ -203,7 +190,7 @@ def _to_plain_commands(
             case Skipped(text=text, why=why):
                 # A skipped command becomes a line of its own, which must be skipped alike. The last command of
                 # `gwmi Win32_Process | % Terminate` would not be: without its input, it does nothing.
-                if _loaded_earlier(request) or _differs_alone(text, why, ScriptEnvironment(names, here)):
+                if is_tolerated(request) or _differs_alone(text, why, ScriptEnvironment(names, here)):
                     return None
                 commands.append(_locate_in_line(line, text))
     return commands

@@ -18,12 +18,12 @@ from typing import NamedTuple
 
 from failsim.commands.arguments import CommandError, Word, parse_target
 from failsim.commands.requests import Target
+from failsim.files.text import decode
 from failsim.history.account import Suppression
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import HERE_STRING, TOKENS
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
-from failsim.windows.filesystem import decode_unicode
 
 # `# failsim:`, `REM failsim:`, `-- failsim:` and so on, in the comment syntax of any shell
 _MARKER = r"(?:<?\#|::|//|/\*|<!--|--|@?\brem\b)\s*failsim\s*:\s*"
@@ -251,7 +251,7 @@ def find_suppressions(text: str, shell: str, file: str, files: Mapping[str, byte
     folder = re.sub(r"[^\\/]*\Z", "", file)
     for name, data in files.items():
         if language := SHELL_OF_SUFFIX.get(name.rpartition(".")[2]):
-            suppressions += _read_suppressions(decode_unicode(data), language, folder + name, name)
+            suppressions += _read_suppressions(decode(data).text, language, folder + name, name)
     return tuple(suppressions)
 
 

@@ -40,7 +40,7 @@ _STORED = (
 
 
 def read_stored_note(text: str) -> NoteParts:
-    """Read a stored format: saved results and older sweep folders have only the line of a note."""
+    """Read a note of which a JSON document or a sweep folder has only the line."""
     found = re.fullmatch(_STORED, text)
     assert found is not None
     label, statement, rejection, uncaught, advice = found.groups("")

@@ -52,11 +52,6 @@ def quote_argument(word: str) -> str:
     return quote_powershell(word)
 
 
-def unquote_argument(quoted: str) -> str:
-    """Reverse `quote_argument` for a printable word."""
-    return quoted[1:-1].replace("''", "'") if quoted.startswith("'") else quoted.replace('"', "")
-
-
 def quote_path(path: str) -> str:
     """As `quote_argument`, for a path on this computer. Windows accepts forward slashes, and no shell changes them."""
     return quote_argument(path.replace(os.sep, "/"))

@@ -22,8 +22,6 @@ _TOKEN = re.compile(
     re.VERBOSE,
 )
 _ESCAPE = re.compile(r'\\(?:["\\]|u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|[ \t]*\n)')
-# The end of a tomllib message: "Invalid value (at line 3, column 8)".
-_POSITION = re.compile(r"(.*) \(at (?:line (\d+), column (\d+)|end of document)\)", re.DOTALL)
 _FIXES = {
     "Invalid value": "put text in quotes, and write true and false in lowercase",
     "Cannot overwrite": "set each key only once",
@@ -58,12 +56,14 @@ def parse_toml(data: bytes, file: str) -> YamlNode:
         _Locator(tokens).document(root)
     except RecursionError:
         raise ScenarioError(file, 1, 1, "invalid TOML: the values are nested too deeply; remove some levels") from None
-    except ValueError as error:
-        position = _POSITION.fullmatch(str(error))
-        problem, line, column = position.groups() if position else (str(error), "1", "1")
+    except tomllib.TOMLDecodeError as error:
+        problem = error.msg
         fix = next((fix for start, fix in _FIXES.items() if problem.startswith(start)), "check the quotes and brackets")
-        place = int(line or text.rstrip().count("\n") + 1), int(column or 1)
-        raise ScenarioError(file, *place, f"invalid TOML: {problem[:1].lower()}{problem[1:]}; {fix}") from None
+        line = min(error.lineno, text.rstrip().count("\n") + 1)
+        problem = f"invalid TOML: {problem[:1].lower()}{problem[1:]}; {fix}"
+        raise ScenarioError(file, line, error.colno, problem) from None
+    except ValueError:
+        raise ScenarioError(file, 1, 1, "invalid TOML: a number has too many digits; put it in quotes") from None
     return root
 
 

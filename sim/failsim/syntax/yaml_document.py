@@ -101,12 +101,17 @@ def combine_errors(errors: Iterable[ScenarioError]) -> ScenarioError:
 
 
 class InputWarning(NamedTuple):
-    """A value that may not mean what its author expects. `file` is empty unless it is in an included file."""
+    """A value that may not mean what its author expects. `file` is empty unless it is in an included file.
+
+    `is_invalid`: it is an error, except in a token.
+    """
 
     key: str
     line: int
     problem: str
     file: str = ""
+    is_invalid: bool = False
+    column: int = 1
 
 
 class YamlNode:
@@ -147,9 +152,9 @@ class YamlNode:
         """Return a new node with this value, at the same position."""
         return YamlNode(value, self.line, self.column)
 
-    def warn(self, key: str, problem: str) -> None:
+    def warn(self, key: str, problem: str, *, is_invalid: bool = False) -> None:
         """Attach a warning about the setting `key`. Copies of the node keep it."""
-        self.warnings += (InputWarning(key, self.line, problem),)
+        self.warnings += (InputWarning(key, self.line, problem, is_invalid=is_invalid, column=self.column),)
 
     def list_warnings(self) -> Iterator[InputWarning]:
         """Yield the warnings of this node and of all nodes below it."""
@@ -264,15 +269,10 @@ def _missing_file_hint(path: Path, suffixes: tuple[str, ...]) -> str:
     return f"; did you mean '{names[close[0]]}'?" if close else "; check the path"
 
 
-def parse_to_data(text: str, file: str) -> Any:
-    """Parse a YAML text into plain data that the caller may change and write again. Raises ScenarioError."""
-    return compose(text.encode("utf-8", "surrogatepass"), file).data()
-
-
 @lru_cache(2)  # a cluster file, and the latest scenario that was derived from it
 def compose(data: bytes, file: str) -> YamlNode:
     """Parse a YAML document and return its root node, which is shared: do not change it. Raises ScenarioError."""
-    text = decode_utf8(to_utf8(data, file), file)
+    text = to_utf8(data, file).decode("utf-8-sig")
     if fenced := re.fullmatch(r"(?s)(\s*)```\w*(.*\n)```\s*", text):  # copied from Markdown
         text = fenced[1] + fenced[2]
     try:
@@ -340,15 +340,6 @@ def to_utf8(data: bytes, file: str, remarks: list[str] | None = None) -> bytes:
     if decoded.assumed and not stated and remarks is not None:
         remarks.append(f"{file}: warning: read as code page 1252; if that is wrong, save the file as UTF-8")
     return data if decoded.encoding == "utf-8" else decoded.text.encode("utf-8", "surrogatepass")
-
-
-def decode_utf8(data: bytes, file: str) -> str:
-    """The text of a file, without its byte order mark. Raises ScenarioError where it is not UTF-8."""
-    try:
-        return data.decode("utf-8-sig")
-    except UnicodeDecodeError as error:
-        before = re.split(rb"\r\n|\r|\n", data[: error.start])
-        raise ScenarioError(file, len(before), len(before[-1]) + 1, "the file is not UTF-8; save it as UTF-8") from None
 
 
 def _explain_character(char: str) -> str:

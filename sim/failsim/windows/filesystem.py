@@ -236,11 +236,6 @@ def get_file_bytes(content: FileContent) -> bytes | None:
     return content.data if isinstance(content, SuppliedFile) else None
 
 
-def decode_unicode(data: bytes) -> str:
-    """Decode UTF-16 (with a byte order mark) or UTF-8."""
-    return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
-
-
 PROVIDER = re.compile_nocase(r"\A(?:Microsoft\.PowerShell\.Core\\)?FileSystem::")
 _SHARE = re.compile(r"\\\\(?P<machine>[^\\]+)\\(?P<name>[^\\]+)(?P<rest>.*)\Z", re.DOTALL)
 

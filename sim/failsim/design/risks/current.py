@@ -171,7 +171,7 @@ def _search(
     part: Scenario, subject: str, crashed: list[str], down: Sequence[str], paused: Sequence[str] = ()
 ) -> Answer:
     steps = _write_steps(part.cluster, crashed, down, paused)["steps"]
-    loader = StepLoader(Source(NO_FILE, None), part.cluster, stored=True)
+    loader = StepLoader(Source(NO_FILE, None), part.cluster)
     expect = Expect(roles={} if subject == QUORUM else {subject: ExpectedRole()}, quorum="kept")
     scenario = replace(part, steps=loader.steps(to_yaml_node(steps), None), expect=expect)
     work = CheckJob(scenario, assumptions=initial_assumptions(scenario))

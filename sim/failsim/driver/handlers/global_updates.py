@@ -264,7 +264,7 @@ def record_write(
         rejected=rejected,
         nodes=(node,) if is_direct else nodes,
         logged=logged,
-        # Released histories imply this by the command's name. They must keep their digests, which tokens verify.
+        # The event omits this where the command's name implies it.
         direct=is_direct and not world.ledger.commands[command].names_registry_tool,
     )
 

@@ -232,7 +232,7 @@ def _quarantined(world: World, running: RunningOperation, pending: PendingEffect
 def _record_merge(world: World, running: RunningOperation, effect: engine.RecordMerge) -> None:
     checkpoint = effect.checkpoint
     changes = _local_changes(effect.taken, checkpoint)
-    # The usual base is omitted, so that released histories keep their digests.
+    # The event omits the usual base, which is the newest image.
     newest = world.ledger.newest.get((checkpoint.resource, checkpoint.key))
     base = None if newest and newest.version == effect.base else effect.base
     world.report(running, events.Merged, require_host(running), base=base, changes=changes, **event_fields(checkpoint))

@@ -29,11 +29,10 @@ from failsim.explore.causes.problem import Cause, Claim, Problem, list_problems
 from failsim.explore.repair.settings import find_fixes, with_change
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.job import Job
-from failsim.history.notes import RISKY_SETTING, ScenarioNote
+from failsim.history.notes import RISKY_SETTING, ScenarioNote, summarize_names
 from failsim.judge.outages import Change, Diagnosis, Evidence
 from failsim.judge.outages.parts import walk_parts
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import summarize_names
 from failsim.scenario.model import Do, Step
 from failsim.scenario.model import Fault as FaultStep
 from failsim.syntax.sequences import distinct

@@ -20,12 +20,12 @@ from failsim.history.events import (
     ProcessEnded,
     Regroup,
 )
+from failsim.history.notes import summarize_names
 from failsim.history.service_state import ObservedState
 from failsim.judge.outages import Change
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase, describe_parts, walk_parts
 from failsim.judge.outages.stops import Stops, explain_faults
-from failsim.judge.wording import summarize_names
 from failsim.scenario.model import FaultKind
 from failsim.syntax.sequences import distinct, has_instance, select_instances
 

@@ -18,12 +18,13 @@ from failsim.history.events import (
     ResourceState,
     TimeoutExpired,
 )
+from failsim.history.notes import summarize_names
 from failsim.history.service_state import ObservedState
 from failsim.judge.failures.failure_wording import Wanted
 from failsim.judge.outages import Change
 from failsim.judge.outages.parts import Phrase, describe_parts, list_kinds
 from failsim.judge.outages.phases import is_isolated, list_phases, round_phases, select_events
-from failsim.judge.wording import format_duration, summarize_names
+from failsim.judge.wording import format_duration
 from failsim.scenario.model import FaultKind
 from failsim.syntax.sequences import distinct, has_instance
 

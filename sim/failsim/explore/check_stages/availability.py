@@ -40,7 +40,7 @@ def needs_one_search(work: CheckJob) -> bool:
         return False
     recovers = is_maintenance(scenario, work.policy)
     # A lost write is found far sooner in a slice, so the search for writes goes first if there is any.
-    has_writes = (scenario.scripted or not recovers) and work.run({}).monitor.courses
+    has_writes = (scenario.scripted or not recovers) and work.run({}).monitor.records
     return not has_writes and not (recovers and expect.changes is not None)
 
 

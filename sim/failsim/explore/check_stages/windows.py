@@ -45,7 +45,7 @@ def with_windows(checked: Check, work: CheckJob, progress: Progress | None) -> C
 
 def without_accepted(checked: Check, windows: list[LossWindow], losses: Losses) -> Check:
     """Remove the accepted failures. A failure may have hidden doubts, which then make the check inconclusive."""
-    remaining = [window for window in windows if not window.accepted]
+    remaining = [window for window in windows if not window.tolerated]
     accepted = list_accepted_failures(windows)
     failing = without_keys(checked.failing, accepted)
     if failing:

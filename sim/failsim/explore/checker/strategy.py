@@ -17,7 +17,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import wait
-from contextvars import ContextVar
 from functools import cached_property
 from itertools import islice
 
@@ -81,8 +80,6 @@ StartMerging = Callable[[PathSearch], MergingSearch]
 `scripts.runbook.disturbances.risk` passes one that also measures when a fault is harmful, which saves a second pass.
 """
 
-MERGE_AFTER_FAILURE: ContextVar[StartMerging] = ContextVar("merge", default=MergingSearch)
-"""The default of `merge`. Only programs written for 0.4.0 set it; failsim passes the argument."""
 
 OutcomeCallback = Callable[[Outcome], None]
 """A callback that receives each new outcome."""
@@ -284,8 +281,7 @@ def _merge_states(
     # shows it yet, because that nearly always loses an unsaved change.
     crashed = {act.node for may in work.scenario.may for act in may.acts if isinstance(act, Fault)} - {None}
     is_failing = any(outcome.failures for outcome in part.tally.found) or get_failing_node(work.scenario) in crashed
-    merge = merge or MERGE_AFTER_FAILURE.get()
-    merged = merge(search) if is_failing else MergingSearch(search)
+    merged = merge(search) if merge and is_failing else MergingSearch(search)
     for left in merged.follow():
         report_progress(left)
     if merged.reasons:

@@ -30,8 +30,7 @@ from failsim.explore.checker.search import (
 )
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.maps.areas import Bounds, ConvexArea, add_piece, have_overlap, negate
-from failsim.explore.maps.drawing import Drawing
-from failsim.explore.maps.drawing import MapError as MapError  # noqa: PLC0414 - a released name
+from failsim.explore.maps.drawing import Drawing, MapError
 from failsim.explore.maps.map_search import draw_map
 from failsim.explore.maps.picture import ProbedPicture, draw_phases
 from failsim.explore.maps.region_picture import draw_regions

@@ -22,8 +22,9 @@ from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult
 from failsim.history.fates import LOSSES, Fate
 from failsim.history.names import ResourceNames
+from failsim.history.notes import summarize_names
 from failsim.judge.loss_picture import DOWN, PASSIVE, LossPicture, PictureRow
-from failsim.judge.wording import name_change, summarize_names
+from failsim.judge.wording import name_change
 from failsim.syntax.sequences import distinct
 
 MAX_COLUMNS = 40

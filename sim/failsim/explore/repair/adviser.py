@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.obligations import NEWER_SETTINGS
+from failsim.checkpoint.obligations import FINE_POINTS
 from failsim.checkpoint.policy import Policy
 from failsim.commands.arguments import CommandError
 from failsim.commands.requests import RegistryRequest
@@ -41,11 +41,11 @@ from failsim.files.text import get_indent
 from failsim.history import events
 from failsim.history.account import WRONG_KEY
 from failsim.history.fates import Cause, Fate
+from failsim.history.notes import MAX_LISTED
 from failsim.judge.fixes.advice import LOSS_FATES, SAMPLES, USE_CLUSTER_COMMAND, Advice, FixRules
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MAX_LISTED
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import After, App, Do, Scenario, Script, Step
 from failsim.syntax.errors import ParseError
@@ -113,9 +113,9 @@ class Adviser:
         except OutOfTimeError as reason:
             return Advice(fix=f"no fix was tested, because {reason}; raise the limit to get one")
 
-        if advice.commands and advice.fate in (None, *LOSS_FATES) and verdict.begin.engine.keys() & NEWER_SETTINGS:
+        if advice.commands and advice.fate in (None, *LOSS_FATES) and verdict.begin.engine.keys() & FINE_POINTS:
             return Advice(fix=advice.fix)  # the rules assume the defaults, so only a rerun can justify their commands
-        key = verdict.monitor.courses[write].event.key
+        key = verdict.monitor.records[write].event.key
         if any(map(names_checkpoint, advice.commands)) and is_unsettled(self._scenario, key):
             return Advice(fix=advice.fix or "make this change on the owner node, while the whole role is online")
         return advice

@@ -24,13 +24,14 @@ from failsim.declarations.settings import SETTINGS, default_value, effective_val
 from failsim.declarations.type_specs import Move
 from failsim.explore.reruns.assumed_settings import with_parameter
 from failsim.history.events import AnyEvent
+from failsim.history.notes import summarize_names
 from failsim.judge.outages import Change
 from failsim.judge.outages.obstacles import ClusterSnapshot
-from failsim.judge.wording import format_duration, summarize_names
+from failsim.judge.wording import format_duration
 from failsim.registry import Value
 from failsim.scenario.model import Scenario
-from failsim.scenario.suite.policies import ALWAYS_RECORDED
 from failsim.scenario.times import UNITS
+from failsim.stored.suites import ALWAYS_RECORDED
 
 MAX_TRIED = 8
 """The limit on the settings that are tried for one failing run."""

@@ -59,13 +59,6 @@ class Baseline:
         return self.taken
 
 
-def run_baseline(
-    scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
-) -> Baseline:
-    result = run_scenario(scenario, seed=seed, policy=policy, until=until)
-    return Baseline(result.verdict(), result.taken, policy, until)
-
-
 class Trial:
     """The verdict on a changed scenario, and each way in which it is worse than the `original`."""
 

@@ -10,7 +10,6 @@ or a cause. It never changes a verdict, except that `--strict` fails on the warn
     unmeasured        lists the durations that those two vary
     deciding          tries the alternatives of the assumed settings
     assumed_settings  lists those alternatives
-    upgrade           finds the failures that are due to a corrected model
     chance            tries the other choices within one run
     dependencies      tries the other value of each engine setting
 
@@ -23,7 +22,7 @@ The table also has the reruns that are in other folders of `explore`. `failing_t
 | `fault_timing.search`  | When is an optional fault worst?   |     |        | 3     | 3    | 3    |       |         |
 | `list_order`           | Does the order of a list decide?   |     |        | 4     | 4    |      |       |         |
 | `slow_end`             | What if starts and stops are slow? | x   | x      | x     | x    | x    | x     | x       |
-| `deciding`, `upgrade`  | Does an assumed setting decide?    | x   | x      | x     | x    |      | x     | x       |
+| `deciding`             | Does an assumed setting decide?    | x   | x      | x     | x    |      | x     | x       |
 | `causes`               | Which setting causes the failure?  | x   | x      | x     | x    | x    | x     |         |
 | `chance`               | Did a tie-breaker decide this run? | x   |        |       | x    |      |       |         |
 | `dependencies`         | Does an engine setting decide?     | -v  |        |       |      |      |       |         |

@@ -14,26 +14,24 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import ISOLATED_VM, LIVE_MIGRATION, WITH_ALTERNATIVES
-from failsim.driver.core.choices import ChoiceSource, PinnedSource
+from failsim.driver.core.choices import ChoiceSource
 from failsim.driver.run import RunError
 from failsim.explore.parts.own import find_exact_part
 from failsim.explore.reruns.assumed_settings import DURATION_KEYS, MIGRATION_TIME, AssumedSetting, list_assumed_settings
 from failsim.explore.reruns.chance import describe_outcome
 from failsim.explore.reruns.slow_end import EXTRA_TIME
-from failsim.explore.reruns.upgrade import explain_upgrade
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.runs.token import decode_token
 from failsim.history.notes import ScenarioNote, ScenarioNotes, make_assumption
 from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.shown_failures import describe_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import name_change
 from failsim.scenario.model import Scenario
-from failsim.syntax.sequences import distinct, without_keys
+from failsim.syntax.sequences import distinct
 
 MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
 """A search repeats at most this many examples, and no more once they have this many events."""
@@ -61,9 +59,7 @@ def find_deciding(
     sources, stated = _run_examples(job, examples, only_run)
 
     def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
-        # A choice that only the changed scenario pins must reach these runs too.
-        added = without_keys(changed.choices, scenario.choices)
-        return [Job(changed, job.policy, until).rerun(PinnedSource(added, source)).verdict() for source in sources]
+        return [Job(changed, job.policy, until).rerun(source).verdict() for source in sources]
 
     def compare(plan: ClusterPlan, until: int | None = job.until) -> str:
         if scenario.applications:
@@ -101,27 +97,11 @@ def find_deciding(
             text = f"{setting.assumed}. {effect}. Set {setting.setting}."
             notes[setting.key] = make_assumption(setting.key, text)
 
-    if note := _explain_new_failure(scenario, stated, repeat, scope):
-        notes[note.code] = note
     return tuple(notes.values())
 
 
 def _all_pass(runs: Iterable[Verdict]) -> bool:
     return all(run.passed for run in runs)
-
-
-def _explain_new_failure(
-    scenario: Scenario, stated: Sequence[Verdict], repeat: Callable[[Scenario], list[Verdict]], scope: str
-) -> ScenarioNote | None:
-    """Return a note if an upgrade of failsim explains a failure that the scenario does not expect."""
-
-    def fails(run: Verdict) -> bool:
-        return any(name_failure(line) not in scenario.known_failures for line in run.failure_lines)
-
-    def passes(changed: Scenario) -> bool:
-        return not any(run.passed is None or fails(run) for run in repeat(changed))
-
-    return explain_upgrade(scenario, passes, scope) if any(map(fails, stated)) else None
 
 
 def _run_examples(

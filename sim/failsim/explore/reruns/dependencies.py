@@ -4,12 +4,13 @@ from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
-from failsim.checkpoint.obligations import NEWER_SETTINGS
+from failsim.checkpoint.obligations import FINE_POINTS
 from failsim.driver.run import RunError
+from failsim.history.notes import summarize_names
 from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.result import Result
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import RESULT_WORDS, summarize_names
+from failsim.judge.wording import RESULT_WORDS
 from failsim.scenario.model import Scenario
 from failsim.syntax.sequences import distinct
 
@@ -25,7 +26,7 @@ def list_run_dependencies(scenario: Scenario, verdict: Verdict, run: Callable[[S
 def vary_settings(scenario: Scenario, stated: Losses | None, run: Callable[[Scenario], Losses | None]) -> Iterator[str]:
     """Yield a line for each assumed setting that changes the losses. None stands for a check that was cut short."""
     plan = scenario.cluster
-    settings = ("saves_on_offline", "saves_on_failure", *NEWER_SETTINGS)
+    settings = ("saves_on_offline", "saves_on_failure", *FINE_POINTS)
     names = [name for name in settings if name not in plan.stated_engine]
     for index, name in enumerate(names):
         value = getattr(plan.obligations, name)

@@ -22,12 +22,12 @@ from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.history.notes import SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote, make_warning
+from failsim.history.notes import SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote, make_warning, summarize_names
 from failsim.judge.failures.failure import Subject
 from failsim.judge.outages.estimate import Unmeasured
 from failsim.judge.shown_failures import is_detail
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_duration, format_elapsed, join_with_and, summarize_names
+from failsim.judge.wording import format_duration, format_elapsed, join_with_and
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import Scenario
 

@@ -52,15 +52,15 @@ class _Example(NamedTuple):
 
 def list_own_limits(scenario: Scenario) -> list[Limit]:
     """Return the limits that are about the real cluster, and that must therefore hold at the slow end."""
-    limits = [Limit(length, role, is_declared=True) for role, length in scenario.limits.objectives.items()]
+    limits = [Limit(length, role) for role, length in scenario.limits.objectives.items()]
     per_outage = partial(Limit, is_per_outage=True)
-    limits += (per_outage(length, role, is_declared=True) for role, length in scenario.limits.outage_objectives.items())
+    limits += (per_outage(length, role) for role, length in scenario.limits.outage_objectives.items())
     if not scenario.has_regression_limits:
         roles = scenario.expect.roles.items()
         limits += (Limit(role.max_downtime, name) for name, role in roles if role.max_downtime is not None)
         limits += (per_outage(role.max_outage, name) for name, role in roles if role.max_outage is not None)
         limits += (Limit(step.within, step=number) for number, step in enumerate(scenario.steps, 1) if step.within)
-    return [limit._replace(is_declared=True) for limit in limits] if scenario.limits.is_stated else limits
+    return limits
 
 
 def needs_slow_end(scenario: Scenario) -> bool:

@@ -54,7 +54,7 @@ class MergedAccounts(Struct):
         if not monitor.is_disturbed:
             self.failed_steps |= dict.fromkeys(list_failed_steps(monitor))
         for write, warning in monitor.warnings.items():
-            location = monitor.locations.get(monitor.courses[write].event.command)
+            location = monitor.locations.get(monitor.records[write].event.command)
             self.warnings[location, warning] = None
 
     def includes(self, other: MergedAccounts) -> bool:

@@ -106,7 +106,7 @@ def _is_touched(assumed: AssumedCheckpoint, scenario: Scenario, runs: Sequence[V
     key = physical(assumed.key)
     key_text = str(assumed.key).lower()
     first_tree, *other_trees = (registry.at(key) for registry in scenario.list_copies(key))
-    written_keys = (record.event.key for run in runs for record in run.monitor.courses.values())
+    written_keys = (record.event.key for run in runs for record in run.monitor.records.values())
     command_texts = (command.text for run in runs for command in run.monitor.commands.values())
     return (
         any(overlap(key, written) for written in written_keys)
@@ -169,7 +169,7 @@ def summarize_run(verdict: Verdict) -> Summary:
     """Summarize a run for the comparison of variants. A label shows its first unaccepted write, or else its first."""
     findings: dict[str, Finding] = {}
     for write in verdict.writes:
-        label = write.label or f"step {verdict.monitor.commands[verdict.monitor.courses[write.id].event.command].step}"
+        label = write.label or f"step {verdict.monitor.commands[verdict.monitor.records[write.id].event.command].step}"
         accepted = write.survives or write.suppressed
         if label not in findings or (findings[label].survives and not accepted):
             outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)

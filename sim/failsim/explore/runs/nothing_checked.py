@@ -30,7 +30,7 @@ class Progress(NamedTuple):
 
 def measure_progress(monitors: Sequence[Monitor]) -> Progress:
     """Return the progress of a case from those of its runs. The default run comes first."""
-    writes = any(monitor.courses for monitor in monitors)
+    writes = any(monitor.records for monitor in monitors)
     commands = (command for monitor in monitors for command in monitor.commands.values())
     changes = writes or any(command.is_change for command in commands)
     return Progress(writes, changes, monitors[0].facts.stopped, monitors[0].facts.stopped_by)

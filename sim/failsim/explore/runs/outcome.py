@@ -209,7 +209,7 @@ def _total_by_cause(role: RoleAvailability) -> dict[str, tuple[int, int]]:
 
 def _count_lost_changes(verdict: Verdict) -> dict[str, int]:
     counts: dict[str, int] = {}
-    for write in verdict.monitor.courses:
+    for write in verdict.monitor.records:
         label = verdict.name_source(write)
         counts.setdefault(label, 0)
         if verdict.judged(write).fate is Fate.LOST:

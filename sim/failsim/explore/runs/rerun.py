@@ -8,7 +8,6 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from functools import partial
-from pathlib import PureWindowsPath
 
 from msgspec.structs import replace
 
@@ -19,17 +18,17 @@ from failsim.driver.core.scripting.tracing import TraceRecord, record_trace
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun, picks_longest
 from failsim.explore.runs.token import ReplayRecipe, TokenError, encode_token
-from failsim.history.events import AnyEvent, Begin
+from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
-from failsim.history.jsonl import digest
 from failsim.json_types import Frozen
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.verdict import Verdict
-from failsim.scenario.loader import list_digests, load
+from failsim.scenario.loader import load
 from failsim.scenario.matrix import split_variant
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run
+from failsim.stored.tokens import list_digests, list_file_names, to_former_history
 
 _SHARED = "shared_runs"
 """The attribute in which a scenario caches its default runs, by policy, end time and durations."""
@@ -175,7 +174,7 @@ def load_recipe_scenario(found: ReplayRecipe) -> Scenario:
     """Return a recipe's scenario. Raises TokenError if its file is missing, and ScenarioError."""
     if found.scenario is not None:
         return found.scenario
-    for file in (found.file, found.file.replace("\\", "/")):  # older tokens from Windows have backslashes
+    for file in list_file_names(found.file):
         if os.path.isfile(split_variant(file)[0]):
             return load(file)
     raise TokenError(f"scenario file '{found.file}' not found; pass its path after the token")
@@ -197,16 +196,10 @@ def replay_recipe(found: ReplayRecipe, scenario: Scenario) -> RunResult:
 
 
 def _matches_history(recipe: ReplayRecipe, scenario: Scenario, history: tuple[AnyEvent, ...]) -> bool:
-    """Return whether the history matches the token's digest. The oldest tokens hash the history's full text."""
+    """Return whether the history matches the token's digest."""
     if facts_digest(history).startswith(recipe.history):
         return True
-    begin = history[0]
-    assert isinstance(begin, Begin), f"a history begins with {begin!r}"
-    if scenario.former_registry:
-        former = replace(begin, registry=begin.registry | replace(scenario, registry=scenario.former_registry).machines)
-        return facts_digest((former, *history[1:])).startswith(recipe.history)
-    with_original_name = replace(begin, file=PureWindowsPath(recipe.file).name)  # it may have been renamed
-    return digest((with_original_name, *history[1:-1], replace(history[-1], context=None))).startswith(recipe.history)
+    return facts_digest(to_former_history(scenario, history)).startswith(recipe.history)
 
 
 def has_scenario_changed(found: ReplayRecipe, scenario: Scenario) -> bool:

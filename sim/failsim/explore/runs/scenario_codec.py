@@ -17,24 +17,16 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, under
 from failsim.cluster.profile import Timing
+from failsim.history.context_json import find_defaults
 from failsim.history.jsonl import plain_tree, tree_of
 from failsim.registry import KeyPath, KeyTree
 from failsim.scenario.loader import loads
 from failsim.scenario.model import LimitKinds, Scenario
 from failsim.scenario.notes import Origin
+from failsim.stored.inputs import IS_TOKEN
+from failsim.stored.token_fields import ADDED_TIMERS, LAYOUTS
 from failsim.syntax.sequences import without_keys
 from failsim.syntax.yaml_document import ScenarioError
-
-RELEASED = {"ClusterPlan": 13, "Command": 3, "Expect": 5, "ResourcePlan": 10, "Scenario": 13, "Script": 7}
-RELEASED |= {"Do": 2, "Fault": 11, "May": 3, "OnGroup": 5, "QuorumPlan": 7, "Step": 4, "StoragePlan": 6}
-RELEASED |= {"ExpectedRole": 3}
-"""Types that have gained fields, with how many they had: a scenario that uses no new field keeps its token."""
-
-ADDED_TIMERS = frozenset(
-    {"application_exit", "call_timeout", "join_timeout", "replica_synchronization", "service_exit"}
-)
-ADDED_TIMERS |= {"live_migration", "protected_network"}
-"""Timers that released tokens lack. Their defaults are not stored, and decoding restores them."""
 
 
 class ScenarioDecodeError(ValueError):
@@ -52,7 +44,8 @@ def unpack_scenario(data: bytes) -> Scenario:
     """Decode a scenario. Raises ScenarioDecodeError."""
     try:
         content = msgspec.msgpack.decode(data)
-        scenario = loads(content) if isinstance(content, str) else _unpack(content)
+        with IS_TOKEN.set(True):
+            scenario = loads(content) if isinstance(content, str) else _unpack(content)
     except (msgspec.MsgspecError, ScenarioError, LookupError, TypeError, ValueError, AttributeError) as error:
         raise ScenarioDecodeError(str(error)) from None
     if not isinstance(scenario, Scenario):
@@ -93,8 +86,7 @@ def _pack(value: object) -> Any:
         case frozenset():
             return ["set", *sorted(map(_pack, value))]
         case Timing(spans=spans) if not ADDED_TIMERS.isdisjoint(spans):
-            released = without_keys(spans, ADDED_TIMERS)
-            return _pack(replace(value, spans=released))
+            return _pack(replace(value, spans=without_keys(spans, ADDED_TIMERS)))
         case msgspec.Struct():
             name = type(value).__name__
             assert _collect_types().get(name) is type(value), f"unexpected {name} in a scenario"
@@ -104,19 +96,12 @@ def _pack(value: object) -> Any:
 
 def _list_stored_values(value: msgspec.Struct) -> list[object]:
     """The values of its fields, without later additions at the end that have their default."""
-    values = list(msgspec.structs.astuple(value))
-    for default in reversed(_list_added_defaults(type(value))):
-        if values[-1] != default:
-            break
+    kind = type(value)
+    names, required = LAYOUTS[kind.__name__]
+    values = [getattr(value, name, None) for name in names]
+    while len(values) > required and values[-1] == find_defaults(kind).get(names[len(values) - 1]):
         values.pop()
     return values
-
-
-@cache
-def _list_added_defaults(kind: type[msgspec.Struct]) -> list[object]:
-    """Return the defaults of the fields that a type has gained since `RELEASED`."""
-    added = msgspec.structs.fields(kind)[RELEASED[kind.__name__] :] if kind.__name__ in RELEASED else ()
-    return [field.default if field.default_factory is msgspec.NODEFAULT else field.default_factory() for field in added]
 
 
 def _unpack(value: object) -> object:
@@ -127,12 +112,11 @@ def _unpack(value: object) -> object:
 
 
 def _unpack_struct(items: list[Any]) -> object:
-    """Decode a struct. Fields added in later releases come last, and take their defaults if they are missing."""
-    name = items[0]
-    values = items[1:]
+    """Decode a struct. A missing field takes its default, and one that the model no longer has is ignored."""
+    name, *values = items
     kind: Any = _collect_types()[name]
-    field_names = kind.__struct_fields__[: len(values)]
-    struct = kind(**dict(zip(field_names, map(_unpack, values), strict=True)))
+    stored = zip(LAYOUTS[name].fields[: len(values)], values, strict=True)
+    struct = kind(**{field: _unpack(value) for field, value in stored if field in kind.__struct_fields__})
     return _with_added_timers(struct) if isinstance(struct, ClusterPlan) else struct
 
 

@@ -20,7 +20,7 @@ from failsim.cluster.profile import Profile
 from failsim.explore.runs.scenario_codec import ScenarioDecodeError, pack_scenario, unpack_scenario
 from failsim.json_types import Frozen
 from failsim.scenario.model import Scenario
-from failsim.scenario.renamed_choices import rename_choices
+from failsim.stored.tokens import rename_choices
 from failsim.syntax import lazy_re as re
 
 VERSION = "fs1"

@@ -67,7 +67,7 @@ def group_by_outages(role: str, runs: Sequence[RunFigures], limit: int = 6) -> t
     groups: dict[tuple[tuple[tuple[str, int], ...], bool], list[float]] = {}
     for run in runs:
         causes = run.causes.get(role, {})
-        if run.downtime.get(role) and not causes:  # an earlier release stored the run without them
+        if run.downtime.get(role) and not causes:  # a stored run may lack them
             return ()
         outages = tuple(sorted((cause, count) for cause, (count, _) in causes.items()))
         groups.setdefault((outages, role in run.takeovers), []).append(run.downtime.get(role, 0) / 1_000_000)

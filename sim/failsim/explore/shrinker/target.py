@@ -143,7 +143,7 @@ def _list_outages(verdict: Verdict, line: str) -> tuple[Outage, ...]:
 def find_step_index(verdict: Verdict, write: int) -> int:
     """The step (from 0) that made a write."""
     monitor = verdict.monitor
-    return monitor.commands[monitor.courses[write].event.command].step - 1
+    return monitor.commands[monitor.records[write].event.command].step - 1
 
 
 def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tuple[ShrinkTarget, int | None]:
@@ -167,7 +167,7 @@ def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tu
     kinds = tuple(sorted({anomaly.kind for anomaly in verdict.anomalies}))
     is_about_anomaly = kinds and expect.anomalies and not expect.writes
     if not is_about_anomaly:
-        for write_id in verdict.monitor.courses:
+        for write_id in verdict.monitor.records:
             if judge(verdict.monitor, write_id).fate in LOSSES:
                 return _make_write_target(verdict, write_id)
     if kinds:
@@ -177,7 +177,7 @@ def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tu
 
 def _find_write(verdict: Verdict, write: str) -> int:
     """Return the id of the write that the user names: by its id, or by a label, of which a loss comes first."""
-    if write.isdecimal() and int(write) in verdict.monitor.courses:
+    if write.isdecimal() and int(write) in verdict.monitor.records:
         return int(write)
     if labeled := [write_id for write_id, label in enumerate_labels(verdict.monitor) if label == write]:
         return next((each for each in labeled if judge(verdict.monitor, each).fate in LOSSES), labeled[0])
@@ -187,12 +187,12 @@ def _find_write(verdict: Verdict, write: str) -> int:
 
 def enumerate_labels(monitor: Monitor) -> list[tuple[int, str | None]]:
     """Return the id of each write, with the label of its command."""
-    return [(write, monitor.commands[record.event.command].label) for write, record in monitor.courses.items()]
+    return [(write, monitor.commands[record.event.command].label) for write, record in monitor.records.items()]
 
 
 def _make_write_target(verdict: Verdict, write: int) -> tuple[ShrinkTarget, int | None]:
     judged = judge(verdict.monitor, write)
-    label = verdict.monitor.commands[verdict.monitor.courses[write].event.command].label
+    label = verdict.monitor.commands[verdict.monitor.records[write].event.command].label
     if label is not None:
         return WriteTarget(label, judged.fate, judged.cause), None
     step = find_step_index(verdict, write)

@@ -27,6 +27,7 @@ from typing import Any, cast
 
 from failsim.commands.arguments import split_arguments
 from failsim.commands.parse import name_program
+from failsim.files.text import decode
 from failsim.harness.node_process import NodeProcess, find_author, find_caller
 from failsim.harness.programs.patches import keep_real, replace
 from failsim.harness.programs.process import current, outside
@@ -34,7 +35,6 @@ from failsim.json_types import JsonObject, without_empty
 from failsim.scripts.batch.builtins import BUILTINS
 from failsim.scripts.batch.child import ChildEnd
 from failsim.scripts.batch.unknowns import DOUBTFUL, format_with_unknowns
-from failsim.windows.filesystem import decode_unicode
 from failsim.winreg.process import current_process
 
 _TOOLS = r"hostname|reg|regedit|sc|net1?|cluster|cmd|powershell|pwsh|[\w.-]+\.(bat|cmd)"
@@ -136,7 +136,7 @@ class _Child:
     def _select_variables(self, line: str) -> dict[str, str]:
         """Leave out inherited variables that nothing names, so that an export lacks this computer's environment."""
         files = self._parent.session.loader.read_named_files(line)
-        text = "\n".join([line, *map(decode_unicode, files.values())]).lower()
+        text = "\n".join([line, *(decode(data).text for data in files.values())]).lower()
         named = re.findall(r"""(?:[%!]|env:\\?|defined\s+|variable\(\s*\\?['"])(\w+)""", text)
         if process := current():
             named += map(str.lower, process.program.environment)

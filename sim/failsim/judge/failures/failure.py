@@ -98,12 +98,12 @@ class Failure(Frozen, omit_defaults=True):
         """Return a copy with other facts, and with the words for them."""
         changed = replace(self, **facts)
         expectation, why = word_reason(changed)
-        has_none = changed.subject is Subject.WRITES or changed.kind is Wanted.COMPLETION  # as released
+        has_none = changed.subject is Subject.WRITES or changed.kind is Wanted.COMPLETION
         return replace(changed, expectation="" if has_none else expectation, why=why)
 
     @property
     def is_message(self) -> bool:
-        """Whether it has only its words, like one that is made with the released arguments."""
+        """Whether it has only its words."""
         return self.kind is Wanted.OTHER and self.finding is Found.NOTHING
 
     @property
@@ -150,16 +150,14 @@ class Failure(Frozen, omit_defaults=True):
 
 
 class FailureLine(str):
-    """A failure in a released field that holds text. Two that have facts are equal only if those are.
+    """A failure in a public field that holds text. Two that have facts are equal only if those are.
 
     The record lacks the write and its location, which differ between the runs that fail in the same way.
     """
 
     failure: Failure
 
-    def __new__(cls, failure: Failure | str) -> Self:
-        if isinstance(failure, str):  # the released argument
-            failure = Failure(Subject.STEPS, "", failure)
+    def __new__(cls, failure: Failure) -> Self:
         line = super().__new__(cls, word_line(failure))
         line.failure = replace(failure, location=None, write=None)
         return line

@@ -11,14 +11,14 @@ from failsim.judge.tracking.write_record import QUORUM, WriteRecord
 from failsim.judge.wording import format_clock, join_with_and
 
 
-def explain_loss(monitor: Monitor, course: WriteRecord, judged: Judgment) -> Iterator[str]:
+def explain_loss(monitor: Monitor, record: WriteRecord, judged: Judgment) -> Iterator[str]:
     """Describe the events between the write and its outcome."""
-    event = course.event
-    node = course.event.node
-    yield _reach(monitor, course)
-    yield from _accident(monitor, course, judged.cause)
-    if course.undone is not None:
-        yield _undone(monitor, course.undone)
+    event = record.event
+    node = record.event.node
+    yield _reach(monitor, record)
+    yield from _accident(monitor, record, judged.cause)
+    if record.undone is not None:
+        yield _undone(monitor, record.undone)
     elif judged.fate is Fate.PENDING:
         yield f"When the run ends, {node} has the change, but other active nodes do not."
     else:
@@ -46,13 +46,13 @@ def _reach(monitor: Monitor, record: WriteRecord) -> str:
     return f"The cluster updated its database on {nodes}, but quorum logging was off."
 
 
-def describe_override(course: WriteRecord) -> str:
+def describe_override(record: WriteRecord) -> str:
     """Describe how forced quorum discarded a write."""
-    event = course.overridden
+    event = record.overridden
     assert event is not None
     at = format_clock(event.at)
     if isinstance(event, events.SplitBrain):
-        return f"Since {at}, {course.event.node} was in a second cluster (split brain), whose changes are discarded."
+        return f"Since {at}, {record.event.node} was in a second cluster (split brain), whose changes are discarded."
     how = "quorum was forced on" if event.by_command else "a cluster formed on"
     return f"At {at}, {how} {event.node}, which had missed the change. Its older configuration became authoritative."
 

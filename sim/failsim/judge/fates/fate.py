@@ -5,7 +5,7 @@ The inputs are the write's current locations (from the ledger) and the first eve
 Every write has exactly one fate; `lost`, `stranded` and `unknown` also have a cause.
 
 Terms: a checkpoint *covers* a write if the write is in or below its key, is *listed* while it is registered, and
-*holds* a write if its image contains it. Released signatures call a `WriteRecord` a `course`.
+*holds* a write if its image contains it.
 """
 
 from collections.abc import Callable
@@ -168,12 +168,12 @@ def _judge_partly_held(monitor: Monitor, record: WriteRecord, holder: str, confl
     return Judgment(Fate.PENDING, resource=resource)
 
 
-def find_deciding_resource(course: WriteRecord, covering: list[Checkpoint]) -> str:
+def find_deciding_resource(record: WriteRecord, covering: list[Checkpoint]) -> str:
     """Return the resource that decides a write's fate when several cover it.
 
     Prefer one that was Online on the write's node, then one in transition there, then the first.
     """
-    return min(distinct(name for name, _ in covering), key=course.distance)
+    return min(distinct(name for name, _ in covering), key=record.distance)
 
 
 def find_holding_checkpoint(
@@ -253,13 +253,8 @@ class CauseContext(Frozen):
     """A lost or stranded write, and the resource that decides its fate."""
 
     monitor: Monitor
-    course: WriteRecord
+    record: WriteRecord
     resource: str
-
-    @property
-    def record(self) -> WriteRecord:
-        """The field `course`, under its current name."""
-        return self.course
 
     @property
     def here(self) -> LocalState:
@@ -385,7 +380,7 @@ CAUSE_RULES = (
 """The causes of a lost or stranded write. The first rule that matches applies."""
 
 
-def determine_cause(monitor: Monitor, course: WriteRecord, resource: str) -> Cause:
+def determine_cause(monitor: Monitor, record: WriteRecord, resource: str) -> Cause:
     """Return the cause that applies if the write is not kept."""
-    case = CauseContext(monitor, course, resource)
+    case = CauseContext(monitor, record, resource)
     return next(rule.cause for rule in CAUSE_RULES if rule.fits(case))

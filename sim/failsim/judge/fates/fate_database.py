@@ -20,9 +20,9 @@ from failsim.judge.tracking.monitor_state import UP, is_local
 from failsim.judge.tracking.write_record import QUORUM, WriteRecord, get_written_data
 
 
-def judge_database_write(monitor: Monitor, course: WriteRecord) -> Judgment:
+def judge_database_write(monitor: Monitor, record: WriteRecord) -> Judgment:
     """Return the fate of a database write that was not rejected outright."""
-    event = course.event
+    event = record.event
     node = event.node
     assert node is not None
     copies = effective_copies(monitor)
@@ -34,11 +34,11 @@ def judge_database_write(monitor: Monitor, course: WriteRecord) -> Judgment:
         return Judgment(Fate.KEPT)
     if event.command in monitor.refused and not event.nodes:
         return Judgment(Fate.REJECTED)
-    if course.replaced is not None:
-        is_masked = monitor.begin.expect.changes is not None and QUORUM not in course.secured
+    if record.replaced is not None:
+        is_masked = monitor.begin.expect.changes is not None and QUORUM not in record.secured
         return Judgment(Fate.SUPERSEDED, masked=is_masked)
-    if course.undone is not None:
-        return Judgment(Fate.LOST, _determine_cause(monitor, course))
+    if record.undone is not None:
+        return Judgment(Fate.LOST, _determine_cause(monitor, record))
     is_in_original = event.write in monitor.copies[node].standing.get(event.cell, ())
     if is_in_original and monitor.members[node] in UP and node not in monitor.split:
         # Nothing sends a direct edit to the other members, so it is not waiting for anything.
@@ -47,7 +47,7 @@ def judge_database_write(monitor: Monitor, course: WriteRecord) -> Judgment:
     # of the deleted entry, and no write records that.
     if not is_in_original and event.key.folded[-1] == "REGSYNC" and event.nodes and not is_local(monitor, event):
         return Judgment(Fate.KEPT)
-    return Judgment(Fate.STRANDED, _determine_cause(monitor, course))
+    return Judgment(Fate.STRANDED, _determine_cause(monitor, record))
 
 
 def _has_write(monitor: Monitor, event: events.Write, place: Place) -> bool:

@@ -15,10 +15,11 @@ from operator import attrgetter
 from failsim.history import events
 from failsim.history.events import Cell
 from failsim.history.fates import AnomalyKind
+from failsim.history.notes import summarize_names
 from failsim.judge.nodes.key_owners import possible_owners
 from failsim.judge.tracking.anomaly_state import Anomaly, write_group_key
 from failsim.judge.tracking.monitor import Monitor
-from failsim.judge.wording import format_target, summarize_names
+from failsim.judge.wording import format_target
 from failsim.registry import physical
 from failsim.syntax.sequences import distinct
 

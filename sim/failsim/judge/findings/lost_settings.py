@@ -29,6 +29,7 @@ from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.expect import Invariant
 from failsim.history.fates import Cause
 from failsim.history.key_copies import KeyCopy, Setting
+from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.nodes.key_owners import find_successor
 from failsim.judge.nodes.role_owners import list_hosts
@@ -45,7 +46,6 @@ from failsim.judge.tracking.outdated_copies import (
     list_covering,
 )
 from failsim.judge.tracking.write_record import ONLINE
-from failsim.judge.wording import summarize_names
 from failsim.registry import Value, as_typed, physical
 from failsim.syntax.sequences import group_by
 

@@ -5,7 +5,6 @@ from typing import NamedTuple
 
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
 from failsim.history.notes import UNMEASURED_DURATION, ScenarioNote, make_warning
-from failsim.judge.findings.upgrade_notes import STATED_OBJECTIVE
 from failsim.judge.outages.estimate import DowntimeRange, Unmeasured
 from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.wording import format_count, format_duration, join_with_and
@@ -19,7 +18,6 @@ class Limit(NamedTuple):
     length: int
     role: str = ""
     step: int = 0
-    is_declared: bool = False  # as an objective, by `limits:` or by a row of a suite's table
     is_per_outage: bool = False
 
 
@@ -56,8 +54,7 @@ def warn_of_missed_limits(
         sentences.append(f"With slow times, the result is unknown: {error}")
     else:
         sentences.append("Raise the limit, or state measured times under 'timing:'")
-    key = STATED_OBJECTIVE if any(limit.is_declared for limit in missed) else subject
-    return make_warning(UNMEASURED_DURATION, key, ". ".join(sentences) + ".")
+    return make_warning(UNMEASURED_DURATION, subject, ". ".join(sentences) + ".")
 
 
 def describe_budget(budget: Budget) -> str:

@@ -292,7 +292,7 @@ def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
 
     expect = monitor.begin.expect
     observed = monitor.observed
-    # A step that checks the state can say that an outage is intended, as in released acceptance suites.
+    # A step that checks the state can say that an outage is intended, as in generated suites.
     for role, limits in () if expect.in_steps else expect.roles.items():
         is_unchecked = limits.accepts_outage and role not in expect.role_states and not monitor.is_final_state_unknown
         if is_unchecked and observed and observed.counting.get(role) and not observed.serves_clients(role):

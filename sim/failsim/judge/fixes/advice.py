@@ -33,6 +33,7 @@ from failsim.history.events import Change
 from failsim.history.fates import LOSSES, Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.history.names import ResourceNames
+from failsim.history.notes import MAX_LISTED, summarize_names
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fates.fate import judge
 from failsim.judge.fates.implicit_deletes import ImplicitDeletes
@@ -51,7 +52,7 @@ from failsim.judge.tracking.history_index import ONLINE_OR_STARTING, HistoryInde
 from failsim.judge.tracking.monitor_state import is_local
 from failsim.judge.tracking.write_record import ONLINE, PENDING
 from failsim.judge.tracking.write_warnings import find_unknown_vendor_key
-from failsim.judge.wording import MAX_LISTED, inflect, join_with_and, summarize_names
+from failsim.judge.wording import inflect, join_with_and
 from failsim.registry import KeyPath, Win32, as_typed, physical
 from failsim.registry.placeholders import find_known_prefix
 from failsim.registry.typos import guess_intended_key

@@ -10,14 +10,12 @@ from collections.abc import Sequence
 
 from failsim.history import events
 from failsim.history.events import Change
-from failsim.judge.fixes.command_line import PLAIN as PLAIN  # noqa: PLC0414 - released under this name
 from failsim.judge.fixes.command_line import LineWriter, QuotedArgument
 from failsim.registry import Value, as_typed, type_name
 from failsim.registry.placeholders import MASKED, NOT_COLLECTED, UNKNOWN_TEXT, contains_unknown
 from failsim.registry.unlisted import CONTENTS, VALUES
 from failsim.registry.values import Type
 from failsim.syntax.quoting import CMD_LINE_LIMIT, TargetShell
-from failsim.syntax.quoting import VARIABLE as VARIABLE  # noqa: PLC0414 - released under this name
 
 EDITABLE = (
     Type.NONE,

@@ -19,15 +19,13 @@ LOSS_WINDOW = "loss-window"
 class WindowKind(StrEnum):
     """`unavoidable`: a failure between an online edit on the owner node and its save. `bounded`: any other window with
     a length. `open-ended`: it extends before the procedure, or past the failover after it. `unknown`: the search for
-    it did not finish. `double-failure`: only in results of earlier releases, where a crash could fail a restore.
-    `pair`: it takes two disturbances, so it is not measured.
+    it did not finish. `pair`: it takes two disturbances, so it is not measured.
     """
 
     UNAVOIDABLE = "unavoidable"
     BOUNDED = "bounded"
     OPEN_ENDED = "open-ended"
     UNKNOWN = "unknown"
-    DOUBLE_FAILURE = "double-failure"
     PAIR = "pair"
 
 
@@ -47,18 +45,11 @@ class LossWindow(Frozen, kw_only=True):
     tolerated: bool = False
 
     @property
-    def accepted(self) -> bool:
-        """Whether it does not fail the check. Disturbances are checked one at a time, so a double failure does not."""
-        return self.tolerated or self.kind is WindowKind.DOUBLE_FAILURE
-
-    @property
     def length_rank(self) -> tuple[bool, int]:
         """Orders windows by length. A window without a length counts as the longest."""
         return self.length is None, self.length or 0
 
     def describe(self) -> str:
-        if self.kind is WindowKind.DOUBLE_FAILURE:
-            return "the change is saved, and its restore fails only if a second failure interrupts it"
         if self.kind is WindowKind.PAIR:
             return "a loss that takes two disturbances is never tolerated"
         if self.length is None:
@@ -94,13 +85,13 @@ def may_be_unavoidable(failure: str) -> bool:
 
 def list_accepted_failures(windows: Collection[LossWindow]) -> set[str]:
     """The failures that only accepted losses cause."""
-    remaining = {line for window in windows if not window.accepted for line in window.failures}
+    remaining = {line for window in windows if not window.tolerated for line in window.failures}
     return {line for window in windows for line in window.failures} - remaining
 
 
 def suggest_tolerance(windows: Iterable[LossWindow], *, or_key: bool = False) -> str:
     """Say how to accept the unavoidable losses among these. Empty if there are none. `or_key`: of a scenario."""
-    lengths = [each.length or 0 for each in windows if each.kind is WindowKind.UNAVOIDABLE and not each.accepted]
+    lengths = [each.length or 0 for each in windows if each.kind is WindowKind.UNAVOIDABLE and not each.tolerated]
     if not lengths:
         return ""
     seconds = max(1, ceil(max(lengths) / 1_000_000))

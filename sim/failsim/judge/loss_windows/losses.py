@@ -75,7 +75,7 @@ class Losses:
         self.others |= {failure.untimed: None for failure in verdict.untimed_failed if failure.write is None}
 
         losses = {}
-        for write, record in monitor.courses.items():
+        for write, record in monitor.records.items():
             command = monitor.commands[record.event.command]
             judged = verdict.judged(write)
             failures = [failure.untimed for failure in verdict.untimed_failed if failure.write == write]

@@ -5,8 +5,9 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
+from failsim.history.notes import summarize_names
 from failsim.judge.outages.estimate import DowntimeRange
-from failsim.judge.wording import format_duration, join_with_and, summarize_names
+from failsim.judge.wording import format_duration, join_with_and
 from failsim.syntax.sequences import group_by
 
 MAX_RANGES = 3

@@ -13,10 +13,10 @@ from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.settings import SETTINGS, ObjectKind, Setting, effective_value
 from failsim.history import events
 from failsim.history.events import AnyEvent
+from failsim.history.notes import summarize_names
 from failsim.judge.nodes.role_owners import read_limits
 from failsim.judge.outages import Obstacle, ObstacleKind, Quarantine
 from failsim.judge.outages.parts import Part, Phrase
-from failsim.judge.wording import summarize_names
 from failsim.registry import KeyTree
 from failsim.registry.values import plain_data
 
@@ -240,9 +240,6 @@ class ClusterSnapshot:
         return None
 
     # --- roles that stay offline ---
-
-    def describe_held_back(self, role: str) -> str:
-        return str(self.find_held_back(role) or "")
 
     def find_held_back(self, role: str) -> Part | None:
         """The setting that can keep the role offline on a possible owner, if it has one."""

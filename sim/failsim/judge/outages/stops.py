@@ -176,9 +176,6 @@ class Stops:
             return Part(Phrase.LOST_QUORUM)
         return Part(Phrase.LOST_QUORUM, details=(Part(Phrase.VOTES, number=held, total=total, details=tuple(notes)),))
 
-    def describe_majority(self, view: View) -> str:
-        return str(self.explain_majority(view) or "")
-
     def explain_majority(self, view: View) -> Part | None:
         """The votes with which the members kept quorum after the loss of a site; None in any other situation."""
         faults = self.faults_at(view)
@@ -194,9 +191,6 @@ class Stops:
         if is_site_lost and self.begin.profile == "wsfc" and len(voters) / 2 < len(held) < len(voters):
             return Part(Phrase.KEPT_QUORUM, tuple(held), number=len(held), total=len(voters))
         return None
-
-    def describe_stop(self, down: Event) -> str:
-        return str(self.vote_counts.get(down.id - 1) or self.explain_stop(down) or "")
 
     def explain_stop(self, down: Event) -> Part | None:
         """Why a node stopped by itself; None if a fault or a command stopped it."""

@@ -8,10 +8,11 @@ from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.history import events
 from failsim.history.events import Cell
 from failsim.history.fates import AnomalyKind
+from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.judge.tracking.monitor_state import MonitorState
 from failsim.judge.tracking.write_record import get_written_data
-from failsim.judge.wording import format_target, summarize_names
+from failsim.judge.wording import format_target
 from failsim.registry import KeyPath
 from failsim.syntax.sequences import distinct
 

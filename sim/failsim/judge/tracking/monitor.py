@@ -55,6 +55,7 @@ from failsim.judge.tracking.outdated_copies import find_outdated_copies
 from failsim.judge.tracking.write_record import OFFLINE, QUORUM, LocalState, WriteRecord, get_written_data
 from failsim.judge.tracking.write_warnings import NameIndex, WriteWarning, find_write_warning
 from failsim.registry import KeyPath, Win32, physical
+from failsim.stored.histories import may_omit_deletions
 
 _COMPUTER_UNAVAILABLE = frozenset(
     error.value for error in (Win32.BAD_NETPATH, Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT, Win32.PROCESS_ABORTED)
@@ -643,8 +644,7 @@ def monitor_history(history: Sequence[AnyEvent]) -> Monitor:
             taken = monitor.take(event)
         except KeyError as error:
             raise HistoryError(f"event {event.id} refers to {error}, which no earlier event defines") from None
-        # Earlier releases listed no deletions in the save of a key with volatile subkeys. Their histories must open.
-        if taken != event and not any(tree.has_volatile for tree in begin.registry.values()):
+        if taken != event and not may_omit_deletions(begin):
             raise HistoryError(f"event {event.id} ({type(event).__name__}) is inconsistent with the earlier events")
     return monitor
 

@@ -104,11 +104,6 @@ class MonitorState(Ledger):
         self.is_final_state_unknown = False  # only the side of a split brain that is not simulated remains
 
     @property
-    def courses(self) -> dict[int, WriteRecord]:
-        """The released name of `records`."""
-        return self.records
-
-    @property
     def has_stopped_early(self) -> bool:
         """Whether a script has stopped with an error of its own, and may have left out work that it otherwise does."""
         return self.facts.stopped and (
@@ -120,15 +115,6 @@ class MonitorState(Ledger):
         """The statements of a script's rejected commands, excused or not."""
         rejected = self.excused | {rejection.command for rejection in self.facts.rejections}
         return {location.statement for command, location in self.locations.items() if command in rejected}
-
-    # Released names.
-    rejected_locations = property(lambda self: {each.location for each in self.rejected_statements})
-    positions = property(lambda self: {number: at.position for number, at in self.statements.items() if at.position})
-
-    @property
-    def callers(self) -> dict[int, tuple[int, ...]]:
-        called = ((number, at.callers) for number, at in self.statements.items() if at.callers)
-        return {number: tuple(call.calling_line for call in calls) for number, calls in called}
 
     def entries(self, status: Status) -> Entries:
         """The entries with this status, except for unresolved ones that are suppressed."""

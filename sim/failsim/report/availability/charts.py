@@ -6,8 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from failsim.history.notes import summarize_names
 from failsim.json_types import Document
-from failsim.judge.wording import format_count, summarize_names
+from failsim.judge.wording import format_count
 from failsim.report.availability.document import get_roles
 from failsim.report.availability.uptime import format_statistic
 from failsim.syntax.sequences import distinct
@@ -47,7 +48,7 @@ def chart_downtime(document: Document) -> list[Chart]:
             mean += f"; still down at the end of {format_count(unended, 'run')}"
         charts.append(Chart(f"{subject}: downtime per run ({mean})", list(_distribute(role["samples"]))))
 
-        if groups := list(_compare_groups(role.get("groups", ()))):  # an earlier release saved none
+        if groups := list(_compare_groups(role.get("groups", ()))):
             charts.append(Chart(f"{subject}: downtime by the outages in a run", groups))
 
         causes = []

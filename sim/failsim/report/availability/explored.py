@@ -38,7 +38,7 @@ def _explain(problem: str, reason: str, replay: str, departures: tuple[str, ...]
 
 
 def describe_explored(document: Document, *, with_coverage: bool = True) -> list[AvailabilityLine]:
-    """Return the lines; none for a procedure, or for a result that an earlier release saved."""
+    """Return the lines; none for a procedure."""
     availability = get_availability(document)
     if not availability:
         return []
@@ -104,8 +104,7 @@ def _describe_sweep(availability: Document, seeds: int) -> Iterator[Availability
             if "warning" in role:
                 yield AvailabilityLine(f"Warning: {role['warning']}.", is_problem=True, is_detail=True)
         elif role["downtime"]["maximum"]:
-            if "mean_downtime" in role:  # an earlier release saved none
-                spread = f"mean {format_downtime(role['mean_downtime'])}, {spread}"
+            spread = f"mean {format_downtime(role['mean_downtime'])}, {spread}"
             downtime = f"{high} in every run" if low == high else spread
             if role["ends_down"]:
                 downtime += "; an outage that never ends counts until the run ends"
@@ -131,7 +130,7 @@ def _describe_sweep(availability: Document, seeds: int) -> Iterator[Availability
     if availability["runs"] < seeds:
         yield AvailabilityLine(
             f"Availability is missing for {seeds - availability['runs']:,} of {format_count(seeds, 'run')}, "
-            "which an earlier release stored or which had an internal error. "
+            "which were stored without it or had an internal error. "
             "To measure stored runs, use a new --out folder."
         )
 

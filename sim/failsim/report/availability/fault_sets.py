@@ -20,7 +20,7 @@ def group_by_faults(by_reason: Document) -> list[FaultSet]:
     groups: dict[FaultsAndEffect, list[FaultSet]] = {}
     for reason, share in by_reason.items():
         member = FaultSet(reason, share["count"], share["first_seed"], share["replay"])
-        key = tuple(share.get("faults", [reason])), share.get("effect", "")  # earlier releases stored only the text
+        key = tuple(share.get("faults", [reason])), share.get("effect", "")  # a stored run may have only the text
         groups.setdefault(key, []).append(member)
 
     ranked = []

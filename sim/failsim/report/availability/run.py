@@ -5,13 +5,14 @@ from collections.abc import Callable, Iterator, Sequence
 
 from failsim.declarations.defaults import NEVER
 from failsim.history import events
+from failsim.history.notes import summarize_names
 from failsim.judge.outages import Outage, OutageCause, Quarantine
 from failsim.judge.outages.availability import Availability, RoleAvailability, derive_availability
 from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.outages.parts import Part, Phrase, list_kinds, split_faults
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_clock, format_count, format_duration, inflect, summarize_names
+from failsim.judge.wording import format_clock, format_count, format_duration, inflect
 from failsim.syntax.sequences import group_pairs
 
 MAX_OUTAGES = 5

@@ -25,7 +25,6 @@ KIND_DESCRIPTIONS = {
 MAX_FINDINGS = 50
 """The most findings of one kind that the terminal shows."""
 
-MAX_RESOURCES = 12  # a released name
 MAX_LEADING_RISKS = 3
 """The most risks that precede registry findings, which must stay on the first screen."""
 
@@ -64,7 +63,7 @@ def decide_audit_result(audit: Audit) -> tuple[bool | None, str]:
         parts.append(f"{format_count(len(audit.baselined), 'finding')} in the baseline")
     if audit.fixed:
         parts.append(f"{len(audit.fixed):,} fixed")
-    return audit.result, "; ".join(parts) + _describe_risks(audit) + "."
+    return audit.passed, "; ".join(parts) + _describe_risks(audit) + "."
 
 
 def _describe_risks(audit: Audit) -> str:

@@ -5,8 +5,9 @@ from collections.abc import Iterator
 from rich.console import Console
 
 from failsim.history import events
+from failsim.history.notes import summarize_names
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_clock, summarize_names
+from failsim.judge.wording import format_clock
 from failsim.report.console.terminal import print_paragraph
 from failsim.report.evidence import list_evidence
 

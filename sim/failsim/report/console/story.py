@@ -11,11 +11,12 @@ from typing import NamedTuple
 
 from failsim.history import events
 from failsim.history.fates import LOSSES
+from failsim.history.notes import summarize_names
 from failsim.history.service_state import ObservedState
 from failsim.judge.outages.stops import QUORUM_LOST
 from failsim.judge.tracking.history_index import HistoryIndex
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_count, format_elapsed, summarize_names
+from failsim.judge.wording import format_count, format_elapsed
 from failsim.registry import physical
 from failsim.report.quorum import count_votes, involves_votes
 

@@ -8,9 +8,9 @@ from rich.table import Column, Table
 
 from failsim.history.expect import Expect
 from failsim.history.fates import AnomalyKind
-from failsim.history.notes import FEW_OUTAGES
+from failsim.history.notes import FEW_OUTAGES, MAX_LISTED
 from failsim.json_types import JsonObject
-from failsim.judge.wording import MAX_LISTED, format_count
+from failsim.judge.wording import format_count
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
 from failsim.report.console.summary import ReplayPrinter, show_problems, show_summary

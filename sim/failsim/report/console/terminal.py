@@ -21,19 +21,12 @@ from failsim.files.text import collapse_spaces
 from failsim.history import events
 from failsim.history.events import AnyEvent, Checkpoint
 from failsim.history.fates import Fate
+from failsim.history.notes import MAX_LISTED, summarize_names
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.outages.stops import Stops
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import (
-    MAX_LISTED,
-    convert_long_times,
-    describe_bad_value,
-    format_clock,
-    format_elapsed,
-    inflect,
-    summarize_names,
-)
+from failsim.judge.wording import convert_long_times, describe_bad_value, format_clock, format_elapsed, inflect
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.log_text import find_command_breaks, make_log_safe
 from failsim.registry.unknown_text import show_unknown

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from matplotlib.axes import Axes
 
+from failsim.history.notes import summarize_names
 from failsim.json_types import Document
-from failsim.judge.wording import summarize_names
 from failsim.report.availability.document import without_placeholders
 from failsim.report.availability.explored import format_downtime
 from failsim.report.colors import FAINT, GREEN, GREY, VERMILLION

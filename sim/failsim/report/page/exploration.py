@@ -1,6 +1,6 @@
 """Page data for a sweep or check: shares of outcomes, the loss map, and an example run for each outcome.
 
-The input is the JSON of `failsim sweep`, `failsim check` or its map, so saved results work too. A share of seeds is an
+The input is the JSON of `failsim sweep`, `failsim check` or its map. A share of seeds is an
 estimate with a confidence interval. A check has no shares, because its schedules are not equally likely.
 
 Units:    map times are microseconds; outlines are convex polygons over one or two windows, in seconds.
@@ -19,7 +19,7 @@ from failsim.report.console.check_result import describe_bounds, summarize_fates
 from failsim.report.page.answer import render_answer, render_list, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
 from failsim.report.page.loss_table import render_loss_table
-from failsim.report.regions import compute_polygon, describe_region, format_window_name
+from failsim.report.regions import compute_polygon, describe_region
 from failsim.report.result_summary import Summary, get_summary
 
 MAX_HEADLINE_FAILURES = 3
@@ -111,7 +111,7 @@ def _swept(document: Document) -> JsonObject:
 def _checked(document: Document) -> JsonObject:
     """Return a check's summary and bounds."""
     complete = document["complete"]
-    departures = document.get("counterexample_departures")  # a result that an earlier release saved has none
+    departures = document["counterexample_departures"]
     example = "" if departures is None or _is_explained_outage(document) else f": {summarize_departures(departures)}"
     return {
         "example": escape_invisible(f"{'Typical' if 'picture' in document else 'Simplest'} failing run{example}"),
@@ -147,8 +147,7 @@ def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[JsonObje
 
 def _map(document: Document) -> JsonObject:
     windows = document["windows"]
-    named = document if "axes" in document else None  # a map saved by an earlier release has no names for its axes
-    names = {name: named["axes"][name]["name"] if named else format_window_name(name) for name in windows}
+    names = {name: document["axes"][name]["name"] for name in windows}
     return {
         "windows": [[escape_invisible(names[name]), *map(_micros, ends)] for name, ends in windows.items()],
         "complete": document["complete"],
@@ -160,7 +159,7 @@ def _map(document: Document) -> JsonObject:
                 "difference": [*map(_micros, region.get("difference", ()))],
                 "sum": [*map(_micros, region.get("sum", ()))],
                 "outline": compute_polygon(region, [*windows]),
-                "words": escape_invisible(describe_region(region, named)),
+                "words": escape_invisible(describe_region(region, document)),
             }
             for region in document["regions"]
         ],

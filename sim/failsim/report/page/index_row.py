@@ -7,11 +7,11 @@ from typing import NamedTuple
 from failsim.declarations.durations import SECOND
 from failsim.history.expect import ExpectedRole
 from failsim.history.fates import LOSSES
-from failsim.judge.findings.upgrade_notes import UPGRADE
+from failsim.history.notes import summarize_names
 from failsim.judge.outages.availability import RoleAvailability
 from failsim.judge.shown_failures import state_failure
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect, summarize_names
+from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.failure_text import summarize_writes
 from failsim.report.last_line import mark_run
@@ -108,7 +108,7 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
         outages,
         picture_at(verdict, opening.position) if is_drawn else None,
         list_outage_bars(verdict, as_limited=True)[:1] if is_drawn else (),
-        tuple(note.key for note in getattr(verdict, "deciding", ()) if note.code != UPGRADE),  # only a `Run` has them
+        tuple(note.key for note in getattr(verdict, "deciding", ())),  # only a `Run` has them
         bool(verdict.estimate.ranges),
         bool(verdict.regression_keys),
     )

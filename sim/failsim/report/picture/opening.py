@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from failsim.history import events
 from failsim.history.fates import LOSSES, Fate
+from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Wanted
@@ -24,7 +25,6 @@ from failsim.judge.wording import (
     inflect,
     join_with_and,
     name_change,
-    summarize_names,
 )
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.syntax.sequences import distinct

@@ -5,9 +5,10 @@ from enum import StrEnum
 
 from rich.console import Console
 
+from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.judge.result import combine_results
-from failsim.judge.wording import RESULT_WORDS, format_count, summarize_names
+from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.report.console.summary import STYLES
 from failsim.report.console.terminal import print_item, print_paragraph
 from failsim.report.markdown import escape_markdown

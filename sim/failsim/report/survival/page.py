@@ -6,9 +6,10 @@ from itertools import starmap
 import msgspec
 
 from failsim.declarations.risks import Risk, Urgency
+from failsim.history.notes import summarize_names
 from failsim.json_types import JsonObject
 from failsim.judge.loss_picture import LossPicture
-from failsim.judge.wording import RESULT_WORDS, format_count, summarize_names
+from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.report.page.answer import render_list, render_notes
 from failsim.report.page.document import embed_json, fill_template, read_asset
 from failsim.report.page.escaping import escape_html

@@ -1,6 +1,6 @@
 """Applies what pasted properties say about a role: a resource's OwnerNode and OwnerGroup, and the role's GroupType.
 
-Earlier releases ignored them, so one that contradicts the rest of the file is a warning, and the rest applies.
+One that contradicts the rest of the file is an error. In a token, the rest applies.
 """
 
 from collections.abc import Iterator
@@ -31,12 +31,16 @@ def load_with_pasted_owners(source: Source, section: YamlNode) -> tuple[YamlNode
         if not owners:
             raise
         placed, plan = copy(section), cluster(source, section)
-        problem = f"the resources' OwnerNode properties are ignored, because they cause an error: {error.problem}"
-        placed.warnings += (InputWarning("properties.OwnerNode", error.line, problem),)
+        problem = f"the resources' OwnerNode properties cause an error: {error.problem}"
+        placed.warnings += (_conflict("properties.OwnerNode", error, problem),)
 
     for name, role in roles.items():
         placed.warnings += tuple(_list_conflicts(name, role, plan))
     return placed, plan
+
+
+def _conflict(key: str, place: YamlNode | ScenarioError, problem: str) -> InputWarning:
+    return InputWarning(key, place.line, problem, is_invalid=True, column=place.column)
 
 
 def _list_conflicts(name: str, role: YamlNode, plan: ClusterPlan) -> Iterator[InputWarning]:
@@ -44,20 +48,20 @@ def _list_conflicts(name: str, role: YamlNode, plan: ClusterPlan) -> Iterator[In
     for resource, item in _list_stated(role, "OwnerNode"):
         if owner and not alike(item.value, owner):
             problem = f"OwnerNode of {quoted(resource)} is {item.value}, but its role starts on {owner}"
-            yield InputWarning("properties.OwnerNode", item.line, f"{problem}; use the same node for the whole role")
+            yield _conflict("properties.OwnerNode", item, f"{problem}; use the same node for the whole role")
 
     # The file may give a role a shorter name than Windows does, so only the name of another role is a conflict.
     for resource, item in _list_stated(role, "OwnerGroup"):
         if find_name(item.value, plan.groups) not in (None, name):
             problem = f"OwnerGroup of {quoted(resource)} is {quoted(item.value)}, but it is listed in {quoted(name)}"
-            yield InputWarning("properties.OwnerGroup", item.line, f"{problem}; move it, or correct OwnerGroup")
+            yield _conflict("properties.OwnerGroup", item, f"{problem}; move it, or correct OwnerGroup")
 
     # A virtual machine fails over in its own way, and a resource without a type is a Generic Service.
     stated = get_section(role, "properties").get("GroupType")
     types = (each.type for each in plan.list_members(name))
     if stated and fold(str(stated.value)) == "virtualmachine" and ResourceType.VIRTUAL_MACHINE not in types:
         problem = f"GroupType of {quoted(name)} is VirtualMachine, but it has no such resource"
-        yield InputWarning("properties.GroupType", stated.line, f"{problem}; add 'type: Virtual Machine'")
+        yield _conflict("properties.GroupType", stated, f"{problem}; add 'type: Virtual Machine'")
 
 
 def _list_stated(role: YamlNode, name: str) -> Iterator[tuple[str, YamlNode]]:

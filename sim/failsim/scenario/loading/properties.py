@@ -33,10 +33,10 @@ _IN_DATABASE = """
     MinimumPreemptorPriority MinimumNeverPreemptPriority RequestReplyTimeout PlacementOptions LockedFromMoving
     DeadlockTimeout EmbeddedFailureAction MaintenanceMode
 """
-"""The common properties that are not simulated, but are part of the histories that released tokens replay."""
+"""The common properties that are not simulated, but are in the cluster database, which tokens hash."""
 
-_LENIENT = {"DrainOnShutdown": "0 or 1, so 1 is simulated", CLUSTER_LIMIT: "a whole number, so it is ignored"}
-"""Earlier releases accepted any value for these, so an invalid one gets only a warning."""
+_LENIENT = {"DrainOnShutdown": "0 or 1", CLUSTER_LIMIT: "a whole number"}
+"""The properties for which a token can have any value, and what each must be in a file."""
 
 _ZERO_IS_DEFAULT = ("QuarantineThreshold", "ResiliencyLevel", "WitnessRestartInterval")
 """Windows can print 0 for these if they were never set (assumed)."""
@@ -50,7 +50,7 @@ def load_properties(source: Source, section: YamlNode | None, kind: ObjectKind) 
         assert section is not None
         if name in _LENIENT and not (isinstance(item.value, int) and 0 <= item.value <= NEVER):
             if item.value is not None:
-                item.warn(f"properties.{name}", f"{name} must be {_LENIENT[name]}")
+                item.warn(f"properties.{name}", f"{name} must be {_LENIENT[name]}", is_invalid=True)
         elif name in known:
             is_unset = (item.value, known[name]) in ((None, "text"), (None, "list"), ([], "text"))
             if not is_unset and not (name in _ZERO_IS_DEFAULT and item.value == 0):
@@ -151,7 +151,7 @@ def with_stated_properties(source: Source, cluster: YamlNode, plan: ClusterPlan)
         stated = {"quorum_log_size": max(get_value(section, "QuorumLogFileSize"), 1)} | plan.timing.stated
         plan = replace(plan, timing=timing(plan.profile, plan.release, stated))
 
-    # Released tokens replay histories whose database lacks this property. A command's value still takes precedence.
+    # Tokens hash the database without this property. A command's value still takes precedence.
     if properties.pop(CLUSTER_LIMIT, None):
         plan = replace(plan, defaults=plan.defaults | {CLUSTER_LIMIT: get_value(section, CLUSTER_LIMIT)})
 

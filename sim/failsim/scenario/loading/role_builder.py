@@ -26,6 +26,7 @@ from failsim.scenario.loading.source import NO_SETTINGS, Source, alike, as_item_
 from failsim.scenario.loading.subnets import UNPLACED, find_network
 from failsim.scenario.loading.unsimulated import GUESSED
 from failsim.scenario.schema import RELEASES
+from failsim.stored.inputs import IS_TOKEN
 from failsim.syntax.yaml_document import YamlNode, merge_nodes, quoted, to_yaml_node
 
 DISK_TYPES = (ResourceType.PHYSICAL_DISK, SHARED_VOLUME)
@@ -253,10 +254,8 @@ class RoleBuilder:
         if item and not find_name(str(item.value), (expected, expected[:_NETBIOS_LENGTH])):
             origin = _ORIGINS.get(key, "listener" if "listener" in self.place.keys else "network_name")
             problem = f"{key} is {quoted(item.value)}, but '{origin}' is {quoted(expected)}; use the same value in both"
-            # Under `properties`, earlier releases accepted it.
-            if item in get_section(self._get_listed(name), "parameters").value.values():
+            if not IS_TOKEN.get():
                 raise self.source.fail(item, problem)
-            self.source.remark_at(item, f"warning: {problem}")
         return item is not None
 
     def _read_address(self, name: str) -> str:

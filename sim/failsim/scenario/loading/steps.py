@@ -39,6 +39,7 @@ from failsim.scenario.loading.source import Source, as_item_list, entries, get_v
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step, means_any_node
 from failsim.scenario.script_protocol import INPUT_KEYS, SHELL_NAMES, InputError, join_text_and_inputs
 from failsim.scenario.times import MAX_TIME
+from failsim.stored.inputs import IS_TOKEN
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, quoted
@@ -94,10 +95,8 @@ class _Lines(NamedTuple):
 class StepLoader:
     """A loader that reads steps in order, so that a step can refer to objects that earlier steps create."""
 
-    def __init__(self, source: Source, plan: ClusterPlan, *, stored: bool = False, sites: Sites | None = None) -> None:
-        """`stored`: the steps come from a scenario file, which must load as it did in every earlier release."""
+    def __init__(self, source: Source, plan: ClusterPlan, *, sites: Sites | None = None) -> None:
         self._source = source
-        self._stored = stored
         self.sites = sites or {}
         self.plan = plan
         self.groups: RoleNames = tuple(plan.groups)
@@ -482,11 +481,7 @@ class StepLoader:
             command = parse_call(item.value, names) or parse_command(item.value, names, self._file_readers(item), view)
         except CommandError as error:
             is_unknown = error.code is CommandErrorCode.UNKNOWN_PARAMETER
-            # Earlier releases accepted -Confirm on cmdlets that lack it, so a stored scenario gets only a note.
-            if is_unknown and self._stored and (confirm := _CONFIRM.match(item.value, error.offset)):
-                line, column = item.place(error.offset)
-                note = "-Confirm is ignored; the cmdlet has no such parameter"
-                self._source.remark([f"{self._source.file}:{line}:{column}: {note}"])
+            if is_unknown and IS_TOKEN.get() and (confirm := _CONFIRM.match(item.value, error.offset)):
                 without_confirm = _slice(item, 0, text=item.value[: confirm.start()] + item.value[confirm.end() :])
                 return replace(self._parse_command(without_confirm, view), text=item.value)
             error_type = _MoreThanPlainError if isinstance(error, NeedsShellError) else ScenarioError

@@ -21,17 +21,11 @@ from failsim.registry import Value
 from failsim.scenario.client_waits import read_name_settings
 from failsim.scenario.schema import RELEASES
 from failsim.scenario.suite.rows import CLUSTER, PolicyName, fold
+from failsim.stored.suites import ALWAYS_RECORDED
 
 Policies = dict[PolicyName, str]
 """The values as a table has them. A setting without a value is empty or missing."""
 
-
-ALWAYS_RECORDED = SETTINGS.keys() - {
-    "WitnessRestartInterval",
-    "AutomaticCriticalErrorAction",
-    "AutomaticCriticalErrorActionTimeout",
-}
-"""The settings for which even 0.8.0 wrote a row, if the file stated them as properties."""
 
 # The allowed direction can at most delay a recovery, which the downtime limits cover.
 _MAY_RISE = (
@@ -156,7 +150,7 @@ def read_defaults(plan: ClusterPlan, role: str, release: str) -> Policies:
 
 
 def read_unrecorded(plan: ClusterPlan, role: str) -> Policies:
-    """Return the policies that a table of 0.8.0 implies by having no row. If it cannot tell, they are today's."""
+    """Return the policies that a table without a release implies by having no row, or else today's."""
     implied = read_policies(_remove_properties(plan, role, ALWAYS_RECORDED), role)
     return {name: implied.get(name) or value for name, value in read_policies(plan, role).items()}
 
@@ -175,7 +169,7 @@ def _remove_properties(plan: ClusterPlan, role: str, names: Container[str] | Non
 
 
 def read_recorded(plan: ClusterPlan, name: str, text: str) -> str:
-    """Return the effective value for a cell. 0.8.0 wrote a property as it was stated, even if it was invalid."""
+    """Return the effective value for a cell. A cell can have a property as it was stated, even if invalid."""
     if name not in SETTINGS:
         return text
     number = settings.read_number(name, text)

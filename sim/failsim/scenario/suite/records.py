@@ -19,13 +19,12 @@ from failsim.scenario.schema import RELEASES
 from failsim.scenario.suite import policies
 from failsim.scenario.suite.rows import CLUSTER, Kind, Row, fold
 from failsim.scenario.suite.table import Table
+from failsim.stored.suites import NO_DOMAIN
 from failsim.syntax.yaml_document import did_you_mean, quoted
 
 _NO_SITE = "no node"
 """The witness is in no site that has nodes. The tests cannot replace this record, since one may be expected to fail."""
 
-_NO_DOMAIN = "none"
-"""0.8.0 wrote this instead, and without fault domains, it did so wherever the witness was."""
 
 _OWNERS = "possible owners"
 _NETWORK_NODES = "nodes on {}"
@@ -166,7 +165,7 @@ def _judge_change(plan: ClusterPlan, old: Row, new: Row | None, recorded: list[R
         case Kind.WITNESS if new and new.value != _NO_SITE:
             if _are_neighbors_replaced(plan, old, new, recorded):
                 return False, f"the witness's site had {', '.join(old.nodes)}, and now has {', '.join(new.nodes)}"
-            is_unknown = old.value == _NO_DOMAIN and not plan.fault_domains
+            is_unknown = old.value == NO_DOMAIN and not plan.fault_domains
             has_moved = not is_unknown and set(map(fold, new.nodes)).isdisjoint(map(fold, old.nodes))
             return has_moved, f"the witness now shares a site with {', '.join(new.nodes)}, so they can fail together"
         case Kind.WITNESS if new:
@@ -184,7 +183,7 @@ def _are_neighbors_replaced(plan: ClusterPlan, old: Row, new: Row, recorded: lis
     known = {fold(node) for row in recorded if row.kind is Kind.NODES for node in row.nodes}
     outside = {fold(node) for node in plan.nodes if node not in new.nodes}
     neighbors = set(map(fold, old.nodes))
-    are_gone = old.value not in (_NO_SITE, _NO_DOMAIN) and neighbors.isdisjoint(map(fold, plan.nodes))
+    are_gone = old.value not in (_NO_SITE, NO_DOMAIN) and neighbors.isdisjoint(map(fold, plan.nodes))
     return are_gone and known - neighbors <= outside
 
 

@@ -26,7 +26,7 @@ _GENERATED_LIMITS = {
     "max_outage": ("<outage-limit>",),
     "within": ("<limit>", "30min", "2h", "25h"),
 }
-"""The limits in generated files, which lack `limits: regression` in 0.8.0. Any other value is the user's."""
+"""The limits in generated files, which need no `limits: regression`. Any other value is the user's."""
 
 PLACEHOLDER = re.compile(r"<([a-z-]+)>")
 _PLAIN_WORD = re.compile(r"(?i)[a-z][\w.-]*")

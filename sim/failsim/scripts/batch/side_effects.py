@@ -3,7 +3,6 @@
 from failsim.commands.arguments import CommandError, CommandErrorCode, FileReaders, Word, split_arguments
 from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
 from failsim.commands.read_only import is_query, is_read_only
-from failsim.commands.requests import Request
 from failsim.commands.side_effects import is_harmless
 from failsim.scripts.batch import unknown_writes, unknowns
 from failsim.scripts.batch.state import BatchState
@@ -22,16 +21,6 @@ def can_program_change_state(shell: BatchState, text: str) -> bool:
     except CommandError as error:
         return not words or not queries_unlisted(words, error)
     return not is_allowed(shell, text)
-
-
-def parse_request(shell: BatchState, text: str) -> Request | None:
-    """Parse a command of a modelled program; return None for another program or invalid syntax."""
-    try:
-        words = split_arguments(unknowns.format_with_unknowns(text))
-        known = normalize_program_name(words[0]) in PROGRAMS
-        return parse_program(text, words, shell.surroundings.names, make_file_readers(shell)).request if known else None
-    except CommandError:
-        return None
 
 
 def is_allowed(shell: BatchState, text: str) -> bool:

@@ -13,12 +13,12 @@ from failsim.history.account import Location
 from failsim.history.events import Change, Write
 from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger
+from failsim.history.notes import summarize_names
 from failsim.judge.fates.fate import find_unedited_nodes
 from failsim.judge.fates.replica_settings import find_lacking_replicas
 from failsim.judge.fates.uniform_values import find_nodes_lacking_write
 from failsim.judge.tracking.write_record import get_written_data
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import summarize_names
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Value, as_typed, physical
 from failsim.registry.placeholders import CURRENT_VALUE, PROGRAM_VALUE, contains_unknown
@@ -104,7 +104,7 @@ def _describe_subject(event: Write, name: str) -> str:
 
 def _describe_ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) -> str:
     """Say what becomes of the value, with the space or punctuation that joins it to the subject."""
-    record = verdict.monitor.courses[write.id]
+    record = verdict.monitor.records[write.id]
     event = record.event
     match write.fate:
         case Fate.LOST | Fate.UNPROTECTED if event.node not in verdict.begin.nodes:
@@ -158,7 +158,7 @@ def _describe_reversion(verdict: Verdict, event: Write, data: object, *, future:
 def _find_restored_data(verdict: Verdict) -> dict[int, object]:
     """For each lost write, the data in its place right after it was undone."""
     undone = defaultdict(list)
-    for write, record in verdict.monitor.courses.items():
+    for write, record in verdict.monitor.records.items():
         if record.undone is not None and verdict.judged(write).fate is Fate.LOST:
             undone[record.undone.id].append(record.event)
     if not undone:

@@ -10,12 +10,13 @@ from rich.text import Text
 from failsim.commands.reasons import DECLARE_KEY
 from failsim.history.account import DISPUTED, MISSING_INPUT, Entry, Location
 from failsim.history.fates import Fate
+from failsim.history.notes import MAX_LISTED
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.uncertainty import Uncertainty
 from failsim.judge.rule_ids import LOST_SETTING, UNFINISHED, entry_rule_id
 from failsim.judge.tracking.outdated_copies import OUTDATED_BACKUP
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MAX_LISTED, format_line_ranges
+from failsim.judge.wording import format_line_ranges
 from failsim.report.console.terminal import STYLES, make_printable, print_item, print_paragraph
 from failsim.report.entry_text import describe_hint
 from failsim.report.skipped_lines import describe_stops

@@ -11,6 +11,7 @@ from failsim.history import events
 from failsim.history.account import NOT_UNDONE, NOTHING_CHECKED, REJECTED, Entry, Location
 from failsim.history.events import ProcessEnded
 from failsim.history.fates import Fate
+from failsim.history.notes import summarize_names
 from failsim.judge import rule_ids
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.failures.failure import Failure, Subject
@@ -20,7 +21,7 @@ from failsim.judge.findings.lost_settings import LostSetting
 from failsim.judge.findings.uneven_nodes import list_uneven_nodes
 from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import describe_bad_value, inflect, join_with_and, summarize_names
+from failsim.judge.wording import describe_bad_value, inflect, join_with_and
 from failsim.report import account
 from failsim.scripts.report.changes import describe_changes
 from failsim.syntax import lazy_re as re

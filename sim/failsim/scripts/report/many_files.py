@@ -10,9 +10,10 @@ from collections.abc import Sequence
 from rich.console import Console
 from rich.text import Text
 
+from failsim.history.notes import MAX_LISTED, summarize_names
 from failsim.json_types import JsonObject
 from failsim.judge.result import combine_results
-from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, format_count, summarize_names
+from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.report.console.summary import STYLES, show_last_line
 from failsim.report.console.terminal import print_item, print_paragraph
 from failsim.scripts.report.acceptance import format_tolerated

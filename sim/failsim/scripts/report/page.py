@@ -16,11 +16,12 @@ from typing import NamedTuple
 from failsim.files.text import collapse_spaces
 from failsim.history.account import MAYBE_REJECTED, NOTHING_CHECKED, TOO_MANY_CASES, Entry, Location
 from failsim.history.fates import Fate
+from failsim.history.notes import MAX_LISTED
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import Result, combine_results
 from failsim.judge.rule_ids import INCOMPLETE_CHECK
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, inflect
+from failsim.judge.wording import RESULT_WORDS, inflect
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import CONTENTS, VALUES

@@ -4,8 +4,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from failsim.history.names import RoleNames
+from failsim.history.notes import summarize_names
 from failsim.json_types import JsonObject
-from failsim.judge.wording import format_count, summarize_names
+from failsim.judge.wording import format_count
 
 MAX_NAMED = 3
 """Without `--verbose`, this many unchecked pairs are named."""

@@ -209,7 +209,7 @@ def _describe_failures(verdict: Verdict) -> Iterator[str]:
             yield f"{changes} will not survive a failover"
 
     monitor = verdict.monitor
-    commands = {record.event.command for record in monitor.courses.values() if record.event.rejected}
+    commands = {record.event.command for record in monitor.records.values() if record.event.rejected}
     commands |= {command.id for command, _ in monitor.rejected_changes()}
     rejected = sum(not monitor.is_suppressed(command, Fate.REJECTED) for command in commands)
     rejected += len(locate_entries(verdict.unresolved, REJECTED))

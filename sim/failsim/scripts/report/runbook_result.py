@@ -30,23 +30,16 @@ from failsim.history.fates import Cause
 from failsim.history.notes import (
     ScenarioNote,
     make_assumption,
+    summarize_names,
 )
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.failures.uncertainty import Uncertainty
-from failsim.judge.findings.upgrade_notes import explain_new_findings
 from failsim.judge.fixes.advice import Advice
 from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind, suggest_tolerance
 from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import (
-    describe_disturbance,
-    describe_example,
-    format_count,
-    format_line_ranges,
-    inflect,
-    summarize_names,
-)
+from failsim.judge.wording import describe_disturbance, describe_example, format_count, format_line_ranges, inflect
 from failsim.report import account
 from failsim.report.console import terminal
 from failsim.report.console.check_result import describe_bounds
@@ -374,7 +367,7 @@ def describe_windows(windows: Iterable[LossWindow]) -> Iterator[str]:
         word = "Loss"
         if window.tolerated:
             word = "Tolerated loss"
-        elif window.accepted:
+        elif window.tolerated:
             word = "Not counted"
         alike.setdefault((word, ", ".join(sorted(window.rules)), window.kind), []).append(window)
 
@@ -387,7 +380,7 @@ def describe_windows(windows: Iterable[LossWindow]) -> Iterator[str]:
 
 
 def _show_window_advice(windows: Iterable[LossWindow], out: Console) -> None:
-    failing = [window for window in windows if not window.accepted]
+    failing = [window for window in windows if not window.tolerated]
     for cause, fix in _WINDOW_FIXES.items():
         if any(cause in window.rules for window in failing):
             print_paragraph(out, f"Fix: {fix}.", style="bold", hang=2)
@@ -499,9 +492,6 @@ def _list_notes(checks: Sequence[CheckedTimings], verdict: Verdict, context: Run
     if context.pace:
         lines.append(f"{context.pace} between lines (--pace).")
     yield from (make_assumption("steps", line) for line in lines)
-
-    if context.acceptance.strict and all(check.passed is not False for check in checks):
-        yield from explain_new_findings({each.key for each in context.acceptance.warnings})
 
     if context.crashed_node is not None:
         kind = "manual failover" if context.is_failover_manual else "failover"

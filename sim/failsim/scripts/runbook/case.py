@@ -258,10 +258,6 @@ class CheckedCase:
         """Whether the action fails in some timing of this case."""
         return action in self.actions and self.actions[action].fails
 
-    # The released names of these properties.
-    changing = change_locations = property(lambda self: {each.location for each in self.change_statements})
-    failing = property(lambda self: self.failure_by_subject)
-
 
 def find_command(verdicts: Sequence[Verdict], location: Location | None) -> str:
     """The command at a location; empty if there is none. Of several, a rejected one comes first."""

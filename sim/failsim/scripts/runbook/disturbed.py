@@ -25,7 +25,7 @@ from failsim.scripts.runbook.disturbances.stops import accepting_rejections, lis
 from failsim.scripts.runbook.owners import list_other_owners
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, Measured
-from failsim.scripts.runbook.workers import Expect, Explore, bind_merge
+from failsim.scripts.runbook.workers import Expect, Explore
 from failsim.syntax.sequences import distinct
 
 
@@ -70,7 +70,7 @@ class DisturbedChecks:
         if calm.passed is False:
             return self.explore(with_disturbance(case, act)), ()
         collector = WindowCollector()
-        checked = bind_merge(self.explore, collector.start)(with_disturbance(case, act))
+        checked = self.explore(with_disturbance(case, act), merge=collector.start)
         assert calm.check is not None, "--disturbed requires --check"
         checked, windows = measure_windows(checked, policy, self.tolerate, self.watch, collector.searches)
         return require_undoing(accept_stops(checked, calm.check), list_left(case, policy)), windows

@@ -36,6 +36,7 @@ from failsim.explore.runs.deadline import require_time
 from failsim.history.account import UNCLEAR_SENTENCE, WRONG_KEY
 from failsim.history.events import Change, ResourceCreated
 from failsim.history.fates import Cause, Fate
+from failsim.history.notes import MAX_LISTED
 from failsim.history.questions import FAILS, QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.fates.outdated_backups import BACK_UP_ON_OWNER, READ_ON_OWNER, find_backup_fix
@@ -47,7 +48,7 @@ from failsim.judge.rule_ids import CHECKPOINT_REMOVED, LOST_SETTING
 from failsim.judge.tracking.outdated_copies import MANUAL_START
 from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MAX_LISTED, format_line_ranges, join_with_and
+from failsim.judge.wording import format_line_ranges, join_with_and
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import KeyPath, overlap
 from failsim.registry.placeholders import PROGRAM_VALUE

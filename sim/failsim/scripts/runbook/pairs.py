@@ -186,7 +186,7 @@ class PairChecks:
             self._known.update(line for line in lines if get_failure_subject(line) in certain)
             for window in case.windows:
                 # An unavoidable loss is the same, whichever node is the owner when it fails.
-                is_reported = not window.accepted and not certain.isdisjoint(map(get_failure_subject, window.failures))
+                is_reported = not window.tolerated and not certain.isdisjoint(map(get_failure_subject, window.failures))
                 if is_reported or window.kind is WindowKind.UNAVOIDABLE:
                     self._known.update(_list_losses(window))
         return decision.passed is False or len(self._seen_entries) > entries_before

@@ -63,7 +63,7 @@ from failsim.scripts.runbook.rule import Decision, collect_notes, list_checks
 from failsim.scripts.runbook.search import CaseSearch, CheckCase, Measured, RunSettings, report_work
 from failsim.scripts.runbook.timings import describe_timings, find_delayed_failure, list_race_free, needs_timings
 from failsim.scripts.runbook.undo import UndoCheck, check_undo_modes
-from failsim.scripts.runbook.workers import SearchWorkers, bind_merge
+from failsim.scripts.runbook.workers import SearchWorkers
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import read_bytes
 
@@ -237,7 +237,7 @@ class Procedure:
             return skip_check(scenario, options.policy, at_most, reason)
 
         jobs = 1 if optional else options.jobs or 1  # disturbances use the workers for whole searches
-        search = bind_merge(self._search, merge)
+        search = partial(self._search, merge=merge)
         return search(
             scenario,
             options.policy,

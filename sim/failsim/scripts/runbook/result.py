@@ -242,7 +242,7 @@ class ProcedureResult:
             ]
             if not own:
                 yield finding
-            elif failing := [(disturbance, window) for disturbance, window in own if not window.accepted]:
+            elif failing := [(disturbance, window) for disturbance, window in own if not window.tolerated]:
                 disturbance, longest = max(failing, key=lambda named: named[1].length_rank)
                 yield finding._replace(message=f"{finding.message}; {longest.describe_under(disturbance)}")
 

@@ -38,6 +38,7 @@ from failsim.history.account import (
     merge_sites,
 )
 from failsim.history.fates import LOSSES, Fate
+from failsim.history.notes import summarize_names
 from failsim.history.questions import TRUE
 from failsim.judge.failures.expectations import name_finished_answer
 from failsim.judge.failures.failure import Subject
@@ -46,7 +47,6 @@ from failsim.judge.failures.uncertainty import Rollback, UnfinishedWork
 from failsim.judge.fates.original_data import get_original, writes_original
 from failsim.judge.result import Result
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import summarize_names
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Value, physical
 from failsim.registry.placeholders import contains_unknown

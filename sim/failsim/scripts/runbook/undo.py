@@ -152,7 +152,7 @@ def _find_writes(decisions: Iterable[Decision], *, original: bool) -> dict[Cell,
     return {
         record.event.cell: record.event
         for monitor in monitors
-        for record in monitor.courses.values()
+        for record in monitor.records.values()
         if writes_original(monitor, record.event) == original
     }
 
@@ -243,7 +243,7 @@ def _find_undo_cases(decision: Decision) -> dict[CheckedCase, set[Location]]:
     for case in decision.cases:
         monitor = case.run.monitor
         changed[case] = set()
-        for record in () if case.forced_errors else monitor.courses.values():  # an error handler is no mode
+        for record in () if case.forced_errors else monitor.records.values():  # an error handler is no mode
             if not writes_original(monitor, record.event):
                 changed[case].add(record.event.cell)
             elif location := monitor.locations.get(record.event.command):

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import BrokenExecutor, Future
 from contextlib import ExitStack, suppress
 from functools import partial
-from inspect import signature
 from itertools import islice
 
 from failsim.explore.check import skip_check
@@ -23,18 +22,9 @@ from failsim.scripts.runbook.options import ProcedureOptions
 from failsim.scripts.runbook.search import report_work
 
 Explore = Callable[..., Check]
-"""Checks every schedule of a scenario. It may take the keyword `merge`, as `check` does."""
+"""Checks every schedule of a scenario. It takes the keyword `merge`, as `check` does."""
 
 Expect = Callable[[Iterable[Scenario], bool], None]
-
-
-def bind_merge(explore: Explore, merge: StartMerging | None) -> Explore:
-    """Pass `merge` to a caller's function, unless it has the signature of 0.4.0, which lacks that keyword."""
-    try:
-        signature(explore).bind_partial(merge=merge)
-    except TypeError:
-        return explore  # `measure_windows` then finds the same windows in a search of its own
-    return partial(explore, merge=merge)
 
 
 class _NotNeededError(Exception):
@@ -81,7 +71,7 @@ class SearchWorkers(ExitStack):
                 self._start_more()
 
     def explore(self, scenario: Scenario, merge: StartMerging | None = None) -> Check:
-        check_here = bind_merge(self._check_here, merge)
+        check_here = partial(self._check_here, merge=merge)
         at = next((at for at, (started, _) in enumerate(self._started) if started == scenario), None)
         if at is None or is_out_of_time():
             return check_here(scenario)

@@ -82,11 +82,6 @@ def _to_machine(value: PSValue) -> tuple[str, int | None]:
     return to_ps_string(value), None
 
 
-def resolve_node_name(shell: PSState, name: str) -> str | None:
-    """Return the node with this name, with or without its domain, or None if it is not a simulated node."""
-    return shell.find_node(name)
-
-
 def _rejects_empty_name(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether `-ComputerName` is given but empty, which does not mean this computer, and report it."""
     names = stage.get_list("ComputerName")

@@ -96,7 +96,3 @@ def report_missing_target(shell: PSState, stage: PipelineStage, error: str = "")
     """Mark the command as unresolved because one target does not exist, even if its other targets do."""
     why = Reason(f"the command fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
     shell.get_evidence(stage).miss(stage.call.point, why)
-
-
-def is_what_if(stage: PipelineStage) -> bool:
-    return stage.what_if

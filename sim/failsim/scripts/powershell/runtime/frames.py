@@ -52,29 +52,6 @@ from failsim.syntax.powershell.nodes import Redirection
 from failsim.windows.windows_defaults import SCRIPT_FOLDER
 
 
-def _keep_released_names(kind: Any, **current_names: str) -> None:
-    """Keep the former names of a class's fields working, as attributes and as arguments. Each is given as old="new"."""
-    # The old name shares the slot of the new one, so `deep_copy` and `state_key` still visit the field once.
-    for released, current in current_names.items():
-        setattr(kind, released, getattr(kind, current))
-    keep_released_arguments(kind, **current_names)
-
-
-def keep_released_arguments(kind: Any, **current_names: str) -> None:
-    """Keep the former names of a constructor's arguments working. Each is given as old="new"."""
-    initialize = kind.__init__
-
-    @functools.wraps(initialize)
-    def accept_released_names(self: object, *arguments: object, **keywords: object) -> None:
-        # `dataclasses.replace` passes the unchanged value under the new name as well, so the old name must win.
-        for name in list(keywords):
-            if name in current_names:
-                keywords[current_names[name]] = keywords.pop(name)
-        initialize(self, *arguments, **keywords)
-
-    kind.__init__ = accept_released_names
-
-
 class Scope:
     """The variables and functions of a script, function or block. Their names are stored in lowercase."""
 
@@ -141,9 +118,6 @@ class Scope:
                 return scope.functions[name]
             scope = scope.outer
         return None
-
-
-_keep_released_names(Scope, kinds="type_constraints")
 
 
 class Invocation:
@@ -260,24 +234,6 @@ class PipelineStage:
         return [] if self.arguments.get(name) is None else unroll(self.arguments[name])
 
 
-_keep_released_names(
-    PipelineStage,
-    does="command_name",
-    given="arguments",
-    kept="scratch",
-    full="is_closed",
-    decided="is_outcome_decided",
-    harmless="is_harmless",
-    took="has_taken_input",
-    proved="is_proved",
-    failed="failure_reason",
-    waiting="unrun_code",
-    errors="error_variable",
-    action="error_action",
-    where="code",
-)
-
-
 @dataclass(slots=True, eq=False, repr=False)
 class ShellProcess:
     """The state of one PowerShell process. A remote session, for example, shares none of it with the script."""
@@ -308,9 +264,6 @@ class ShellProcess:
         if record not in self.errors[:1]:
             self.errors.insert(0, record)
             del self.errors[256:]  # the default of `$MaximumErrorCount`
-
-
-_keep_released_names(ShellProcess, stack="stack_name", stacks="named_stacks", defaults="default_parameters")
 
 
 @dataclass(slots=True, eq=False)

@@ -50,7 +50,6 @@ from failsim.scripts.powershell.runtime.frames import (
     PipelineStage,
     Scope,
     ShellProcess,
-    keep_released_arguments,
 )
 from failsim.scripts.powershell.runtime.identities import identify, negate
 from failsim.scripts.powershell.runtime.instructions import MethodOp
@@ -1063,9 +1062,6 @@ class PSState:
     def say(self, text: str, output: str, status: int = 0) -> None:
         """Add output to the run's transcript."""
         self.send(Print(text, output, f"line {self.line()}", status))
-
-
-keep_released_arguments(PSState, errors="initial_errors", status="initial_status")
 
 
 def _forget_parameter_types(shell: PSState, block: ScriptBlock) -> None:

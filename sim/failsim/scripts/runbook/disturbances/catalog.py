@@ -121,7 +121,7 @@ def _find_touched(scenario: Scenario, result: RunResult) -> tuple[list[str], lis
     """Return the resources and nodes that the procedure could touch, starting with those that this run does."""
     plan = scenario.cluster
     monitor = result.monitor
-    writes = [record.event for record in monitor.courses.values()]
+    writes = [record.event for record in monitor.records.values()]
     covering = {name for write in writes for name, _ in monitor.covering(write)}
     # Without its checkpoint, a role that moves can lose a setting that nothing writes.
     covering |= {event.resource for event in result.history if isinstance(event, events.CheckpointRemoved)}

@@ -5,14 +5,12 @@ from collections.abc import Callable, Sequence
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.check import StopSearch
 from failsim.explore.check_result import Check
 from failsim.explore.check_stages.examples import replay_examples
 from failsim.explore.check_stages.windows import without_accepted
 from failsim.explore.checker.assumptions import initial_assumptions
-from failsim.explore.checker.search import PathSearch, Progress, gc_disabled
+from failsim.explore.checker.search import PathSearch, Progress, StopSearch, gc_disabled
 from failsim.explore.checker.strategy import CheckJob
-from failsim.explore.checker.window_search import DISTURBANCE as DISTURBANCE  # noqa: PLC0414 - a released name
 from failsim.explore.checker.window_search import WindowSearch, search_windows
 from failsim.explore.runs.accounts import describe_unresolved
 from failsim.history.account import STOPPED, Entry

@@ -17,8 +17,8 @@ from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import NOT_UNDONE, Entry, Status, find_suppression
 from failsim.history.expect import Invariant
+from failsim.history.notes import summarize_names
 from failsim.history.temporary import Condition, Target, TemporaryChange
-from failsim.judge.wording import summarize_names
 from failsim.registry import as_typed
 from failsim.scenario.model import Scenario
 

@@ -1,13 +1,9 @@
 """The time between the lines of a procedure, and the defaults that its loaders share."""
 
 from failsim.cluster.profile import Span, Window
-from failsim.history.fates import Fate
 from failsim.scenario.script_protocol import Inputs
 from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import FileKind
-
-SURVIVES = tuple(fate for fate in Fate if fate.survives)
-"""A released name; use `Fate.survives`."""
 
 RUNBOOK_FILE = FileKind(
     "a procedure is a text file that contains a script or ticket", (".txt", ".cmd", ".bat", ".ps1", ".psm1", ".sql")

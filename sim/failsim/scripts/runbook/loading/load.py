@@ -66,9 +66,8 @@ def load_procedure(
     pace: Span | None,
     inputs: Inputs = NO_INPUTS,
     each_node: bool = False,
-    interpret: bool = False,
 ) -> ScriptProcedure:
-    """Load a procedure. `interpret` is a released argument that has no effect.
+    """Load a procedure.
 
     Raises ScenarioError, or InputError for inputs that this kind of text cannot take.
     """

@@ -30,7 +30,7 @@ Sources:  KB 912397 (remove the checkpoint, edit, add it again), about_Scopes,
 from collections.abc import Collection
 from functools import lru_cache
 
-from failsim.scripts.runbook.repair.former_routines import FORMER_TEMPLATES
+from failsim.stored.routines import FORMER_TEMPLATES
 from failsim.syntax import lazy_re as re
 
 FUNCTION_NAME = "Invoke-WithoutCheckpoint"

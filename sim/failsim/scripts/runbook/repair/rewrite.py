@@ -201,13 +201,6 @@ class ProcedureEditor:
             numbers += range(part.first, body[0].first)
         return numbers
 
-    # The released names of these methods.
-    instead = replace_lines
-    before = move_above
-    framed = insert_around
-    where = find_passed_node
-    within_line = put_edits_first
-
     # --- helpers ---
 
     def _separate(self, moving: Sequence[int], to: int) -> tuple[OutlineBlock, list[int], int] | None:

@@ -3,7 +3,12 @@
 from msgspec.structs import replace
 
 from failsim.explore.runs.outcome import Outcome, SeedBatch, SweepJob
+from failsim.explore.sampling.journal import JournalHeader
 from failsim.judge.failures.stored_failures import format_failure_briefly
+
+
+def describe_release(stored: JournalHeader) -> str:
+    return f"{stored.release}, model {stored.model}" if stored.model else "0.5.0 or earlier"
 
 
 def normalize_wording(outcome: Outcome) -> Outcome:
