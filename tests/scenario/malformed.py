@@ -276,9 +276,8 @@ CASES = [
     Malformed("nothing", "", "\n", 1, 1, "is empty"),
     Malformed("only a comment", "", "# nothing\n", 1, 1, "is empty"),
     Malformed("a list", "", "- a\n- b\n", 1, 1, "expected a mapping", True),
-    Malformed("a tab", "  nodes:", "\tnodes:", 3, 1, "indented with a tab; use spaces"),
+
     Malformed("a tab after the dash", "  - at: 10s", "  -\tat: 10s", 18, 4, "a tab"),
-    Malformed("a no-break space", "on: NODE1", "on:\u00a0NODE1", 21, 8, "a no-break space (U+00A0)"),
     Malformed("a colon in the title", "One is enough", "Change 4711: enough", 1, 22, "the value contains a colon; put the value in quotes"),
     Malformed("a line without its colon", "cluster:\n", "cluster\n", 2, 1, "expected 'key: value' or '- entry'"),
     Malformed("a title without its colon", "scenario: One is enough\n", "scenario One is enough\n", 2, 8, "check the previous line for a missing colon"),

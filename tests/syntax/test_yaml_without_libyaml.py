@@ -18,7 +18,8 @@ def test_a_tab_may_follow_a_colon_a_comma_or_a_value() -> None:
     assert compose(text, "file.yaml").data() == {"a": ["x", "y\tz"], "b": "c"}
 
 
-def test_a_tab_may_indent_unless_spaces_do_too() -> None:
+def test_a_tab_may_indent_unless_its_width_matters() -> None:
     assert compose(b"a:\n\tb: c\n", "file.yaml").data() == {"a": {"b": "c"}}
-    with pytest.raises(ScenarioError, match=r"file\.yaml:2:1"):
-        compose(b"a:\n\tb: c\n  d: e\n", "file.yaml")
+    assert compose(b"a:\n\tb: c\n  d: e\n", "file.yaml").data() == {"a": {"b": "c", "d": "e"}}
+    with pytest.raises(ScenarioError, match=r"file\.yaml:3:1"):
+        compose(b"a:\n  b:\n\tc: d\n", "file.yaml")

@@ -282,7 +282,7 @@ def compose(data: bytes, file: str) -> YamlNode:
 
 
 def _compose_pasted(text: str, file: str) -> YamlNode:
-    """Accept other white space as indentation, unless the meaning depends on the width of a tab."""
+    """Accept other white space as indentation and after a key, unless the meaning depends on the width of a tab."""
     try:
         return _compose_text(text, file)
     except ScenarioError:
@@ -290,7 +290,7 @@ def _compose_pasted(text: str, file: str) -> YamlNode:
         for spaced in distinct(_indent_with_spaces(text, width) for width in (2, 4, 8)):
             with suppress(ScenarioError):
                 readings.append(_compose_text(repair_printed_lines(spaced, _is_valid), file))
-        if len({repr(each.data()) for each in readings}) != 1 or ("\n\t" in text and "\n " in text):
+        if len({repr(each.data()) for each in readings}) != 1:
             raise
         return readings[0]
 
@@ -303,7 +303,8 @@ def _is_valid(text: str) -> bool:
 
 
 def _indent_with_spaces(text: str, tab_width: int) -> str:
-    return re.sub(rf"(?m)^[ \t{NO_BREAK}]+", lambda indent: " " * len(indent[0].expandtabs(tab_width)), text)
+    text = re.sub(rf"(?m)^[ \t{NO_BREAK}]+", lambda indent: " " * len(indent[0].expandtabs(tab_width)), text)
+    return re.sub(rf"(?m)^([ -]*\w+:)[{NO_BREAK}]", r"\1 ", text)
 
 
 def _compose_text(text: str, file: str) -> YamlNode:
