@@ -6,6 +6,7 @@ Each way to write a file has a row. The options come from the commands, so a new
 import inspect
 import io
 import os
+import re
 import shutil
 import signal
 import sys
@@ -273,6 +274,13 @@ def test_an_output_replaces_only_its_own_files(row):
         restore(inputs)
         kill_while_writing(lambda: perform(row))
         assert read_files() == inputs
+
+
+@pytest.mark.slow
+def test_the_token_of_a_shrunk_scenario_fits_its_saved_file():
+    _, output = call(f"replay {get_token()} --shrink --out out.yaml --json")
+    token = re.search(r'"replay": "(.*?)"', output)[1]
+    assert "differs" not in call(f"replay {token} out.yaml")[1]
 
 
 def accept():

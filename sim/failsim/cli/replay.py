@@ -1,5 +1,7 @@
 """`failsim replay`: repeats or shrinks a run from its replay token."""
 
+from pathlib import Path
+
 import click
 
 from failsim import api
@@ -69,9 +71,12 @@ def replay(
             smallest = api.shrink(token, found, write=write)
         print_stderr(f"steps and faults: reduced from {smallest.steps_before} to {smallest.steps}")
         verdict = smallest.verdict
-        verdict.file = out or ""
         if out is not None:
+            saved = outputs.SHRUNK_SCENARIO.mark(smallest.text.encode("utf-8"))
             write_file(out, smallest.text.encode("utf-8"), outputs.SHRUNK_SCENARIO)
+            # The token must belong to the file with its seal.
+            verdict = api.run(api.loads(saved, folder=Path(found.file).parent if found.file else None))
+            verdict.file = out
         elif not as_json:
             print_file(smallest.text, smallest.text.encode("utf-8"))
     if history is not None:
