@@ -194,7 +194,7 @@ def init(
         _create_suite(file, None, names["resource"] or names["role"], accept=accept, budget=budget, verbose=verbose)
         return
 
-    _check_new(file, is_described=describes or script is not None)
+    _check_new(file, is_described=any((describes, script)))
     if script is not None:
         if describes or stated:
             raise click.UsageError(
