@@ -26,7 +26,7 @@ def start(program, tmp_path):
         log = tmp_path / "log"
         log.write_bytes(b"")
         note = f"def note(*data):\n with open({str(log)!r}, 'a', encoding='utf-8') as file: print(*data, file=file)\n"
-        code = program(f"{IMPORTS}{note}{text}\ntime.sleep(9999)")
+        code = program(f"{IMPORTS}{note}{text}\ntime.sleep(9999)", allow=[log])
         sim = failsim.Simulation(CLUSTER, applications={"A": code}, seed=seed)
         sim.advance("1min")
         return sim, log

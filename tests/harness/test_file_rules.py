@@ -78,7 +78,8 @@ def test_files_follow_the_rules_of_windows(program, tmp_path, code, expected, is
     for name in "ab":
         (folder / name).write_bytes(b"1234")
     sim = failsim.Simulation(CLUSTER, shared=[folder] if is_shared else [])
-    assert sim.run(program(HEAD.format(code), arguments=[str(folder)]), on="NODE1").output.strip() == expected
+    tool = program(HEAD.format(code), arguments=[str(folder)], allow=[folder])
+    assert sim.run(tool, on="NODE1").output.strip() == expected
 
 
 @pytest.mark.parametrize(
@@ -108,7 +109,7 @@ def test_text_mode_writes_crlf(program, tmp_path, code, expected):
     (folder / "a").touch()
     with closing(failsim.Simulation(CLUSTER, shared=[folder])) as sim:
         assert sim.run(program(HEAD.format(code), arguments=[str(folder)]), on="NODE1").output.strip() == "done"
-        assert (folder / "a").read_bytes() == expected
+        assert sim.path(folder / "a").read_bytes() == expected
 
 
 ELSEWHERE = pytest.mark.skipif(sys.platform == "win32", reason="the path would be real")

@@ -13,8 +13,8 @@ import pytest
 
 import failsim
 from failsim.harness.programs.finalizers import collect_remains
-from failsim.harness.programs.restoring import restore_files
 from failsim.harness.programs.termination import Killed
+from failsim.harness.storage.real_files import unobserved
 
 CLUSTER = {"cluster": {"release": 2022, "nodes": ["N1", "N2"], "groups": {"App": {"resources": {"App": {}}}}}}
 LIBRARY = """
@@ -67,7 +67,7 @@ LEFT_BEHIND = {
     "library's callback": "item = set()\ntime.sleep(0.1)\nlibrary.save_at_end(item, text)",
     "own callback": "item = set()\nlibrary.references.append(weakref.ref(item, lambda _: library.spoil(text)))",
     "library's buffer": "item = library.buffer(text)",
-    "raw buffer": "item = io.BufferedWriter(io.FileIO('data/text', 'a'))\nitem.write(b'spoiled')",
+    "raw buffer": "item = io.BufferedWriter(io.FileIO('local', 'a'))\nitem.write(b'spoiled')",
     "exit function": "item = library.save_at_exit(text)",
     "log": "connect('wal')",
     "log of an ended thread": "thread = threading.Thread(target=connect, args=['wal'])\nthread.start()\nthread.join()",
@@ -93,8 +93,9 @@ def library(tmp_path, monkeypatch):
     del sys.modules["saving_library"]
 
 
-def read_files():
-    paths = (path for path in Path().rglob("*") if path.is_file() and path.suffix not in (".py", ".pyc"))
+@unobserved()
+def read_files(folder="."):
+    paths = (path for path in Path(folder).rglob("*") if path.is_file() and path.suffix not in (".py", ".pyc"))
     return {path: path.read_bytes() for path in paths}
 
 
@@ -114,45 +115,17 @@ def finalize_everything(library):
 
 @pytest.mark.filterwarnings("error::pytest.PytestUnraisableExceptionWarning")
 @pytest.mark.parametrize("name", LEFT_BEHIND)
-def test_restored_files_stay_as_they_are(program, library, name):
-    before = read_files()
-    start(program, LEFT_BEHIND[name]).close()
-    restore_files()
+def test_files_stay_as_a_process_has_left_them(program, library, name):
+    (sim := start(program, LEFT_BEHIND[name])).close()
+    before = read_files(), read_files(sim.path("data"))
     finalize_everything(library)
-    assert read_files() == before
-
-
-@pytest.mark.parametrize("name", ["log", "journal"])
-def test_closing_a_simulation_keeps_a_database_that_another_has_restored(program, name):
-    before = read_files()
-    first = start(program, LEFT_BEHIND[name])
-    failsim.Simulation(CLUSTER, shared=["data"]).close()
-    first.close()
-    restore_files()
-    assert read_files() == before
-
-
-@pytest.mark.parametrize("order", [1, -1], ids=["oldest closes first", "newest closes first"])
-def test_a_database_that_another_simulation_keeps_open_is_restored_or_reported(program, order):
-    before = read_files()
-    text = (
-        "item = sqlite3.connect('data/orders.db')\nitem.executescript('pragma journal_mode = wal; create table t (n)')"
-    )
-    first = start(program, text)
-    second = failsim.Simulation(CLUSTER, shared=["data"])
-    second.run(program("import sqlite3\nsqlite3.connect('data/orders.db').close()"), on="N1")
-    rules = [note.code for note in second.result().all_warnings]
-    for sim in (first, second)[::order]:
-        sim.close()
-        restore_files()
-    assert ("leaked-state" in rules) is (sys.platform == "win32")
-    assert read_files() == before
+    assert (read_files(), read_files(sim.path("data"))) == before
 
 
 def test_the_garbage_of_a_paused_process_is_not_finalized_by_the_test(program):
-    with closing(start(program, LEFT_BEHIND["garbage"])):
+    with closing(start(program, LEFT_BEHIND["garbage"])) as sim:
         gc.collect()
-        assert Path("data/text").read_text(encoding="utf-8") == "original"
+        assert sim.path("data/text").read_text(encoding="utf-8") == "original"
 
 
 def test_the_tests_own_finalizers_keep_their_effects(program, library):
@@ -186,14 +159,14 @@ def test_the_tests_own_finalizers_keep_their_effects(program, library):
 def test_a_normal_exit_runs_finalizers(program, text, expected):
     with closing(failsim.Simulation(CLUSTER, shared=["data"])) as sim:
         assert sim.run(program(f"folder = 'data'\n{START}{text}"), on="N1").status == 0
-        assert Path("data/text").read_text(encoding="utf-8") == expected
+        assert sim.path("data/text").read_text(encoding="utf-8") == expected
 
 
 def test_a_normal_exit_saves_a_shelf_before_its_database_is_closed(program):
     text = "item = shelve.Shelf(dbm.dumb.open('data/shelf'), writeback=True)\nitem['new'] = []\nitem['new'].append(1)"
     with closing(failsim.Simulation(CLUSTER, shared=["data"])) as sim:
         sim.run(program(f"folder = 'data'\n{START}{text}"), on="N1")
-        with shelve.Shelf(dbm.dumb.open("data/shelf", "r")) as shelf:
+        with shelve.Shelf(dbm.dumb.open(sim.path("data/shelf"), "r")) as shelf:
             assert shelf["new"] == [1]
 
 
@@ -218,6 +191,8 @@ sim.advance("1s")
 assert sim.result().passed"""
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, timeout=60, check=False)
     assert (done.returncode, done.stderr) == (0, "")
+    if sys.platform == "win32":  # the library still had it open
+        Path("local").unlink()
     assert read_files() == before
 
 

@@ -9,8 +9,8 @@ import pytest
 
 import failsim
 from failsim.harness.observers import AFTER_TEST
+from failsim.harness.programs.created_files import open_storages
 from failsim.harness.programs.ownership import Objects
-from failsim.harness.programs.restoring import open_storages
 from failsim.harness.storage.folders import Storage
 
 CLUSTER = {"cluster": {"release": 2022, "nodes": ["N1", "N2"], "groups": {"App": {"resources": {"App": {}}}}}}
@@ -49,9 +49,10 @@ def test_a_collection_only_schedules_the_end_of_a_loop(program, state, capsys):
     abandon(start_loop(program(SAVES)))
     before = open_storages.copy()
     gc.collect()
-    assert (open_storages, state.read_bytes(), capsys.readouterr().err) == (before, b"new", "")
+    copy = Path(before[-1].locate(str(state))[0])
+    assert (open_storages, copy.read_bytes(), capsys.readouterr().err) == (before, b"new", "")
     end_test()
-    assert state.read_bytes() == b"old"
+    assert (copy.exists(), state.read_bytes()) == (False, b"old")
     assert "stopped early" in capsys.readouterr().err
 
 
@@ -77,9 +78,11 @@ def test_an_uncollected_simulation_ends_with_its_test(program, state):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("failsim.harness.observers.OBSERVERS", [])  # pytest would keep it until this test ends
         abandon(failsim.Simulation(CLUSTER, applications={"App": program(SAVES)}, shared=["data"]))
-    assert state.read_bytes() == b"new"
+    copy = Path(open_storages[-1].locate(str(state))[0])
+    assert copy.read_bytes() == b"new"
+    gc.collect()
     end_test()
-    assert state.read_bytes() == b"old"
+    assert not copy.exists()
 
 
 def test_a_collection_removes_no_temporary_folder():
@@ -91,13 +94,6 @@ def test_a_collection_removes_no_temporary_folder():
     assert file.exists()
     end_test()
     assert not file.exists()
-
-
-def test_a_finalizer_of_the_test_may_write_while_the_changes_are_listed(program, state):
-    with closing(failsim.Simulation(CLUSTER, applications={"App": program(SAVES)}, shared=["data"])) as sim:
-        changed = sim._session.storage.journal.list_changed()
-        Path("written by a finalizer").touch()
-        assert list(changed) == [str(state.resolve())]
 
 
 def test_a_generator_that_is_being_freed_gets_no_weak_reference():

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 
 import failsim
-from failsim.harness.programs.restoring import release_files, remove_created_files, restore_files
+from failsim.harness.programs.created_files import release_files, remove_created_files
 from failsim.strategies import ClusterMachine
 from tests.support.builder import nodes
 
@@ -68,7 +68,6 @@ def list_codes(sim):
         ("sqlite3.connect('a').execute('create table t(x)')", "sqlite3.connect('file:a', uri=True)", True),
         ("file.write_text('1')", "file.write_text('1'); file.read_text()", False),
         ("log = open('a', 'a'); log.write('1')", "file.exists(); open('a', 'a+').close()", False),
-        ("open('settings.py', 'r+').close()", "import settings", False),
         ("file.mkdir()", "file.exists()", False),
         ("file.write_text('1')", APPEND + "file.read_text()", True),
         ("file.write_text('1')", "file.rename('b').read_text()", True),
@@ -151,37 +150,13 @@ def test_a_folder_that_the_test_moves_into_place_is_kept(run, tmp_path):
     assert (tmp_path / "a" / "b").read_text() == "1"
 
 
-def test_created_files_are_removed_and_changed_ones_restored(run, tmp_path):
-    (tmp_path / "a").write_text("1")
-    first, second = failsim.Simulation(CLUSTER), failsim.Simulation(CLUSTER)
-    run("os.mkdir('b'); Path('b/c').touch(); Path('d').touch(); log = open('a', 'a'); log.write('2')", first)
+def test_created_files_are_removed_unless_the_test_has_changed_them(run, tmp_path):
+    run("os.mkdir('b'); Path('b/c').touch(); Path('d').touch()", sim := failsim.Simulation(CLUSTER))
     (tmp_path / "d").write_text("the test's")
-    first.close()
-    assert (tmp_path / "a").read_text() == "12"
-    release_files(first._session)
-    remove_created_files()
-    restore_files()
-    assert sorted(each.name for each in tmp_path.glob("?")) == ["a", "d"]
-    assert (run("print(file.read_text())", second), list_codes(second)) == ("1", [])
-
-
-@pytest.mark.parametrize(
-    "move",
-    [
-        "file.rename('b')",
-        "shutil.copy('a', 'b'); file.unlink()",
-        "shutil.copy('a', 'b'); file.write_text('')",
-        "shutil.copy('a', 'b'); kept = open('a', 'r+'); kept.write('22')",
-    ],
-)
-def test_a_users_file_is_put_back(move, run, tmp_path):
-    (tmp_path / "a").write_text("1")
-    run(move, sim := failsim.Simulation(CLUSTER))
     sim.close()
     release_files(sim._session)
     remove_created_files()
-    restore_files()
-    assert {each.name: each.read_text() for each in tmp_path.glob("?")} == {"a": "1"}
+    assert [each.name for each in tmp_path.glob("?")] == ["d"]
 
 
 @pytest.mark.parametrize(

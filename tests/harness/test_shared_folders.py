@@ -1,12 +1,8 @@
-"""Shared folders: their disks, their crash points, the data that a power loss takes, and the user's own files."""
+"""Shared folders: their disks, their crash points, and the data that a power loss takes."""
 
-import signal
 import sqlite3
-import subprocess
 import sys
-import time
-from contextlib import ExitStack, closing, nullcontext
-from unittest.mock import Mock
+from contextlib import ExitStack, closing
 
 import pytest
 from hypothesis import Phase, settings
@@ -14,8 +10,7 @@ from hypothesis.stateful import run_state_machine_as_test
 
 import failsim
 from failsim.harness import crashes as crash_points
-from failsim.harness.programs.restoring import release_files, remove_created_files, restore_files
-from failsim.harness.storage import journal
+from failsim.harness.programs.created_files import remove_temporary_folders
 from failsim.strategies import ClusterMachine
 
 KEY = r"SOFTWARE\Contoso\Orders"
@@ -35,8 +30,8 @@ def queue(**files):
 
 @pytest.fixture
 def start(program):
-    def run(text, shared=None, cluster=None):
-        applications = {"Orders": program(HEAD + text + IDLE)}
+    def run(text, shared=None, cluster=None, allow=()):
+        applications = {"Orders": program(HEAD + text + IDLE, allow=allow)}
         sim = failsim.Simulation(cluster or make_cluster(), applications=applications, shared=shared or queue(a="1"))
         sim.advance("1s")
         return sim
@@ -294,7 +289,7 @@ def test_too_many_points_in_files_are_sampled(points, monkeypatch, capsys):
     assert "tries a sample of 2 of the" in capsys.readouterr().err
 
 
-# --- the user's files ------------------------------------------------------------------------------------------------
+# --- real folders ----------------------------------------------------------------------------------------------------
 
 CHANGES = """
 data = Path({!r})
@@ -325,83 +320,17 @@ def count_rows(folder):
 
 
 @pytest.mark.slow
-def test_crash_points_start_from_the_same_files_and_restore_them(points, data):
+def test_crash_points_start_from_the_same_files(points, data):
     before = read_all(data)
-    assert {count_rows(data) for _ in points(CHANGES.format(str(data)), [data])} == {1, 2}
+    assert {count_rows(sim.path(data)) for sim in points(CHANGES.format(str(data)), [data])} == {1, 2}
     assert read_all(data) == before
 
 
 def test_a_second_simulation_starts_from_the_same_files(start, data):
     first = start(CHANGES.format(str(data)), [data])
     first.close()
-    assert count_rows(data) == 1
-    start(CHANGES.format(str(data)), [data]).close()
-    assert count_rows(data) == 1
-
-
-def test_a_file_that_the_test_has_rewritten_is_kept(start, data):
-    start(CHANGES.format(str(data)), [data]).close()
-    (data / "changed").write_text("3")
-    start("", [data])
-    assert (data / "changed").read_text() == "3"
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(sys.platform == "win32", reason="Ctrl+C would reach the whole console")
-def test_the_files_are_restored_after_ctrl_c(program, data):
-    before = read_all(data)
-    # Printed text would arrive only when the program waits.
-    service = program(HEAD + CHANGES.format(str(data)) + "os.write(1, b'\\n')\nwhile True: pass")
-    code = f"""import failsim, signal
-signal.signal(signal.SIGINT, signal.default_int_handler)
-applications = dict(Orders=failsim.Program({str(service.target)!r}))
-failsim.Simulation({make_cluster()}, applications=applications, shared=[{str(data)!r}])
-"""
-    with subprocess.Popen([sys.executable, "-uc", code], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as child:
-        child.stdout.readline()
-        assert read_all(data) != before
-        child.send_signal(signal.SIGINT)
-    assert (child.returncode, read_all(data)) == (-signal.SIGINT, before)
-
-
-@pytest.mark.parametrize("is_shared", [True, False])
-def test_two_simulations_at_once_start_from_the_same_file(program, data, is_shared):
-    before = read_all(data)
-    tool = program(f"{HEAD}file = Path({str(data / 'changed')!r})\nfile.write_text(file.read_text() + '2')")
-    both = [failsim.Simulation(make_cluster(), shared=[data] if is_shared else []) for _ in range(2)]
-    for sim in both:
-        sim.run(tool, on="NODE1")
-        assert (data / "changed").read_text() == "12"
-    for sim in both:
-        sim.close()
-    restore_files()
-    assert read_all(data) == before
-
-
-def test_a_later_simulation_leaves_the_output_in_another_folder(start, data):
-    start(CHANGES.format(str(data)), [data]).close()
-    start("")
-    assert (data / "new").exists()
-
-
-@pytest.mark.parametrize(("statement", "rows"), [("select * from t", 0), ("insert into t values (2)", 2)])
-def test_a_database_is_restored_unless_the_test_has_changed_it(start, data, monkeypatch, statement, rows):
-    text = CHANGES.format(str(data)).replace("with db:", "db.execute('pragma journal_mode=wal')\nwith db:")
-    start(text, [data]).close()
-    monkeypatch.setattr(journal, "SLACK", -(10**12))  # as if the test read it much later
-    with closing(sqlite3.connect(data / "db")) as database, database:
-        database.execute(statement)
-    restore_files()
-    assert count_rows(data) == rows
-
-
-@pytest.mark.skipif(sys.platform == "win32", reason="a link needs a privilege")
-def test_links_and_permissions_are_restored(start, data):
-    (data / "link").symlink_to("changed")
-    mode = (data / "changed").stat().st_mode
-    start(f"os.remove({str(data / 'link')!r}); os.chmod({str(data / 'changed')!r}, 0o444)", [data]).close()
-    restore_files()
-    assert ((data / "link").readlink().name, (data / "changed").stat().st_mode) == ("changed", mode)
+    second = start(CHANGES.format(str(data)), [data])
+    assert count_rows(first.path(data)) == count_rows(second.path(data)) == 1
 
 
 @pytest.mark.parametrize("mode", ["wal", "delete"])
@@ -412,100 +341,16 @@ def test_a_connection_that_the_test_leaves_open_does_not_affect_the_next_point(p
     before, counts = read_all(data), []
     script = f"pragma journal_mode={mode}; create table if not exists t (x); insert into t values (1)"
     with ExitStack() as connections:
-        for _ in points(f"db = sqlite3.connect({str(data / 'db')!r}); db.executescript({script!r})", [data]):
-            database = connections.enter_context(closing(sqlite3.connect(data / "db")))
+        for sim in points(f"db = sqlite3.connect({str(data / 'db')!r}); db.executescript({script!r})", [data]):
+            database = connections.enter_context(closing(sqlite3.connect(sim.path(data / "db"))))
             counts += database.execute("select count(*) from t").fetchone()
     assert (counts, read_all(data)) == ([2, 2, 1, 1], before)
-
-
-@pytest.mark.skipif(sys.platform != "win32", reason="other systems remove an open file")
-def test_a_file_that_the_test_leaves_open_is_reported_and_removed_later(points, data):
-    file = data / "folder" / "new"
-    text = f"file = Path({str(file)!r}); file.parent.mkdir(exist_ok=True); file.touch(); file.read_text()"
-    with ExitStack() as files:
-        codes = []
-        for sim in points(f"settings.write('Count', 1); {text}", [data]):
-            files.enter_context(file.open("rb"))
-            codes.append(list_codes(sim))
-            if len(codes) == 2:
-                break
-    sim.close()
-    restore_files()
-    assert (codes, file.parent.exists()) == ([[], ["leaked-state"]], False)
-
-
-@pytest.mark.parametrize(
-    ("code", "is_shared"),
-    [
-        ("a.unlink()", False),
-        ("a.replace(b)", False),
-        ("with a.open('a') as file: file.write('2')\nassert a.read_text() == '12'", False),
-        ("b.read_text(); shutil.rmtree(b.parent)", False),
-        ("b.parent.rename(new); shutil.rmtree(new)", False),
-        ("b.unlink(); os.link(a, b)", True),
-        ("os.link(a, new); new.write_text('2')", True),
-        ("if os.sep == '/': new.symlink_to(a)", True),
-        ("new.touch(); new.chmod(0o444)", True),
-        ("a.write_text('2'); os.utime(a, (4e9, 4e9))", True),
-    ],
-)
-def test_a_change_can_be_repeated_and_is_undone(program, data, code, is_shared):
-    def read_tree():
-        return {each: (each.lstat().st_mode, each.is_file() and each.read_bytes()) for each in data.rglob("*")}
-
-    (data / "folder").mkdir(0o700)
-    (data / "folder" / "b").write_text("3")
-    before = read_tree()
-    tool = program(f"{HEAD}a, b, new = map(Path({str(data)!r}).joinpath, ['changed', 'folder/b', 'new'])\n{code}")
-    for _ in range(2):
-        with closing(failsim.Simulation(make_cluster(), shared=[data] if is_shared else [])) as sim:
-            assert sim.run(tool, on="NODE1").output == ""
-    restore_files()
-    assert read_tree() == before
-
-
-@pytest.mark.parametrize("mode", ["wal", "delete"])
-def test_a_connection_from_before_the_simulations_sees_each_ones_rows(start, data, mode):
-    with closing(sqlite3.connect(data / "db")) as database:
-        database.executescript(f"pragma journal_mode={mode}; insert into t values (0)")
-        for number in (2, 3):
-            text = f"db = sqlite3.connect({str(data / 'db')!r}); db.executescript('insert into t values ({number})')"
-            start(text, [data]).close()
-            is_closed = (sys.platform, mode, number) == ("win32", "wal", 3)
-            with pytest.raises(sqlite3.ProgrammingError, match="closed") if is_closed else nullcontext():
-                assert database.execute("select * from t").fetchall() == [(0,), (number,)]
-        restore_files()
-    assert count_rows(data) == 1
-
-
-@pytest.mark.parametrize("mode", ["wal", "delete"])
-@pytest.mark.parametrize("closes_first", [True, False])
-def test_a_connection_that_has_prepared_the_database_does_not_keep_changes(start, data, mode, closes_first):
-    with closing(sqlite3.connect(data / "db")) as database:
-        database.executescript(f"pragma journal_mode={mode}; insert into t values (0)")
-        for _ in range(2):
-            start(CHANGES.format(str(data)), [data]).close()
-        if closes_first:
-            database.close()
-        restore_files()
-    assert count_rows(data) == 1
-
-
-def test_a_file_that_cannot_be_restored_is_reported_and_restored_later(start, data, monkeypatch, capsys):
-    start(f"Path({str(data / 'changed')!r}).write_text('2')", [data]).close()
-    with monkeypatch.context() as patch:
-        patch.setattr(journal, "_put_back", Mock(side_effect=PermissionError("in use")))
-        restore_files()
-        restore_files()
-    assert capsys.readouterr().err.count(f"cannot restore {data / 'changed'}") == 1
-    restore_files()
-    assert (data / "changed").read_text() == "1"
 
 
 def test_a_temporary_folder_is_removed_with_its_read_only_files(start):
     with closing(start("(Q / 'a').chmod(0o444)")) as sim:
         folder = sim.path("S:/Queue")
-    restore_files()
+    remove_temporary_folders()
     assert not folder.exists()
 
 
@@ -513,7 +358,7 @@ def test_a_later_simulation_leaves_the_output_in_a_temporary_folder(start):
     (first := start("(Q / 'a').write_text('2')")).close()
     start("")
     assert (file := first.path("S:/Queue/a")).read_text() == "2"
-    restore_files()
+    remove_temporary_folders()
     assert not file.exists()
 
 
@@ -528,63 +373,13 @@ def insert_with_log(folder):
     return f"db = sqlite3.connect({str(folder / 'db')!r}); db.executescript({script!r})"
 
 
-def test_a_database_that_is_shared_without_its_folder_is_restored_with_its_log(start, data):
-    before = read_all(data)
-    start(insert_with_log(data), [data / "db"]).close()
-    restore_files()
-    assert read_all(data) == before
-
-
-def test_a_local_database_that_the_test_keeps_open_is_reported_and_restored(start, data):
+def test_a_database_that_is_shared_without_its_folder_is_copied_with_its_log(start, data):
     with closing(sqlite3.connect(data / "db")) as database:
-        database.executescript("pragma journal_mode=wal; select * from t")
-        with closing(start(insert_with_log(data))) as sim:
-            assert list_codes(sim) == []
-            sim.do("Move-ClusterGroup Orders")
-            assert list_codes(sim) == ["unshared-file"]
-        restore_files()
-    assert count_rows(data) == 0
-
-
-def test_a_connection_to_a_removed_database_is_closed(start, tmp_path):
-    start(insert_with_log(tmp_path), [tmp_path]).close()
-    with closing(sqlite3.connect(tmp_path / "db")) as database:
-        restore_files()
-        with pytest.raises(sqlite3.ProgrammingError, match="closed"):
-            database.execute("select * from t")
-
-
-def test_a_file_is_restored_after_a_frozen_clock(start, data, monkeypatch):
-    with monkeypatch.context() as patch:
-        patch.setitem(sys.modules, "freezegun.api", Mock(real_time_ns=time.time_ns))
-        patch.setattr(journal, "time", Mock(time_ns=lambda: 0))
-        start(CHANGES.format(str(data)), [data]).close()
-    restore_files()
-    assert (data / "changed").read_text() == "1"
-
-
-def test_an_edit_by_another_process_before_the_end_is_kept(start, data, monkeypatch):
-    monkeypatch.setattr(journal, "SLACK", 0)
-    with closing(start(CHANGES.format(str(data)), [data])), journal.Journal.unobserved():
-        time.sleep(0.05)
-        (data / "changed").write_text("3")
-    restore_files()
-    assert ((data / "changed").read_text(), (data / "removed").read_text()) == ("3", "1")
-
-
-def test_the_time_of_a_touched_file_is_restored(start, data):
-    before = (data / "changed").stat().st_mtime_ns
-    start(f"os.utime({str(data / 'changed')!r}, (1e9, 1e9))", [data]).close()
-    restore_files()
-    assert (data / "changed").stat().st_mtime_ns == before
-
-
-@pytest.mark.parametrize("listing", ["glob('*')", "iterdir()"])
-def test_a_listing_has_the_local_files_that_an_earlier_simulation_removed(program, data, listing):
-    tool = program(f"{HEAD}print(len([file.unlink() for file in Path({str(data)!r}).{listing}]))")
-    for _ in range(2):
-        with closing(failsim.Simulation(make_cluster())) as sim:
-            assert sim.run(tool, on="NODE1").output.strip() == "3"
+        database.executescript("pragma journal_mode=wal; insert into t values (0)")
+        before = read_all(data)
+        sim = start(insert_with_log(data), [data / "db"])
+        assert count_rows(sim.path(data / "db").parent) == 2
+        assert {path.name: path.stat().st_size for path in data.iterdir()} == {n: len(v) for n, v in before.items()}
 
 
 @pytest.mark.parametrize(("read", "codes"), [("file.seek(0); file.read()", ["unshared-file"]), ("pass", [])])
@@ -621,17 +416,9 @@ def test_a_blob_that_would_commit_by_itself_is_refused(start):
         start(BLOB + "db.blobopen('t', 'x', 1)")
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="Windows keeps the open log, which gives a warning")
-@pytest.mark.parametrize("is_shared", [True, False])
-def test_two_simulations_at_once_start_from_the_same_database(start, data, is_shared):
-    before = read_all(data)
-    both = [start(insert_with_log(data), [data] if is_shared else None) for _ in range(2)]
-    assert (list_codes(both[1]), count_rows(data)) == ([], 1)
-    for sim in both:
-        sim.close()
-        assert count_rows(data) == 1
-    restore_files()
-    assert read_all(data) == before
+def test_two_simulations_at_once_start_from_the_same_database(start, data):
+    both = [start(insert_with_log(data), [data]) for _ in range(2)]
+    assert [(list_codes(sim), count_rows(sim.path(data))) for sim in both] == [([], 1)] * 2
 
 
 @pytest.mark.parametrize(
@@ -643,7 +430,7 @@ def test_two_simulations_at_once_start_from_the_same_database(start, data, is_sh
     ],
 )
 def test_a_connection_whose_commits_would_be_unseen_is_refused(start, data, call):
-    assert list_codes(start(f"path = {str(data / 'db')!r}; {call}.close()")) == []
+    assert list_codes(start(f"path = {str(data / 'db')!r}; {call}.close()", allow=[data])) == []
     for path, shared in [("S:/Queue/db", None), (str(data / "db"), [data])]:
         with pytest.raises(failsim.SimulationError, match=r"call sqlite3\.connect"):
             start(f"path = {path!r}; {call}.close()", shared)
@@ -662,7 +449,7 @@ def test_a_connection_whose_commits_would_be_unseen_is_refused(start, data, call
 def test_each_row_outside_a_transaction_is_a_crash_point(points, data, text, commits):
     head = f"db = sqlite3.connect({str(data / 'db')!r}, isolation_level=None); insert = 'insert into t values (?)'\n"
     head += "if not db.execute('select * from t').fetchall(): "
-    rows = [count_rows(data) for sim in points(head + text, [data]) if "is killed" in sim.crash_point]
+    rows = [count_rows(sim.path(data)) for sim in points(head + text, [data]) if "is killed" in sim.crash_point]
     assert len(rows) == len(set(rows)) == commits
 
 
@@ -674,30 +461,12 @@ def test_a_copy_by_pathlib_is_not_synced(start):
 
 def test_a_folder_that_is_moved_in_has_unsynced_data(start, data):
     text = f"data = Path({str(data)!r})\nif data.exists(): (data / 'new').write_text('2'); shutil.move(data, Q / 'in')"
-    (sim := start(text)).fault("crash", node="NODE1", lose_unsynced=True)
+    (sim := start(text, allow=[data])).fault("crash", node="NODE1", lose_unsynced=True)
     assert [sim.path(f"S:/Queue/in/{name}").read_text() for name in ("new", "changed")] == ["", ""]  # both are copies
-
-
-def test_a_power_loss_does_not_follow_a_file_out_of_the_shared_folder(start, data, monkeypatch):
-    monkeypatch.chdir(data)
-    text = f"os.chdir({str(data.parent)!r}); (Q / 'b').write_text('2'); shutil.move(Q / 'b', 'changed')"
-    with closing(start(text)) as sim:
-        sim.fault("crash", node="NODE1", lose_unsynced=True)
-    restore_files()
-    assert (data / "changed").read_text() == "1"
 
 
 def test_a_temporary_folder_has_free_space(start):
     assert not start("assert shutil.disk_usage(Q).total").result().tracebacks
-
-
-@pytest.mark.skipif(sys.platform == "win32", reason="a link needs a privilege")
-def test_renaming_a_link_to_a_folder_leaves_its_files(points, data, tmp_path):
-    before = read_all(data)
-    (tmp_path / "link").symlink_to(data)
-    text = f"os.chdir({str(tmp_path)!r}); settings.write('Count', 1)\n"
-    list(points(text + "if os.path.islink('link'): os.replace('link', 'old')"))
-    assert read_all(data) == before
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="a link needs a privilege")
@@ -708,62 +477,6 @@ def test_a_link_to_a_shared_folder_must_be_listed(start, points, data, tmp_path)
     assert sum("truncated" in each and "is killed" in each for each in found) == 1
     with pytest.raises(failsim.SimulationError, match="another path to a shared file"):
         start(text, [data])
-
-
-def test_a_file_of_another_owner_is_restored(start, data, monkeypatch, capsys):
-    start(f"Path({str(data / 'changed')!r}).write_text('2')", [data]).close()
-    for name in ("os.chmod", "os.utime"):
-        monkeypatch.setattr(name, Mock(side_effect=PermissionError("not the owner")))
-    restore_files()
-    assert ((data / "changed").read_text(), capsys.readouterr().err) == ("1", "")
-
-
-def test_a_file_is_restored_after_the_test_has_changed_its_permissions(start, data):
-    with closing(start(CHANGES.format(str(data)), [data])):
-        (data / "changed").chmod(0o444)
-    restore_files()
-    assert (data / "changed").read_text() == "1"
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        "log = open('changed', 'ab', 0); time.sleep(5); log.write(b'2')",
-        "db = sqlite3.connect('db'); time.sleep(5); db.executescript('insert into t values (1)')",
-    ],
-)
-def test_a_change_through_a_file_that_was_open_during_its_restore_is_undone(start, data, text):
-    before = read_all(data)
-    with closing(start(f"os.chdir({str(data)!r}); {text}", [data])) as first, closing(start("", [data])):
-        first.advance("10s")
-    restore_files()
-    assert read_all(data) == before
-
-
-def test_a_database_is_restored_after_an_older_connection_has_merged_its_log(start, data, monkeypatch):
-    sim = start(insert_with_log(data), [data])
-    with closing(sqlite3.connect(data / "db")) as database:
-        database.execute("select * from t").fetchall()
-        sim.close()
-    monkeypatch.setattr(journal, "SLACK", -(10**12))  # as if the test closed it much later
-    restore_files()
-    assert count_rows(data) == 0
-
-
-@pytest.mark.parametrize("mode", ["delete", "wal"])
-@pytest.mark.parametrize("is_shared", [False, True])
-def test_a_read_only_connection_does_not_undo_the_rows_of_another_process(start, data, mode, is_shared):
-    def execute(statement):
-        with journal.Journal.unobserved(), closing(sqlite3.connect(data / "db")) as database:
-            database.executescript(statement)
-
-    execute(f"pragma journal_mode = {mode}")
-    text = f"db = sqlite3.connect('{(data / 'db').as_uri()}?mode=ro', uri=True); list(db.execute('select * from t'))"
-    with closing(start(text, [data] if is_shared else None)) as sim:
-        execute("insert into t values (1)")
-        assert not sim.result().tracebacks
-    restore_files()
-    assert count_rows(data) == 1
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows cannot open a folder")
@@ -816,43 +529,6 @@ def test_a_write_through_a_duplicate_descriptor_is_seen(start, copy, sync, expec
     assert sim.path(r"S:\Queue\a").read_text() == expected
 
 
-def test_a_file_that_is_changed_through_two_hard_links_is_restored(start, data):
-    (data / "link").hardlink_to(data / "changed")
-    start(f"for name in ('changed', 'link'): Path({str(data)!r}, name).write_text('2')", [data]).close()
-    restore_files()
-    assert (data / "changed").read_text() == "1"
-
-
-@pytest.mark.skipif(sys.platform == "win32", reason="a link needs a privilege")
-@pytest.mark.parametrize("is_shared", [False, True])
-def test_a_restore_removes_no_file_through_a_new_link(start, data, is_shared):
-    text = "os.mkdir('new'); shutil.copy('changed', 'new'); shutil.rmtree('new'); os.symlink('.', 'new')"
-    sim = start(f"os.chdir({str(data)!r}); {text}", [data] if is_shared else None)
-    sim.close()
-    release_files(sim._session)
-    restore_files()
-    remove_created_files()
-    assert (data / "changed").read_text() == "1"
-
-
-def test_a_power_loss_leaves_a_file_that_was_restored_for_another_simulation(start, data):
-    file = f"Path({str(data / 'changed')!r})"
-    text = f"log = {file}.open('ab', 0); log.write(b'2'); os.fsync(log); log.write(b'3'); log.close()"
-    with closing(start(text, [data])) as first, closing(start(f"{file}.read_text()")):
-        first.fault("crash", node="NODE1", lose_unsynced=True)
-    restore_files()
-    assert (data / "changed").read_text() == "1"
-
-
-@pytest.mark.parametrize(
-    "text", ["assert os.path.getsize(a) == 1; a.write_text('22')", "assert a.parent.is_dir(); shutil.rmtree(a.parent)"]
-)
-def test_the_status_of_a_local_file_does_not_show_an_earlier_simulation(start, data, text):
-    for _ in range(2):
-        with closing(start(f"a = Path({str(data / 'changed')!r}); {text}")) as sim:
-            assert not sim.result().tracebacks
-
-
 @pytest.mark.skipif(sys.platform == "win32", reason="an unlisted drive is real")
 @pytest.mark.parametrize("path", ["C:", "C:\\", "D:/Logs", r"S:\Queue\missing"])
 def test_an_unlisted_drive_has_free_space_but_a_missing_shared_folder_has_none(start, path):
@@ -868,33 +544,6 @@ def test_a_shelf_works_on_a_windows_path(start, path):
     assert "db file doesn" in str(start(read).result().tracebacks)
 
 
-def test_a_file_that_is_renamed_to_another_letter_case_is_kept(points, data):
-    text = f"os.chdir({str(data)!r}); os.rename('changed', 'new'); os.rename('new', 'CHANGED')"
-    list(points(f"if not settings.read('Count'): settings.write('Count', 1); {text}", [data], only=1))
-    assert (data / "changed").read_text() == "1"
-
-
-@pytest.mark.parametrize(
-    "text",
-    [
-        "a.read_text(); a.unlink(); a.mkdir(); (a / 'new').touch()",
-        "assert [e.stat().st_size for e in os.scandir(a.parent) if e.name == a.name] == [1]; a.write_text('22')",
-        "sqlite3.connect('').execute('attach ? as other', [str(a.parent / 'db')]).execute('drop table t')",
-        "sqlite3.connect('').executescript(f\"ATTACH DATABASE '{a.parent / 'db'}' AS other; drop table t\")",
-        "sqlite3.connect('').execute('attach ? as ?', [str(a.parent / 'db'), 'other']).execute('drop table t')",
-        "sqlite3.connect('').executescript(f\"-- a; attach it\\nattach '{a.parent / 'db'}' as o; drop table t\")",
-    ],
-    ids=["file-to-folder", "scandir", "attach", "attach-in-script", "attach-as-parameter", "attach-after-comment"],
-)
-def test_local_files_are_restored_for_the_next_simulation_and_for_the_user(start, data, text):
-    before, tracebacks = read_all(data), []
-    for _ in range(2):
-        with closing(start(f"a = Path({str(data / 'changed')!r}); {text}")) as sim:
-            tracebacks += sim.result().tracebacks
-    restore_files()
-    assert (read_all(data), tracebacks) == (before, [])
-
-
 @pytest.mark.parametrize("statement", ["vacuum into ?", "VACUUM main INTO ?; -- a copy", "attach ? as other"])
 def test_a_statement_that_opens_a_shared_database_is_refused(start, data, statement):
     text = f"sqlite3.connect(Q / 'db').execute({statement!r}, "
@@ -906,7 +555,7 @@ def test_a_statement_that_opens_a_shared_database_is_refused(start, data, statem
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows lacks these functions")
 @pytest.mark.parametrize("call", ["pwrite(fd, b'2', 0)", "writev(fd, [b'2'])"])
 def test_a_unix_write_to_a_shared_file_is_refused(start, data, call):
-    start(f"fd = os.open({str(data / 'changed')!r}, os.O_RDWR); os.{call}")
+    start(f"fd = os.open({str(data / 'changed')!r}, os.O_RDWR); os.{call}", allow=[data])
     assert (data / "changed").read_text() == "2"
     with pytest.raises(failsim.SimulationError, match="Windows does not have it"):
         start(f"fd = os.open(Q / 'a', os.O_RDWR); os.{call}")
@@ -925,25 +574,6 @@ def test_a_commit_through_a_constructed_cursor_is_a_crash_point(points):
     assert sum("committed" in each and "is killed" in each for each in found) == 1
 
 
-def test_an_attached_database_that_is_changed_again_after_a_restore_is_restored(start, data):
-    text = f"db = sqlite3.connect(''); db.execute('attach ? as other', [{str(data / 'db')!r}]); time.sleep(5)\n"
-    with closing(start(f"{text}db.execute('insert into t values (1)'); db.commit()")) as first:
-        start(f"os.stat({str(data / 'db')!r})").close()
-        first.advance("5s")
-        assert count_rows(data) == 1
-    restore_files()
-    assert count_rows(data) == 0
-
-
-def test_a_local_folder_that_a_file_has_replaced_is_restored(start, data):
-    (data / "old").mkdir()
-    (file := data / "old" / "a").write_text("1")
-    for _ in range(2):
-        start(f"a = Path({str(file)!r}); a.read_text(); shutil.rmtree(a.parent); a.parent.write_text('2')").close()
-    restore_files()
-    assert file.read_text() == "1"
-
-
 @pytest.mark.parametrize("script", ["select 'a; attach it as b'", "/*\nAttach it */", "create table t (\nattach blob)"])
 def test_the_word_attach_is_not_always_a_statement(start, script):
     assert not start(f"os.chdir(Q); sqlite3.connect('db').executescript({script!r})").result().tracebacks
@@ -954,7 +584,7 @@ def test_a_local_file_reaches_a_shared_disk_only_as_a_copy(start, data, disk):
     shared, paths = [failsim.SharedFolder(r"S:\Queue", disk=disk)], f"({str(data / 'changed')!r}, Q / 'b')"
     with closing(start(f"os.replace{paths}", shared)) as sim:
         assert "different disk drive" in str(sim.result().tracebacks)
-    sim = start(f"shutil.move{paths}", shared)
+    sim = start(f"shutil.move{paths}", shared, allow=[data])
     assert sim.path(r"S:\Queue\b").read_text() == "1"
     sim.fault("crash", node="NODE1", lose_unsynced=True)
     assert sim.path(r"S:\Queue\b").read_text() == ""

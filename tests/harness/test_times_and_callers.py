@@ -160,7 +160,9 @@ name = {str(local)!r}
 before = os.path.getmtime(name)
 with open(name, 'wb') as out: out.write(b'new')
 assert os.path.getmtime(name) >= before"""
-    assert run(service(text)).passed
+    options = service(text)
+    options["applications"]["A"].allow = [local]
+    assert run(options).passed
 
 
 LIBRARY = r"""

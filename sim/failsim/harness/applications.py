@@ -27,12 +27,11 @@ from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.garbage import run_deferred
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import AFTER_TEST
-from failsim.harness.programs.files import close_files
+from failsim.harness.programs.created_files import close_files, remove_created_files, remove_temporary_folders
 from failsim.harness.programs.instance import ProgramCode, simulating
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.real_effects import RealEffects
-from failsim.harness.programs.restoring import restore_files
 from failsim.harness.programs.watchdog import Watch, format_stack
 from failsim.harness.session import Interrupted, Session, SimulationError
 from failsim.harness.views import CommandResult
@@ -166,14 +165,15 @@ def close_abandoned() -> None:
         applications.close()
 
 
-AFTER_TEST.extend((close_abandoned, restore_files))
+AFTER_TEST.extend((close_abandoned, remove_temporary_folders))
 
 
 @atexit.register
 def _close_all() -> None:
-    """Give the user's files back, also after Ctrl-C."""
+    """Remove the programs' files, also after Ctrl-C."""
     with ExitStack() as closers:
-        closers.callback(restore_files)
+        closers.callback(remove_created_files, everything=True)
+        closers.callback(remove_temporary_folders)
         closers.callback(run_deferred)
         for applications in _owners:
             closers.callback(applications.close)
@@ -244,7 +244,7 @@ class Applications:
         """Whether a test or another simulation could notice that these are not closed, as by a file or a port."""
         storage = self._session.storage
         may_listen = any(isinstance(each, Program) and each.allow for each in self._applications.values())
-        return bool(self.is_in_loop or may_listen or storage.list_restorable() or storage.list_new_local())
+        return bool(self.is_in_loop or may_listen or storage.created)
 
     def close_after(self, owner: object) -> None:
         """End the programs once `owner` is gone. Their threads keep everything else alive."""
@@ -254,7 +254,6 @@ class Applications:
         """Discard all processes. The test can still read their files."""
         _owners.pop(self, None)
         try:
-            self._session.storage.journal.keep_edits()
             while self._instances:
                 self._instances.pop().code.close()
         finally:

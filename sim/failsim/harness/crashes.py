@@ -25,9 +25,9 @@ from failsim.harness.garbage import clean_up
 from failsim.harness.keywords import SimulationKeywords
 from failsim.harness.node_process import describe_outer_caller, find_caller
 from failsim.harness.observers import OBSERVERS, announce
+from failsim.harness.programs.created_files import release_files, remove_created_files, remove_temporary_folders
 from failsim.harness.programs.process import current
 from failsim.harness.programs.program import Program
-from failsim.harness.programs.restoring import release_files, remove_created_files, restore_files
 from failsim.harness.session import Interrupted, SimulationError
 from failsim.harness.simulation import Simulation
 from failsim.harness.tracebacks import omit_repeated_tracebacks
@@ -179,10 +179,10 @@ class CrashSimulation(Simulation):
         self.crash_point = "\n".join(self._notice)
 
     def _discard(self) -> None:
-        """Also undo its programs' changes to files, so that the next run starts as this one did."""
+        """Also remove its programs' files, so that the next run starts as this one did."""
         super()._discard()
         release_files(self._session)
-        restore_files(self._session.storage)
+        remove_temporary_folders(self._session.storage)
         remove_created_files()
 
     def result(self, expect: Mapping[str, Any] | None = None) -> Run:
@@ -454,7 +454,7 @@ def crashes(
                 sim._points.add_reversed_uptimes()
             return sim._writes, sim._points, () if expected is None else sim.result().application_warnings
 
-    restore_files()  # those of an earlier `ClusterMachine`
+    remove_temporary_folders()  # those of an earlier `ClusterMachine`
     remove_created_files()
     # A crash point ends at its write, so only a second full run shows that later runs have no additional writes.
     writes, points, findings = run_without_crash(run_without_crash(None)[0])

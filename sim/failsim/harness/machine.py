@@ -20,8 +20,8 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from failsim import winreg
 from failsim.api import ScenarioOrPath
 from failsim.harness.applications import Application
+from failsim.harness.programs.created_files import release_files, remove_created_files, remove_temporary_folders
 from failsim.harness.programs.program import Program
-from failsim.harness.programs.restoring import release_files, remove_created_files, restore_files
 from failsim.harness.session import SimulationError
 from failsim.harness.simulation import Simulation
 from failsim.harness.storage.folders import SharedFolder
@@ -100,7 +100,7 @@ class ClusterMachine(RuleBasedStateMachine):
         callers = (frame.f_globals.get("__name__") for frame, _ in walk_stack(sys._getframe()))
         self._is_example = RuleBasedStateMachine.__module__ in callers
         if self._is_example:
-            restore_files()  # only now, because a test may read those of its last example
+            remove_temporary_folders()  # only now, because a test may read those of its last example
             remove_created_files()
             # An `initialize` rule would be too late for subclasses that use `self.sim`.
             seed = current_build_context().data.draw(st.sampled_from(self.seeds))

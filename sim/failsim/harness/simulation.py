@@ -29,10 +29,10 @@ from failsim.harness.keywords import CommandKeywords, FaultKeywords, FaultName, 
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
 from failsim.harness.programs import patches
+from failsim.harness.programs.created_files import open_storages
 from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.real_effects import RealEffects
-from failsim.harness.programs.restoring import open_files
 from failsim.harness.session import Session, SimulationError, as_simulation_error
 from failsim.harness.storage.folders import SharedFolder, Storage
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
@@ -158,13 +158,13 @@ class Simulation:
         self._seen = 0
         self._applications = Applications(self._session, applications or {}, seed)
         self._applications.close_after(self)
-        open_files(self._session.storage)
+        open_storages.append(self._session.storage)
         if applications:
             self._enable_applications()
             self.advance(0)
 
     def _open_storage(self, shared: Sequence[str | PathLike[str] | SharedFolder], applications: object) -> None:
-        """Prepare the shared folders, without the changes of any earlier simulation."""
+        """Prepare the shared folders."""
         close_abandoned()
         programs = applications if isinstance(applications, Mapping) else ()
         disks = [name for name in self._session.world.plan.resources if name not in programs]
@@ -177,7 +177,10 @@ class Simulation:
             except SimulationError as error:
                 raise SimulationError(f"{error} (for a Cluster Shared Volume or a file share, omit 'disk')") from None
             folders.append(SharedFolder(folder.path, disk=disk, files=folder.files))
-        self._session.storage = Storage(folders)
+        try:
+            self._session.storage = Storage(folders)
+        except OSError as error:
+            raise SimulationError(f"cannot copy a shared folder: {error}") from None
 
     def _enable_applications(self) -> None:
         self._session.run_applications = self._applications.run
@@ -270,8 +273,8 @@ class Simulation:
     def close(self) -> None:
         """End all applications. Results stay available.
 
-        Their changes to files are undone later: when another simulation needs the files, a pytest test ends, or Python
-        exits. A simulation that is garbage is closed when another starts.
+        The files at `path` stay until the pytest test ends, or Python exits.
+        A simulation that is garbage is closed when another starts.
         """
         self._session.check_thread()
         self._discard()
@@ -365,7 +368,10 @@ class Simulation:
         return RegistryView(self._session.registry(node))
 
     def path(self, name: str | PathLike[str]) -> Path:
-        r"""Return where a shared file such as `S:\Queue\state.json` really is, for the test to read or write."""
+        r"""Return where a shared file such as `S:\Queue\state.json` really is, for the test to read or write.
+
+        Programs get a copy of a real folder, so use this to see their changes.
+        """
         path, mount = self._session.storage.locate(fspath(name))
         if mount is None:
             raise SimulationError(f"{name} is not in a shared folder; list its folder in 'shared'")

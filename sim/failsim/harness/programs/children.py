@@ -15,6 +15,7 @@ import asyncio
 import io
 import os
 import re
+import shutil
 import subprocess
 import sys
 from asyncio.base_subprocess import BaseSubprocessTransport
@@ -30,7 +31,7 @@ from failsim.commands.parse import name_program
 from failsim.files.text import decode
 from failsim.harness.node_process import NodeProcess, find_author, find_caller
 from failsim.harness.programs.patches import keep_real, replace
-from failsim.harness.programs.process import current, outside
+from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.json_types import JsonObject, without_empty
 from failsim.scripts.batch.builtins import BUILTINS
 from failsim.scripts.batch.child import ChildEnd
@@ -71,7 +72,7 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
         given = given(words[1:]) if callable(given) else given
         if isinstance(given, str | bytes | int):
             return CompletedProcess(command, given) if isinstance(given, int) else CompletedProcess(command, 0, given)
-        if given is not None or name in map(name_program, process.program.allow):
+        if given is not None or name in _list_allowed(process):
             return cast("CompletedProcess[Any] | None", given)
     if (shell or name == "hostname") and (STARTS_TOOL.search(line) or (process and (is_chain or name in BUILTINS))):
         return f'cmd /c "{line}"'
@@ -225,6 +226,16 @@ class _Child:
             self._collect()
 
     terminate = send_signal = kill
+
+
+def _list_allowed(process: ProgramProcess) -> list[str]:
+    """The path of a folder or of data, such as `/srv/cluster`, does not allow the program of that name."""
+    entries = map(str, process.program.allow)
+    return [name_program(each) for each in entries if not _is_data(each)]
+
+
+def _is_data(path: str) -> bool:
+    return bool(os.path.dirname(path)) and outside(os.path.exists, path) and not outside(shutil.which, path)
 
 
 def _start(child: Any, *arguments: Any, **keywords: Any) -> None:

@@ -30,7 +30,7 @@ from failsim.harness.programs.sql_text import (
     SETS_SYNC,
     split_script,
 )
-from failsim.harness.storage.journal import (
+from failsim.harness.storage.real_files import (
     DATA_SUFFIXES,
     read_database_files,
     recover_database,

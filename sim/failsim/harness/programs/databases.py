@@ -39,7 +39,7 @@ from failsim.harness.programs.files import Connecting, audit, is_read_only_datab
 from failsim.harness.programs.open_files import OpenFile, OpenFiles
 from failsim.harness.programs.patches import BuiltInMember, replace
 from failsim.harness.programs.process import ProgramProcess, current, outside
-from failsim.harness.programs.restoring import remember_again
+from failsim.harness.programs.protected_files import is_protected, refuse_change
 from failsim.harness.programs.sql_text import (
     CHANGES_SCHEMA,
     OPENS_FILE,
@@ -48,10 +48,7 @@ from failsim.harness.programs.sql_text import (
     RETURNS,
     STATEMENT,
 )
-from failsim.harness.storage.journal import (
-    Journal,
-    list_database_files,
-)
+from failsim.harness.storage.real_files import unobserved
 
 _connect = sqlite3.connect
 _ROLLBACK = re.compile(r"\s*rollback(\s+transaction)?[\s;]*", re.IGNORECASE)
@@ -71,10 +68,18 @@ def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *pa
                 )
             name = match["name"].strip().strip('"[]`')
         audit(process, "sqlite3.connect", (name,))
-        if isinstance(connection, _Connection) and isinstance(name, str) and not is_read_only_database(name):
-            path = outside(os.path.realpath, parse_database_name(name))
-            if path in process.storage.journal.databases:  # not one in memory
-                connection.failsim_writable |= {path}
+
+
+@contextmanager
+def _refusing_changes(connection: Any) -> Iterator[None]:
+    """A database of the user's is open only for reading. SQLite's error for a change must not be caught unnoticed."""
+    try:
+        yield
+    except sqlite3.OperationalError as error:
+        path = getattr(connection, "failsim_protected", "")
+        if path and getattr(error, "sqlite_errorname", "").startswith("SQLITE_READONLY") and (process := current()):
+            refuse_change(process, path)
+        raise
 
 
 def _follow(method: str) -> Callable[..., Any]:
@@ -86,14 +91,12 @@ def _follow(method: str) -> Callable[..., Any]:
         file = getattr(connection, "failsim_file", None)
         process = current()
 
-        # Any connection can open or change a file that must be restored after the run.
+        # Any connection can open a file of the user's.
         if process and method in ("execute", "executescript"):
             _follow_other_files(process, connection, *arguments)
-        if process and process.outcome is None:
-            for path in sorted(getattr(connection, "failsim_writable", ())):
-                outside(remember_again, process.storage, path)
         if not (file and file.mount and process):
-            return function(*arguments, **keywords)
+            with _refusing_changes(connection):
+                return function(*arguments, **keywords)
 
         # The database is in a shared folder, so its syncs and commits matter.
         process.check_alive()
@@ -141,8 +144,9 @@ class _RealConnection(sqlite3.Connection):
 
 class _Connection(_RealConnection):
     failsim_file: OpenFile | None = None
-    failsim_writable: frozenset[str] = frozenset()
-    """The real paths of the databases that it can change, including attached ones."""
+    failsim_is_writable = False
+    failsim_protected = ""
+    """The path of its database, if that is open for reading only because it is the user's."""
     failsim_synchronous = SYNC_FULL
     failsim_reported = 0
     """`total_changes` at the last commit."""
@@ -175,7 +179,7 @@ class _Connection(_RealConnection):
         return super().cursor(_extend(factory, _Cursor))
 
     def backup(self, target: sqlite3.Connection, **keywords: Any) -> None:
-        with following_syncs(target):
+        with following_syncs(target), _refusing_changes(target):
             super().backup(target, **keywords)
         file = getattr(target, "failsim_file", None)
         process = current()
@@ -192,7 +196,8 @@ class _Connection(_RealConnection):
                     "execute BEGIN first, or pass readonly=True"
                 )
             self.failsim_has_uncounted = True
-        return super().blobopen(*arguments, **keywords)
+        with _refusing_changes(self):
+            return super().blobopen(*arguments, **keywords)
 
     def close(self) -> None:
         with following_syncs(self):
@@ -236,7 +241,12 @@ def _open_database(process: ProgramProcess, database: Any, *arguments: Any, **ke
         place = locate(process, name.removeprefix("/") if re.match("/[A-Za-z]:", name) else name, creates=True)
     except OSError:
         raise sqlite3.OperationalError("unable to open database file") from None
-    if place.is_redirected:
+    path = outside(os.path.realpath, place.path)
+    is_protected_file = not is_read_only_database(given) and outside(is_protected, process, path)
+    if is_protected_file:
+        database = f"{Path(path).as_uri()}?mode=ro"
+        keywords["uri"] = True
+    elif place.is_redirected:
         database = place.path if name == given else f"{Path(place.path).as_uri()}?{given.partition('?')[2]}"
 
     (connecting := process.local(Connecting)).append(None)
@@ -248,11 +258,10 @@ def _open_database(process: ProgramProcess, database: Any, *arguments: Any, **ke
         reference = weakref.ref(connection)
         with suppress(OSError):  # a URI can name a database that has no file
             status = os.stat(place.path)
-            path = outside(os.path.realpath, place.path)
             file = OpenFile(process, name, path, place.mount, status, lambda: reference() is not None)
             connection.failsim_file = process.local(OpenFiles)[-id(connection)] = file
-            if not is_read_only_database(given):
-                connection.failsim_writable |= {path}
+            connection.failsim_is_writable = not is_read_only_database(os.fsdecode(database))
+            connection.failsim_protected = path if is_protected_file else ""
     return connection
 
 
@@ -263,29 +272,19 @@ def closing_databases(process: ProgramProcess) -> Iterator[None]:
     That merges a write-ahead log or rolls a journal back, but a dead process does neither, so both are undone.
     """
     connections = _list_objects(process, _Connection)
-    writable = sorted({name for each in connections for name in each.failsim_writable})
-    files = [file for each in connections if (file := each.failsim_file) and file.path in writable]
+    files = [each.failsim_file for each in connections if each.failsim_is_writable]
     groups = [[Path(file.path + suffix) for suffix in ("-wal", "-journal", "")] for file in files if file.mount]
-    journal = process.storage.journal
-    restored = Journal()
-    with Journal.unobserved():
-        unfinished = (group for group in groups if group[0].exists() or group[1].exists())
-        before = {path: path.read_bytes() for group in unfinished for path in group if path.exists()}
-        for database in writable:
-            if not journal.is_changed(database):  # another simulation has needed the original
-                for name in list_database_files(database):
-                    restored.remember(name)
+    unfinished = (group for group in groups if group[0].exists() or group[1].exists())
+    before = {path: path.read_bytes() for group in unfinished for path in group if path.exists()}
     try:
         yield
     finally:
-        with Journal.unobserved():
-            if not process.has_threads:  # one may be inside SQLite
-                _close_connections(process)
-            if not any(group[0].exists() or group[1].exists() for group in groups):  # otherwise, one is still open
+        if not process.has_threads:  # one may be inside SQLite
+            _close_connections(process)
+        if not any(group[0].exists() or group[1].exists() for group in groups):  # otherwise, one is still open
+            with unobserved():
                 for path, data in before.items():
                     path.write_bytes(data)
-            restored.note_run()
-            restored.restore(restored.list_changed())
 
 
 def _list_objects(process: ProgramProcess, kind: type) -> list[Any]:

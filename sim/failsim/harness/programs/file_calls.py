@@ -22,9 +22,9 @@ from stat import S_ISREG
 from typing import Any, NamedTuple
 
 from failsim.harness.node_process import find_caller
-from failsim.harness.programs import handles, local_files, restoring
+from failsim.harness.programs import handles, local_files
 from failsim.harness.programs.aliases import replace_everywhere
-from failsim.harness.programs.files import WRITES, check_log_read, refuse_dir_fd
+from failsim.harness.programs.files import WRITES, CallingOpener, check_log_read, refuse_dir_fd
 from failsim.harness.programs.open_files import (
     CrlfText,
     OpenFile,
@@ -42,6 +42,7 @@ from failsim.harness.programs.patches import replace
 from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.storage.cache import Writer
 from failsim.harness.storage.folders import Mount, is_online_on
+from failsim.harness.storage.real_files import unobserved
 from failsim.history.notes import MISSING_DEPENDENCY
 
 _open = open
@@ -75,7 +76,7 @@ def locate(process: ProgramProcess, name: Any, *, creates: bool = False) -> Plac
     path, mount = outside(storage.locate, text)
     if mount and not can_use(process, mount):
         raise make_error(3, text)
-    if creates and not mount and path is not text:  # an unlisted folder is assumed to exist on the node
+    if creates and not mount and path is not text and storage.is_temporary(path):  # an unlisted folder is assumed
         outside(os.makedirs, os.path.dirname(path), exist_ok=True)
     return Place(name, name) if path is text else Place(text, path, mount)
 
@@ -138,7 +139,6 @@ def _redirect(function: Callable[..., Any], process: ProgramProcess, *arguments:
     if not arguments and "path" not in keywords:
         return function(**keywords)
     place = locate(process, arguments[0] if arguments else keywords.pop("path"))
-    outside(restoring.claim_status, process.storage, place.path)
     with _naming(place):
         return function(place.path, *arguments[1:], **keywords)
 
@@ -225,20 +225,38 @@ def _rename(function: Callable[..., None], process: ProgramProcess, src: Any, ds
         with _naming(source):
             os.lstat(source.path)  # a missing file has its own error
         raise make_error(17, os.fspath(src), os.fspath(dst))
-    with _naming(source, target):
-        function(source.path, target.path, **keywords)
-    _date_folders(process, source, target)
     cache = process.storage.cache
+    is_arriving = target.mount and not source.mount
+    unsynced = _list_unsynced(process, os.fsdecode(source.path)) if is_arriving else []
+    with _naming(source, target):
+        _move(function, source, target, **keywords)
+    _date_folders(process, source, target)
     if target.mount:
         cache.rename(str(source.path), target.path, is_link=kind == "link")
     elif source.mount and kind != "link":
         cache.forget_tree(source.path)
-    if target.mount and not source.mount:
-        for path in (target.path, *map(str, Path(target.path).rglob("*"))):
-            if _identify(os.lstat(path)) in cache.local:
-                _prepare_change(process, path, is_new=True)
+    for rest in unsynced:
+        _prepare_change(process, target.path + rest, is_new=True)
     if source.mount or target.mount:
         report_change(process, "linked" if kind == "link" else "renamed", f"{source.name} to {target.name}")
+
+
+def _list_unsynced(process: ProgramProcess, root: str) -> list[str]:
+    """Return what follows `root` in the path of each local file below it that has unsynced data."""
+    paths = outside(lambda: [root, *map(str, Path(root).rglob("*"))] if os.path.lexists(root) else [])
+    unsynced = (path for path in paths if _identify(outside(os.lstat, path)) in process.storage.cache.local)
+    return [path.removeprefix(str(Path(root))) if path != root else "" for path in unsynced]
+
+
+def _move(function: Callable[..., None], source: Place, target: Place, **keywords: Any) -> None:
+    """The temporary folder can be on another volume than the folder that it stands for."""
+    try:
+        function(source.path, target.path, **keywords)
+    except OSError as error:
+        if error.errno != errno.EXDEV or not (source.mount or target.mount):
+            raise
+        with unobserved():
+            outside(shutil.copy2 if function.__name__ == "link" else shutil.move, source.path, target.path)
 
 
 def _truncate_path(process: ProgramProcess, path: Any, length: int) -> None:
@@ -295,13 +313,11 @@ class _Listing:
 
 def _scan_folder(process: ProgramProcess, path: Any = ".") -> Any:
     place = locate(process, path)
-    outside(restoring.claim_listing, process.storage, place.path, has_sizes=True)
     return _Listing(place) if isinstance(path, str | os.PathLike) else _scan(_like(path, place.path))
 
 
 def _list_folder(function: Callable[..., list[str]], process: ProgramProcess, path: Any = ".") -> list[str]:
     place = locate(process, path)
-    outside(restoring.claim_listing, process.storage, place.path)
     return [_like(path, entry.name) for entry in _Listing(place)] if place.mount else function(_like(path, place.path))
 
 
@@ -351,7 +367,12 @@ def _open_file(process: ProgramProcess, file: Any, mode: str = "r", *arguments: 
     if not has_descriptor:
         check_open(file, place.path)
     with _opening(process, place, creates=creates, truncates="w" in mode):
-        opened: Any = _open(place.path, mode, *arguments, **keywords)
+        calling = process.local(CallingOpener)
+        calling[:] = [None] if has_descriptor and not isinstance(file, int) else []
+        try:
+            opened: Any = _open(place.path, mode, *arguments, **keywords)
+        finally:
+            calling.clear()
         buffer = getattr(opened, "buffer", opened)
         raw: Any = getattr(buffer, "raw", buffer)
         if not has_descriptor:
@@ -459,7 +480,6 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
             check_log_read(process, file.path)
         return function(*arguments)
 
-    outside(restoring.remember_again, process.storage, file.path)
     if verb == "synced":  # a real sync would only take time
         check_sync(descriptor)
         _sync(process, file)
@@ -515,7 +535,8 @@ _replace_all(os, _list_folder, "listdir")
 replace_everywhere(os, "fstat", lambda process, fd: _read_status(fstat, process, fd))
 _replace_all(os, _read_status, "stat", "lstat")
 _replace_all(os, _set_times, "utime")
-_replace_all(os, _redirect, "access", "chdir", "chmod", "readlink", "listxattr", "getxattr", "setxattr")
+_replace_all(os, _redirect, "access", "chdir", "chmod", "chown", "lchown", "readlink")
+_replace_all(os, _redirect, "listxattr", "getxattr", "setxattr", "removexattr")
 _replace_all(os, _measure_disk, "statvfs")
 _replace_all(os, partial(_change_folder, "created"), "mkdir")
 _replace_all(os, partial(_change_folder, "removed"), "rmdir")

@@ -1,4 +1,4 @@
-"""Sees what programs and the test do to real files, and tells `restoring` and `local_files`.
+"""Sees what programs and the test do to real files, and tells `protected_files`, `created_files` and `local_files`.
 
 A read:   opening a file that has contents, except to replace it or append to it. The program's own test for a file's
           existence is one too, unless the file is a log.
@@ -7,35 +7,32 @@ Limits:   a folder listing is no read. The files of real children, and of extens
 
 import os
 import sys
+import warnings
 from collections.abc import Iterator
+from itertools import takewhile
 from pathlib import Path
+from traceback import walk_stack
 from types import BuiltinFunctionType, FunctionType
 from typing import Any
 from urllib.parse import unquote, urlsplit
 
 from failsim.harness.node_process import find_caller
-from failsim.harness.programs import local_files, restoring
+from failsim.harness.programs import created_files, local_files, protected_files
+from failsim.harness.programs.open_files import OpenFiles
 from failsim.harness.programs.process import ProgramProcess, current, outside, report_foreign_code
+from failsim.harness.programs.real_effects import is_users
 from failsim.harness.programs.state import Globals
+from failsim.harness.programs.termination import Killed
 from failsim.harness.programs.windows import is_programs
-from failsim.harness.session import Session
-from failsim.harness.storage.journal import DATABASE_SUFFIXES, Journal, get_version
-from failsim.history.notes import LEAKED_STATE
+from failsim.harness.storage.copies import FolderCopy
+from failsim.harness.storage.real_files import DATABASE_SUFFIXES, get_version
 
 _REMOVALS = {"os.remove", "os.rmdir", "shutil.rmtree"}
 _COPIES = {"os.rename", "os.link", "_winapi.CopyFile2"}
 _ON_LINKS = {"os.remove", "os.rename", "os.symlink"}
-EVENTS = {
-    "open",
-    "sqlite3.connect",
-    "os.mkdir",
-    "os.truncate",
-    "os.chmod",
-    "os.utime",
-    "os.symlink",
-    *_REMOVALS,
-    *_COPIES,
-}
+_ATTRIBUTES = {"os.chmod", "os.chown", "os.chflags", "os.utime", "os.setxattr", "os.removexattr"}
+LISTINGS = {"os.listdir", "os.scandir"}
+EVENTS = {"open", "sqlite3.connect", "os.mkdir", "os.truncate", "os.symlink", *_ATTRIBUTES, *_REMOVALS, *_COPIES}
 _FIRST_DIR_FD = {
     "os.remove": 1,
     "os.rmdir": 1,
@@ -44,15 +41,20 @@ _FIRST_DIR_FD = {
     "os.rename": 2,
     "os.link": 2,
     "os.symlink": 2,
+    "os.chown": 3,
     "os.utime": 3,
 }
 """From this position on, an event's arguments are descriptors of folders (Python, "Audit events table")."""
 
-WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
 
 class Connecting(list[None]):
     """Has an item while the process opens a SQLite connection that reports its commits."""
+
+
+class CallingOpener(list[None]):
+    """Has an item until the audit event of an `open` with an `opener`. The opener's own event has the actual path."""
 
 
 def _normalize(name: Any) -> str:
@@ -82,8 +84,15 @@ def is_read_only_database(name: str) -> bool:
 
 
 def refuse_dir_fd(process: ProgramProcess) -> None:
-    """The path of such a change is unknown, so it could not be undone."""
+    """The path of such a change is unknown, so it cannot be checked."""
     process.refuse(f"{find_caller()}: dir_fd is not simulated, and Windows does not support it; pass a full path")
+
+
+def _is_bytecode(path: str) -> bool:
+    """Python's cache is no file of the user's."""
+    return "__pycache__" in Path(path).parts or bool(
+        sys.pycache_prefix and Path(path).is_relative_to(sys.pycache_prefix)
+    )
 
 
 def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str, int]]:
@@ -91,11 +100,12 @@ def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str,
     name = os.fsdecode(arguments[0])
     if event == "sqlite3.connect":
         name = parse_database_name(name)
-    is_bytecode = "__pycache__" in name or (sys.pycache_prefix and Path(name).is_relative_to(sys.pycache_prefix))
-    if is_bytecode or name in (":memory:", ""):
+    if name in (":memory:", ""):
         return
     normalize = _normalize_link if event in _ON_LINKS else _normalize
     path = normalize(name)
+    if _is_bytecode(path) and (event not in _COPIES or _is_bytecode(normalize(arguments[1]))):
+        return
     if event == "open":
         yield path, arguments[2]
     elif event == "os.symlink":
@@ -116,34 +126,62 @@ def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str,
 
 def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]) -> None:
     """Follow one of `EVENTS`, which comes before its operation."""
-    is_relevant = (process or restoring.has_files() or local_files.has_files()) and not Journal.is_busy
-    if not is_relevant or not isinstance(arguments[0], str | bytes | os.PathLike):
+    name = arguments[0]
+    if process and event in _ATTRIBUTES and isinstance(name, int) and name in process.local(OpenFiles):
+        name = process.local(OpenFiles)[name].path
+    if not (process or created_files.follows_test()) or not isinstance(name, str | bytes | os.PathLike):
         return
     if event in _FIRST_DIR_FD and {*arguments[_FIRST_DIR_FD[event] :]} - {None, -1}:
         if process:
             refuse_dir_fd(process)
         return  # the name is relative to an open folder, in `shutil.rmtree`, which has its own event
-    if event == "os.utime":  # the contents stay, so the file gets no other writer or owner
-        if process:
-            _prepare(process, outside(_normalize, arguments[0]), os.O_RDWR)
-    elif process:
+    if process is None:
+        if event not in _ATTRIBUTES:  # the contents stay, so the file gets no other writer or owner
+            _follow_test(event, arguments)
+    elif event in _ATTRIBUTES:
+        for normalize in (_normalize, _normalize_link):  # the event does not say whether a link is followed
+            _guard(process, event, outside(normalize, name), os.O_WRONLY)
+    else:
         _follow_program(process, event, arguments)
-    elif event != "open" or arguments[2] & WRITES:
-        _follow_test(event, [path for path, _ in _list_targets(event, arguments)])
 
 
-def _follow_test(event: str, paths: list[str]) -> None:
-    if event == "sqlite3.connect" and paths:
-        # The test may only read the database. Its contents will show whether it does.
-        for storage in restoring.open_storages:
-            if storage.journal.is_changed(paths[0]):
-                storage.journal.note_database(paths[0])
-                return
-    for path in paths:
-        if event == "os.chmod" and any(each.journal.is_rewritten(path) for each in restoring.open_storages):
-            continue  # the contents are still a program's
-        local_files.forget(path)
-        restoring.hand_over(path)
+def audit_listing(name: object) -> None:
+    """Follow one of `LISTINGS` by the test."""
+    if created_files.follows_test() and _list_copies() and isinstance(name, str | bytes | os.PathLike):
+        _warn_if_outdated(_normalize(name))
+
+
+def _list_copies() -> list[FolderCopy]:
+    return [copy for storage in created_files.open_storages for copy in storage.copies]
+
+
+def _follow_test(event: str, arguments: tuple[Any, ...]) -> None:
+    is_change = event != "sqlite3.connect" and (event != "open" or arguments[2] & WRITES)  # it may only read a database
+    if not (is_change or _list_copies()):
+        return
+    for path, flags in _list_targets(event, arguments):
+        if event == "sqlite3.connect" or (event == "open" and not flags & os.O_TRUNC):
+            _warn_if_outdated(path)
+        if is_change:
+            created_files.hand_over(path)
+            for copy in _list_copies():
+                if copy.contains(path):
+                    copy.note_input(path)
+
+
+def _warn_if_outdated(path: str) -> None:
+    """An assertion on the real folder would pass whatever the program has done."""
+    copies = [copy for copy in _list_copies() if copy.contains(path)]
+    if copies and _is_tests_read() and any(copy.is_outdated(path) for copy in copies):
+        message = f"{path} is the original, but the program has changed a copy; use sim.path() to reach that copy"
+        warnings.warn(message, skip_file_prefixes=Killed.spared)
+
+
+def _is_tests_read() -> bool:
+    """Return whether the test wants the data itself, and does not import, copy or remove files, or call the harness."""
+    frames = takewhile(lambda frame: not is_users(frame), (frame for frame, _ in walk_stack(sys._getframe())))
+    modules = {frame.f_globals.get("__name__", "") for frame in frames} - {__name__, f"{__package__}.guards"}
+    return not any(module.startswith(("failsim.", "importlib", "shutil", "linecache")) for module in modules)
 
 
 def _refuse_unseen(process: ProgramProcess, event: str, name: str) -> None:
@@ -163,24 +201,52 @@ def _refuse_unseen(process: ProgramProcess, event: str, name: str) -> None:
         )
 
 
+def _list_originals(process: ProgramProcess, path: str) -> list[FolderCopy]:
+    """Return the copies whose real folder has this path. The functions of `file_calls` never pass on such a path."""
+    return (
+        [] if process.storage.is_temporary(path) else [copy for copy in process.storage.copies if copy.contains(path)]
+    )
+
+
+def _guard(process: ProgramProcess, event: str, path: str, flags: int) -> None:
+    """Refuse what would change a file of the user's, or read one that a shared copy has replaced."""
+    if any(flags & WRITES or outside(copy.is_outdated, path) for copy in _list_originals(process, path)):
+        process.refuse(f"{find_caller()}: this call would use the real {path} instead of its shared copy; use open()")
+    # These calls fail if the path exists. Linux's `TemporaryFile` opens its folder.
+    only_creates = event in ("os.mkdir", "os.symlink") or (flags & os.O_EXCL and flags & os.O_CREAT)
+    if flags & WRITES and not only_creates and not (event == "open" and outside(os.path.isdir, path)):
+        protected_files.check_change(process, path)
+
+
 def _follow_program(process: ProgramProcess, event: str, arguments: tuple[Any, ...]) -> None:
-    if event in ("os.rename", "os.link", "shutil.rmtree"):
-        # A folder must be back before its files are listed, and a file can change through its new link.
-        _prepare(process, outside(_normalize_link, arguments[0]), os.O_WRONLY)
+    if event == "open" and process.local(CallingOpener):
+        process.local(CallingOpener).clear()
+        return
+    if event == "shutil.rmtree" and outside(process.storage.is_shared, os.fsdecode(arguments[0])):
+        return  # each removal is redirected, and has its own event
+    report_foreign_code()
     targets = outside(lambda: list(_list_targets(event, arguments)))
     if process.storage.has_folders and any(flags & WRITES for _, flags in targets):
         names = arguments[1:2] if event == "os.symlink" else arguments[: 2 if event in _COPIES else 1]
         for name in names:
             _refuse_unseen(process, event, os.fsdecode(name))
+    source = outside(_normalize_link, arguments[0])
+    if event == "os.link":  # a file can change through its new link
+        _guard(process, event, outside(_normalize, source), os.O_WRONLY)
     for path, flags in targets:
-        _prepare(process, path, flags)
+        _guard(process, event, path, flags)
+    # An allowed file that gets a new name is still the user's.
+    is_kept = event in ("os.rename", "os.link") and outside(protected_files.is_users, process, source)
+    for path, flags in () if is_kept else targets:
+        if flags & WRITES:
+            protected_files.note_creation(process, path)
 
     if event == "os.rename":
         for (source, _), (target, _) in zip(targets[::2], targets[1::2], strict=True):
             local_files.note_rename(process, source, target)
         return
     if event == "sqlite3.connect" and targets:
-        process.storage.journal.databases.add(targets[0][0])
+        process.storage.databases.add(targets[0][0])
     for path, flags in targets:
         version = get_version(path)
         if version and (flags & os.O_EXCL or (version[0] and _is_read(flags))):
@@ -193,18 +259,6 @@ def _is_read(flags: int) -> bool:
     return not flags & (os.O_WRONLY | os.O_TRUNC | os.O_APPEND)
 
 
-def _prepare(process: ProgramProcess, path: str, flags: int) -> None:
-    """Give the program the file without another simulation's change, and make sure that its own can be undone."""
-    report_foreign_code()
-    storage = process.storage
-    outside(restoring.claim, storage, path, is_read=_is_read(flags))
-    if _is_read(flags) and outside(restoring.is_held_elsewhere, storage, path):
-        message = f"{find_caller()}: another simulation has changed {path}, which is still open. Close both first."
-        process.findings.add(LEAKED_STATE, path, message)
-    if flags & WRITES:
-        outside(storage.journal.remember, path)
-
-
 def check_log_read(process: ProgramProcess, name: str) -> None:
     """Call this for a read from an open file. The mode "a+" does not show whether there will be one."""
     path = outside(_normalize, name)
@@ -215,8 +269,6 @@ def check_log_read(process: ProgramProcess, name: str) -> None:
 def _watch(exists: Any) -> Any:
     def test(path: Any, **keywords: Any) -> Any:
         process = current()
-        if process:
-            outside(restoring.claim_status, process.storage, path)
         is_found = exists(path, **keywords)
         if is_found and process and is_programs(sys._getframe(1)) and not isinstance(path, int):
             real_path = outside(_normalize, path)
@@ -232,11 +284,3 @@ def watch_existence_tests(process: ProgramProcess) -> None:
     """These have no audit event."""
     process.local(Globals).add(os.path, exists=_watch(os.path.exists), isfile=_watch(os.path.isfile))
     process.local(Globals).add(Path, exists=_watch(Path.exists), is_file=_watch(Path.is_file))
-
-
-def close_files(session: Session) -> None:
-    """Call this when the programs of a simulation have ended."""
-    if not session.storage.has_ended:
-        session.storage.has_ended = True
-        session.storage.journal.note_logs(session.storage.list_restorable())
-        local_files.note_end(session)

@@ -1,6 +1,6 @@
 """Refuses what a program would do to the real computer: other processes, the network, and Windows calls by `ctypes`.
 
-This catches mistakes, and is no sandbox: files stay real, and so does whatever an extension module does.
+This catches mistakes, and is no sandbox: whatever an extension module does stays real. `files.py` sees file changes.
 `ctypes.windll` exists on any system. `IsUserAnAdmin` returns 1, and other functions need a stand-in, such as
 `ctypes.windll.kernel32.SetConsoleTitleW`.
 """
@@ -28,8 +28,8 @@ _PROCESSES = {"os.system", "os.exec", "os.spawn", "os.posix_spawn", "os.fork", "
 _PROCESSES |= {"_winapi.CreateProcess"}
 _LOOKUPS = {"socket.getaddrinfo", "socket.gethostbyname", "socket.gethostbyaddr"}
 _EVENTS = _PROCESSES | _LOOKUPS | {"socket.getnameinfo", "socket.connect", "socket.sendmsg", "ctypes.dlsym"}
-_CHANGES = files.EVENTS | _PROCESSES | {"os.chown", "subprocess.Popen"}
-_EVENTS |= _CHANGES | handles.EVENTS
+_CHANGES = files.EVENTS | _PROCESSES | {"subprocess.Popen"}
+_EVENTS |= _CHANGES | handles.EVENTS | files.LISTINGS
 if sys.platform != "win32":  # loading fails, so no function is looked up
     _EVENTS.add("ctypes.dlopen")
 _WINDOWS_CALL = re.compile(
@@ -59,6 +59,9 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
         finalizers.check_change()
     if event in files.EVENTS:
         files.audit(process, event, arguments)
+    elif event in files.LISTINGS:
+        if process is None:
+            files.audit_listing(arguments[0])
     elif event in handles.EVENTS:
         handles.audit(process, event, arguments)
     elif process is None:
@@ -87,7 +90,7 @@ def _check_address(process: ProgramProcess, address: Any) -> None:
     host = (host.decode() if isinstance(host, bytes) else str(host or "0.0.0.0")).lower()
     name = f"{host}:{port}" if port else host
     resolved = process.local(_Resolved)
-    for allowed in map(str.lower, process.program.allow):
+    for allowed in (str(each).lower() for each in process.program.allow):
         # A lookup may have no port.
         if allowed in (host, name) or (not port and allowed.startswith(f"{host}:")):
             if isinstance(address, tuple):

@@ -18,7 +18,7 @@ from failsim.harness.programs import (
 )
 from failsim.harness.programs.exits import run_exit_functions, send_signal
 from failsim.harness.programs.loading import run_main
-from failsim.harness.programs.process import ProgramProcess, outside
+from failsim.harness.programs.process import ProgramProcess
 from failsim.harness.programs.threads import join_threads
 from failsim.winreg.process import Process, running
 
@@ -50,6 +50,7 @@ class ProgramCode:
     def resume(self, *, stop: bool) -> None:
         """Run the program until it waits. Raises what ends it."""
         process = self.process
+        process.storage.take_inputs()
         with simulating(process.system):
             clocks.warn_if_frozen(process)
             if not process.tasks:
@@ -71,16 +72,8 @@ class ProgramCode:
         finally:
             table["_module_locks"] = usual
 
-    @contextmanager
-    def _note_run(self) -> Iterator[None]:
-        try:
-            yield
-        finally:
-            outside(self.process.storage.journal.note_run)
-
     def _run(self) -> None:
         process = self.process
-        process.while_running(self._note_run)
         process.while_running(self._use_own_import_locks)
         process.on_stop = lambda: send_signal(process)
         outcome: BaseException = SystemExit()

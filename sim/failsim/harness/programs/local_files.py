@@ -10,7 +10,7 @@ from weakref import WeakKeyDictionary
 from failsim.harness.node_process import find_caller
 from failsim.harness.programs.process import ProgramProcess, outside
 from failsim.harness.session import Session
-from failsim.harness.storage.journal import Version, get_version
+from failsim.harness.storage.real_files import Version, get_version
 from failsim.history.notes import LEAKED_STATE, UNSHARED_FILE
 
 _EARLIER_SIMULATION = ""
@@ -87,7 +87,7 @@ def note_rename(process: ProgramProcess, source: str, target: str) -> None:
 def note_end(session: Session) -> None:
     """Remember the new files that a simulation leaves behind."""
     writers = frozenset({_EARLIER_SIMULATION})
-    for path in session.storage.list_new_local():
+    for path in session.storage.created:
         if version := _get_data_version(path):
             _left[path] = _File(path, is_log(session, path), version=version, earlier_writers=writers)
 

@@ -8,6 +8,7 @@ Assumed:  a graceful stop reaches a console program as Ctrl+C, which is how serv
 
 from __future__ import annotations
 
+import os
 import sys
 import traceback
 from _thread import allocate_lock, get_ident
@@ -137,6 +138,7 @@ class ProgramProcess:
         self.node = node
         self.resource = resource
         self.storage = session.storage
+        self.allowed_paths = [outside(os.path.realpath, each) for each in program.allow if each]
         self.findings = session.findings
         self.name = f"the application of {resource}" if resource else str(program.target)
         self.system = _System(session, node, application=resource, is_program=True)

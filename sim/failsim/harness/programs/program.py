@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
-from os import PathLike
+from os import PathLike, fspath
 from pathlib import Path
 
 from failsim.harness.session import SimulationError
@@ -21,7 +21,8 @@ class Program:
     `target`: the path of a script, the name of a module, or `module:callable`.
     `stand_ins`: objects that replace modules or their attributes, by dotted name. A name that ends in `.exe` is a
     child process: give its output, or a function of its arguments.
-    `allow`: the real programs, and each `host` or `host:port`, that it may reach.
+    `allow`: the real programs, and each `host` or `host:port`, that it may reach, and the existing files and folders
+    outside `shared` that it may change. Those changes are real, and are never undone.
     `environment`: additional environment variables.
     `private`: installed libraries that each start imports again, so that their state ends with the process.
 
@@ -30,6 +31,9 @@ class Program:
       Libraries that pip has installed are shared, so their state outlives a crash, unless you list them in `private`,
       as in `private=["loguru"]`. `schedule` is always private. A job that a library runs in another process gives a
       warning.
+    - It may create local files, and change those that a program has created. They are removed before the next run of
+      `crashes` or `ClusterMachine`, or when Python exits, unless you have changed them or `allow` names them. Any other
+      existing file can only be read, also through SQLite. Opening it for writing is refused.
     - Your files, locks and SQLite connections close with the process. A crash loses text that was not flushed.
     - Each process has its own environment, streams and logging, so `caplog` sees nothing, but `capsys` has an
       application's output. Standard input is empty (for `breakpoint()`, use `pytest -s`), and the streams have no
@@ -66,7 +70,7 @@ class Program:
     arguments: Sequence[str] = ()
     _: KW_ONLY
     stand_ins: Mapping[str, object] = field(default_factory=dict)
-    allow: Sequence[str] = ()
+    allow: Sequence[str | PathLike[str]] = ()
     environment: Mapping[str, str] = field(default_factory=dict)
     private: Sequence[str] = ()
 
@@ -78,8 +82,9 @@ class Program:
                 f"{self.target} cannot be simulated, because only Python programs run; "
                 "describe its registry writes with 'app:' steps in a scenario, and the values it requires with 'needs:'"
             )
-        if isinstance(self.arguments, str) or isinstance(self.allow, str):
+        if isinstance(self.arguments, str) or isinstance(self.allow, str | PathLike):
             raise SimulationError("'arguments' and 'allow' must be lists, such as ['--port', '80']")
         if isinstance(self.private, str):
             raise SimulationError(f"'private' must be a list, such as [{self.private!r}]")
         self.arguments = tuple(map(str, self.arguments))
+        self.allow = tuple(fspath(each) for each in self.allow)

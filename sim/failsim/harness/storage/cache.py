@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from failsim.harness.storage.journal import read_database_files, recover_database
+from failsim.harness.storage.real_files import read_database_files, recover_database
 
 Boot = tuple[str, int]
 """A node, and its count in `Session.boots`."""

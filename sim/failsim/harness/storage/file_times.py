@@ -1,4 +1,4 @@
-"""The times of files, as programs see them. The real times stay, because the journal dates changes by them.
+"""The times of files, as programs see them. The real times stay, because they show what has changed.
 
 Assumed:  the newest initial file or folder dates from the start, and the others keep their distance from it.
           As on Windows, `st_ctime` is the time of creation.

@@ -1,7 +1,7 @@
 """Shared folders: the names by which programs call them, where they really are, and the disks that they are on.
 
-A folder that exists on this computer is used in place, so the test sees its files. Any other is a temporary folder.
-So is a Windows path that is not listed as shared, where this system would take it for a name in the current folder.
+Each is in the simulation's temporary folder. One that exists on this computer is copied there.
+A Windows path that is not listed as shared is there too, if this system would take it for a name in the current folder.
 """
 
 import ntpath
@@ -17,7 +17,6 @@ from functools import partial
 from hashlib import sha256
 from os import PathLike
 from pathlib import Path, PureWindowsPath
-from stat import S_IRWXU
 from typing import NamedTuple
 
 from failsim.cluster.components.blockers import find_blocker
@@ -25,12 +24,16 @@ from failsim.cluster.records import State
 from failsim.cluster.state import ClusterState
 from failsim.harness.garbage import clean_up
 from failsim.harness.storage.cache import Boot, WriteCache
+from failsim.harness.storage.copies import FolderCopy
 from failsim.harness.storage.file_times import START_NS, FileTimes
-from failsim.harness.storage.journal import Journal, list_database_files, overwrite, remove_logs
+from failsim.harness.storage.real_files import overwrite, remove_logs, remove_tree, unobserved
 from failsim.syntax.sequences import distinct
 
 WINDOWS_PATH = re.compile(r"[A-Za-z]:([\\/]|$)|[\\/]{2}[^\\/]")
 """The start of a path with a drive or a server."""
+
+_COPIES = "copies"
+"""The subfolder of the temporary folder that has the copies, at the same distances as their originals."""
 
 _BELOW_CURRENT_FOLDER = re.compile(r"^/.*?/(?=[A-Za-z]:(/|$))")  # other systems take a drive for a relative folder
 _LITERAL_START = re.compile(r"//[^/]*|.*?[:\\][^/]*")  # the first name that they would look up
@@ -49,19 +52,21 @@ class SharedFolder:
     - With `disk`, the folder exists only on the node where that resource is online. Elsewhere, and through a file that
       is still open, a call raises `OSError`. Omit `disk` for a Cluster Shared Volume or a file share, which every node
       can reach.
-    - A folder with `files`, or a Windows path that this computer lacks, is a temporary folder.
-      `sim.path(r"S:\Queue\1.order")` returns the real path for your assertions. Any other folder is used in place, as
-      is a new name in an existing folder other than a drive's root, `ProgramData` or `Program Files`. A name with a dot
-      is taken for a file, unless it exists or has `disk` or `files`. Names in a shared folder ignore case, but the
-      patterns of `glob` do not.
+    - Programs use a temporary folder, and never the real one. `sim.path(r"S:\Queue\1.order")` returns the path for your
+      assertions. It exists until the pytest test ends, `crashes` or `ClusterMachine` continues, or Python exits.
+    - Without `files`, each simulation starts from a copy of the folder at `path`, if this computer has one. What the
+      test later writes there is copied too, except through SQLite. If the test opens a real file or lists a real
+      folder whose copy has changed, it gets a warning.
+    - A Windows path that this computer lacks is an empty folder. A name with a dot is taken for a file, unless it has
+      `disk` or `files`. Names in a shared folder ignore case, but the patterns of `glob` do not.
     - On other systems, `os.path` applies Windows' rules to such a path. `pathlib` shows it with forward slashes, and
       `is_absolute()` is false.
     - Your own code meets Windows' rules for every file. `os.rename` does not replace a file, an open file cannot be
       removed, renamed or replaced, and `msvcrt.locking` excludes other handles. You cannot rename an open file's
       folder, open a folder, use a name such as `a?` or `12:30:00`, remove or replace a read-only file, or sync a file
       that is open only for reading. Text mode writes CRLF. Libraries and `tempfile` keep this system's rules.
-    - A rename fails between two disks or drives, and between a local path and a folder that is temporary or has `disk`.
-      `shutil.move` then copies the file, which is not atomic. Without `disk`, a real folder that is used in place, or a
+    - A rename fails between two disks or drives, and between a local path and a shared folder.
+      `shutil.move` then copies the file, which is not atomic. Without `disk`, the copy of a real folder, or a
       single shared file, counts as being on the local volume, but not on that of `tempfile`'s files.
     - On other systems, a Windows path outside `shared` is a temporary local file. Its folder is assumed to exist when a
       program creates the file.
@@ -78,16 +83,6 @@ class SharedFolder:
       come from `sqlite3.connect` (pass a subclass as `factory=`). It also refuses a change to a shared file through
       `ATTACH`, `VACUUM INTO`, a Unix function such as `os.pwrite`, or a link that `shared` does not list, and any
       change with `dir_fd`.
-    - A simulation's changes to shared folders and to other existing files are undone when another simulation needs
-      them, when a pytest test ends, or when Python exits, also after Ctrl+C. Until then, you can read them, even after
-      `close()`. A file that the test itself has since opened for writing is left alone. So is a database that the test
-      connects to and changes after the programs last ran. `close()` counts as a run of a service that is still running,
-      so an earlier change is undone.
-    - If another real process writes to a database meanwhile, open it with `mode=ro`, or its writes are undone too. If
-      the test has left a SQLite connection open that prevents this, failsim closes it. If a file cannot be restored,
-      failsim says so, and tries again until Python exits.
-    - New files outside shared folders stay, unless `crashes` or `ClusterMachine` ran the program; reading one in a
-      later simulation gives a warning.
     """
 
     path: str | PathLike[str]
@@ -116,6 +111,8 @@ class Mount(NamedTuple):
     root: str
     """Where it really is."""
     disk: str | None
+    is_copy: bool = False
+    """Whether it stands for a folder or file on this computer."""
 
 
 def spell(name: str) -> str:
@@ -150,16 +147,6 @@ def _is_on_this_computer(path: Path) -> bool:
     return os.name == "nt" and (path.exists() or (path.parent not in map(Path, common) and path.parent.is_dir()))
 
 
-def _remove_tree(folder: str) -> None:
-    shutil.rmtree(folder, ignore_errors=True)
-    if os.path.exists(folder):  # something is read-only
-        with suppress(OSError):
-            for path in Path(folder).rglob("*"):
-                if not path.is_symlink() and (path.is_dir() or path.stat().st_nlink == 1):  # not a user's file
-                    path.chmod(S_IRWXU)
-        shutil.rmtree(folder, ignore_errors=True)
-
-
 def _describe_data(data: bytes) -> str:
     return f"{len(data)} bytes" if len(data) > 40 else repr(data).removeprefix("b")
 
@@ -173,7 +160,9 @@ class Storage:
 
     def __init__(self, folders: Iterable[SharedFolder] = ()) -> None:
         self.cache = WriteCache()
-        self.journal = Journal()
+        self.created: set[str] = set()  # the local paths outside the temporary folder that its programs have created
+        self.databases: set[str] = set()
+        self.copies: list[FolderCopy] = []
         self.has_ended = False  # its programs, that is
         self.on_change: Callable[[str, str, str, str, bool], None] = lambda *_: None
         self._temporary = ""  # the real path of a folder that is created on demand
@@ -191,18 +180,25 @@ class Storage:
     def has_folders(self) -> bool:
         return bool(self._mounts)
 
+    @property
+    def has_temporary(self) -> bool:
+        return bool(self._temporary)
+
     def _mount(self, folder: SharedFolder) -> None:
         given = os.fspath(folder.path)
         name = spell(given)
         is_elsewhere = WINDOWS_PATH.match(given) and not _is_on_this_computer(Path(given))
-        root = self._find_temporary(name) if is_elsewhere or folder.files is not None else os.path.realpath(given)
-        self._mounts += [Mount(each, root, folder.disk) for each in distinct((name, spell(root)))]
+        if folder.files is None and not is_elsewhere:
+            self._mount_copy(name, os.path.realpath(given), folder.disk)
+            return
+        root = self._find_temporary(name)
+        self._mounts += [Mount(each, root, folder.disk) for each in (name, spell(root))]
         self._drives[root] = _parse_volume(name)
 
         if isinstance(folder.files, str | PathLike):
             shutil.copytree(folder.files, root, dirs_exist_ok=True)
             self._sources.append(Path(folder.files))
-        elif is_elsewhere or folder.files is not None:
+        else:
             may_be_file = Path(root).suffix and folder.disk is None and folder.files is None
             (Path(root).parent if may_be_file else Path(root)).mkdir(parents=True, exist_ok=True)
             for relative, data in (folder.files or {}).items():
@@ -210,14 +206,19 @@ class Storage:
                 file.parent.mkdir(parents=True, exist_ok=True)
                 file.write_bytes(data.encode() if isinstance(data, str) else data)
                 os.utime(file, ns=(START_NS, START_NS))
-        else:
-            self._sources.append(Path(root))
+
+    def _mount_copy(self, name: str, source: str, disk: str | None) -> None:
+        root = self._find_temporary(f"{_COPIES}/{spell(source)}")
+        self._mounts += [Mount(each, root, disk, is_copy=True) for each in distinct((name, spell(source), spell(root)))]
+        self._drives[root] = _parse_volume(name)
+        self._sources.append(Path(source))
+        self.copies.append(FolderCopy(source, root, self._temporary))
 
     def _find_temporary(self, name: str) -> str:
         if not self._temporary:
             # A `TemporaryDirectory` would remove itself at exit before `close`, while programs have its files open.
             self._temporary = os.path.realpath(tempfile.mkdtemp(prefix="failsim-", dir=self._system_temporary))
-            weakref.finalize(self, clean_up, partial(_remove_tree, self._temporary)).atexit = False
+            weakref.finalize(self, clean_up, partial(remove_tree, self._temporary)).atexit = False
         return _join_ignoring_case(self._temporary, name.replace(":", ""))
 
     def locate(self, name: str) -> tuple[str, Mount | None]:
@@ -225,17 +226,33 @@ class Storage:
         path = spell(name) if name and (self._mounts or _LITERAL_START.match(name)) else ""
         for mount in self._mounts if path else ():
             if _is_within(path, mount.name):
+                self.take_inputs()
                 return _join_ignoring_case(mount.root, path[len(mount.name) :]), mount
+        if self.copies and (original := self.find_original(path)) != path:  # `..` has led out of a copy
+            return original, None
         if WINDOWS_PATH.match(path) and self._is_absent(name, path):
             drive = ntpath.splitdrive(path)[0]
             self.unlisted[self._find_temporary(drive)] = drive
             return self._find_temporary(path), None
         return name, None
 
+    def find_original(self, path: str) -> str:
+        """Return the real path that a path among the copies stands for. Any other path stays as it is."""
+        if not (self.copies and Path(path).is_relative_to(Path(self._temporary, _COPIES))):
+            return path
+        nearest = max(self.copies, key=lambda copy: len(os.path.commonpath([copy.root, path])))  # it has the same drive
+        return nearest.find_original(path)
+
+    def take_inputs(self) -> None:
+        """Bring what the test has changed in the real folders into their copies. That data is never lost."""
+        for copy in () if self.has_ended else self.copies:
+            for path in copy.take_inputs():
+                self.cache.forget(path)
+
     def _is_absent(self, name: str, path: str) -> bool:
         """Return whether a Windows path outside the shared folders needs a temporary place."""
         # The parents of a temporary folder must exist too, or `os.makedirs` would create them for real.
-        if self._temporary and any(_is_within(mount.name, path) for mount in self._mounts):
+        if any(_is_within(mount.name, path) and not mount.is_copy for mount in self._mounts):
             return not Path(name).exists()
         if os.name == "nt":
             return (volume := _parse_volume(path)) in self._drives.values() and not os.path.exists(volume)
@@ -253,8 +270,8 @@ class Storage:
         return self.locate(name)[1] is not None
 
     def are_on_different_disks(self, *paths: str) -> bool:
-        """Compare two real paths. One beside a shared file, or a folder in place, may just not be listed."""
-        if os.path.dirname(paths[0]) == os.path.dirname(paths[1]):
+        """Compare two real paths. One beside a shared file, or a copied folder, may just not be listed."""
+        if len({os.path.dirname(self.find_original(path)) for path in paths}) == 1:
             return False
         mounts = [mount for path in paths if (mount := self.locate(path)[1])]
         volumes = [self._find_volume(os.path.abspath(path)) for path in paths if not self.is_shared(path)]
@@ -266,38 +283,34 @@ class Storage:
             if one.disk and other.disk:
                 return one.disk != other.disk
             return self._drives[one.root] != self._drives[other.root]
-        if volumes[0] == "c:" and (one.disk or not self._is_temporary(one.root)):
+        if volumes[0] == "c:" and (one.disk or one.is_copy):
             return True  # a cluster disk is never the system drive, wherever the test keeps its files
         if volumes[0] and self._drives[one.root]:
             return volumes[0] != self._drives[one.root]
-        return os.path.isdir(one.root) and bool(one.disk or self._is_temporary(one.root))
+        return os.path.isdir(one.root) and bool(one.disk or not one.is_copy)
 
     def _find_volume(self, path: str) -> str:
         """Return the volume of a path that is not shared, if it is known. %TEMP% is assumed to be on C:."""
         if name := self.find_windows_name(path):
             return _parse_volume(spell(name))
-        scratch = (each for each in self.journal.list_created() if os.path.dirname(each) == self._system_temporary)
+        scratch = (each for each in self.created if os.path.dirname(each) == self._system_temporary)
         return "c:" if any(map(Path(path).resolve().is_relative_to, scratch)) else ""
 
-    def _is_temporary(self, path: str) -> bool:
+    def is_temporary(self, path: str) -> bool:
         return bool(self._temporary) and Path(path).is_relative_to(self._temporary)
 
-    def overlaps(self, other: Storage) -> bool:
-        """Return whether the other simulation has changed a file in one of these folders."""
-        return any(map(self.is_shared, other.list_restorable()))
-
+    @unobserved()
     def lose_unsynced(self, boots: Collection[Boot]) -> None:
-        with Journal.unobserved():
-            for path, data in self.cache.take(boots).items():
-                if path in self.journal.databases:
-                    remove_logs(path)
+        self.take_inputs()
+        for path, data in self.cache.take(boots).items():
+            if path in self.databases:
+                remove_logs(path)
+            if self.is_temporary(os.path.realpath(path)):  # a link can lead to a real file
                 overwrite(Path(path), data)
-        self.journal.note_run()
 
     def describe_loss(self, path: str, synced: bytes) -> str:
         """Return a line that compares a file with its synced contents, or "" if they are equal."""
-        with Journal.unobserved():
-            written = Path(path).read_bytes() if os.path.isfile(path) else b""
+        written = Path(path).read_bytes() if os.path.isfile(path) else b""
         is_database = self.cache.has_commits(path)  # its newest commits can be in its log
         if written == synced and not is_database:
             return ""
@@ -310,8 +323,8 @@ class Storage:
 
     def fingerprint(self) -> object:
         """Return a value that is equal for simulations whose programs have left the same files."""
-        with Journal.unobserved(), suppress(OSError):
-            roots = map(Path, filter(None, [self._temporary, *self.journal.list_changed()]))
+        with suppress(OSError):
+            roots = map(Path, filter(None, [self._temporary, *self.created]))
             return frozenset(
                 (str(path).removeprefix(self._temporary), path.is_file() and sha256(path.read_bytes()).digest())
                 for root in roots
@@ -320,28 +333,9 @@ class Storage:
             )
         return object()  # a file is locked, so the state counts as new
 
-    def list_new_local(self) -> list[str]:
-        """Return the paths that programs have created outside the shared folders."""
-        paths = {path for path in self.journal.list_created() if not self.is_shared(path)}
-        # A folder that has replaced a user's file must be emptied, or that file could not return.
-        paths = {path for path in paths if not any(self.journal.was_file(str(each)) for each in Path(path).parents)}
-        for database in self.journal.databases - paths:  # a log that stayed would change the restored database again
-            paths -= list_database_files(database)
-        return sorted(paths)
-
-    def list_restorable(self) -> set[str]:
-        """Return the user's paths that programs have changed. New local files stay, because they can be output."""
-        changed = {*self.journal.list_changed()} - {*self.list_new_local()}
-        return {path for path in changed if not self._is_temporary(path)}
-
-    def reset(self) -> None:
-        self.journal.restore(self.list_restorable())
-        self.cache = WriteCache()
-
     def close(self) -> None:
-        self.reset()
         if self._temporary:
-            _remove_tree(self._temporary)
+            remove_tree(self._temporary)
 
 
 def is_online_on(cluster: ClusterState, disk: str, node: str) -> bool:
