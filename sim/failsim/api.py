@@ -76,12 +76,13 @@ _MAX_REPEATED_EVENTS = 20_000
 ScenarioOrPath = Scenario | str | PathLike[str] | Mapping[str, Any]
 
 
-def import_cluster(path: str | Path) -> Scenario:
+def import_cluster(path: str | Path, *, show: Iterable[str] = ()) -> Scenario:
     """Build a scenario from a collected cluster: a folder that the collector wrote, or a `.zip` of it.
 
     The scenario's `about` lists what was omitted or assumed. Raises `failsim.ClusterError` if it cannot be read.
+    Text and binary data is masked, except that of the values whose names are in `show`.
     """
-    return mark_guessed_owners(*read_collected(path))
+    return mark_guessed_owners(*read_collected(path, show=show))
 
 
 def mark_guessed_owners(found: ImportedScenario, scenario: Scenario) -> Scenario:
@@ -100,11 +101,13 @@ def mark_guessed_owners(found: ImportedScenario, scenario: Scenario) -> Scenario
     return replace(scenario, unknown_checkpoints=(*scenario.unknown_checkpoints, *guessed))
 
 
-def read_collected(path: str | Path, *, with_notes: bool = True) -> tuple[ImportedScenario, Scenario]:
+def read_collected(
+    path: str | Path, *, with_notes: bool = True, show: Iterable[str] = ()
+) -> tuple[ImportedScenario, Scenario]:
     from failsim.inventory.conversion import convert  # noqa: PLC0415 - only for a collected cluster
     from failsim.inventory.reader import read_cluster  # noqa: PLC0415
 
-    return convert(read_cluster(path), partial(scenario_imported, with_notes=with_notes))
+    return convert(read_cluster(path, show), partial(scenario_imported, with_notes=with_notes))
 
 
 def scenario_imported(found: ImportedScenario, *, with_notes: bool = False) -> Scenario:
@@ -240,7 +243,7 @@ def check_procedure(
 
     The command's options are keywords: `on`, `each_node`, `pace`, `arguments`, `call`, `env`, `harmless`, `writes`,
     `any_owner`, `check`, `disturbed`, `failures`, `tolerate`, `at_most`, `within`, `max_memory` (bytes), `jobs`,
-    `seed`, `policy`, `profile` and `strict`. They override `options`, which holds the same settings as one object.
+    `seed`, `policy`, `profile`, `show` and `strict`. They override `options`, which holds the same settings.
 
     - `fix`: if a change can be lost, search for a fix as `--fix` does. `.fix.text` is the corrected procedure,
       `.fix.summary` lists the changes, `.fix.verdict` is their result in all cases, and `.fix.refusal` says why there
@@ -258,6 +261,8 @@ def check_procedure(
     if profile is not None and cluster is None:
         raise InputError("profile", "requires a cluster")
     chosen = with_settings(options or ProcedureOptions(), settings)
+    if isinstance(cluster, str | PathLike) and is_collected(Path(cluster)):
+        cluster = import_cluster(fspath(cluster), show=chosen.show)
     procedure = Procedure(
         str(file), None if cluster is None else _with_profile(cluster, profile), chosen, text=text, search=search
     )

@@ -160,8 +160,8 @@ def test_cell_of_a_collected_cluster_has_its_registry_files(tmp_path):
 @pytest.mark.parametrize(
     ("other", "held", "expected"),
     [
-        ("b", True, 'Dsn there from "b" to "a".'),
-        ("b", False, 'Dsn starts with "b" instead of "a", because no checkpoint covers it.'),
+        ("b", True, 'Dsn there from "(masked #2)" to "(masked #1)".'),
+        ("b", False, 'Dsn starts with "(masked #2)" instead of "(masked #1)", because no checkpoint covers it.'),
         ("a", True, ""),
     ],
 )

@@ -6,6 +6,7 @@ Run `python -m tests.inventory.made_up_cluster` after a change to the collector'
 import json
 import shutil
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import failsim
 from failsim.simulated.run import start_run
@@ -73,7 +74,9 @@ class LoggedCollector(Collector):
 
 def write(folder: Path) -> None:
     run = start_run(failsim.loads(STORY))
-    LoggedCollector(run, run.finish(), folder)
+    with TemporaryDirectory() as keys:
+        Path(keys, "mask.key").write_text("The made-up key of a made-up cluster")
+        LoggedCollector(run, run.finish(), folder, KeyFile=str(Path(keys, "mask.key")))
     manifest = folder / "cluster.json"
     about = {"note": NOTE, **json.loads(manifest.read_bytes()), "collected": "2026-01-01T01:00:00Z"}
     manifest.write_text(json.dumps(about, indent=2) + "\n", encoding="utf-8", newline="\n")

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from functools import cache
 from importlib.resources import files
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 from failsim.cluster import database, reconfiguration
@@ -33,6 +34,8 @@ BUILDS = {"2012 R2": 9600, "2016": 14393, "2019": 17763, "2022": 20348, "2025": 
 UNSET = 0xFFFFFFFF
 GROUP_DEFAULTS = {"FailoverThreshold": UNSET, "FailoverPeriod": 6, "Priority": 2000, "AntiAffinityClassNames": []}
 STORAGE_SECRET = "hunter2"
+_KEYS = TemporaryDirectory(prefix="failsim-keys-")
+"""Keeps the collector's key out of the home folder."""
 
 
 class CollectorError(Exception):
@@ -74,7 +77,7 @@ class Collector:
         self._replay(history, renews=renews)
         job = {
             "script": SCRIPT,
-            "arguments": {"Out": str(folder), "Here": True, **given},
+            "arguments": {"Out": str(folder), "Here": True, "KeyFile": str(Path(_KEYS.name, "mask.key")), **given},
             "culture": culture,
             "language": language,
             "refusal": refusal,

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 import failsim
 from failsim import audit, import_cluster
 from failsim.cli import main
-from failsim.inventory import Cluster, read_cluster
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
+from failsim.registry.masks import get_mask
 from failsim.simulated.run import start_run
 from tests import sizes
 from tests.inventory import made_up_cluster
@@ -24,7 +24,6 @@ from tests.support.collector import collected
 pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
 
 
-SECRETS = {"Password", "Connection", "Client secret"}
 FAILS_OVER_TO_UNREAD_NODE = 942462790
 FIRST_OWNER_CRASHES = 2926
 
@@ -63,7 +62,7 @@ def _begins_alike(lived: Lived, folder: Path) -> None:
             begins = scenario.registry[node].at(key) or EMPTY
             for name in (name for name in missing if lived.owners[name] == node):
                 begins = begins if key != VENDOR else begins.without_key((name,))  # its checkpoint needs one
-            assert {change.name for change in diff(there, begins)} <= SECRETS
+            assert all(get_mask(each.after) and each.before.type == each.after.type for each in diff(there, begins))
 
 
 # --- one cluster by hand ------------------------------------------------------------------------------------
@@ -137,7 +136,9 @@ def test_collector_writes_the_cluster_description(tmp_path: Path, monkeypatch: p
 
 
 def test_restart_in_windows_powershell_omits_switches_that_are_off(tmp_path: Path) -> None:
-    (said,) = small(tmp_path, Here=False, Only=False, List=False, MaskAll=True, Mask="", Keys=["A", "B"]).said
+    (said,) = small(
+        tmp_path, Here=False, Only=False, List=False, MaskAll=True, Mask="", KeyFile="", Keys=["A", "B"]
+    ).said
     forwarded = said.partition("collector.ps1 ")[2].replace(f"-Out {tmp_path}", "")
     assert sorted(forwarded.split()) == ["-Keys", "-MaskAll", "A,B"]
 
@@ -233,42 +234,6 @@ def test_change_on_both_nodes_is_not_attributed_to_one(tmp_path: Path) -> None:
     jobs, port = audit(tmp_path / "both").findings
     assert (jobs.value, port.value) == ("Jobs", "Port")
     assert all("Check which value is correct" in each.why for each in (jobs, port))
-
-
-SECRET = {
-    "Password": "a", "PwdFile.Main": "a", "api key": "a", "Session token": "a", "Connection": "Data Source=x;User=y",
-    "Json": '{"password": "a"}', "Xml": "<Secret>a</Secret>", "Url": "https://me:a@host/", "Line": "x --token a",
-    "api_key": "a", "SmtpPass": "a", "Start": "plink.exe -pw a", "Share": "SharedAccessSignature=a",
-}  # fmt: skip
-PLAIN = {
-    "Port": "80",
-    "Path": "C:\\Tokens",
-    "Mail": "me@host",
-    "Url 2": "https://host/?at=@",
-    "Bypass2": "a",
-    "Pwsh": "a b",
-}
-
-
-def _values(cluster: Cluster, node: str, key: KeyPath) -> dict[str, object]:
-    tree = cluster.registry[node].key(key)
-    assert tree is not None
-    return {name: value.plain() for name, value in tree.values}
-
-
-def test_secrets_are_collected_as_hashes_that_reveal_only_equality(tmp_path: Path) -> None:
-    values = [(name, Value.sz(text)) for name, text in (SECRET | PLAIN).items()]
-    tree = KeyTree.built([*values, ("PasswordExpires", Value.dword(1)), ("Secret pin", Value.dword(4711))])
-    tree = tree.with_value(("Passwords",), "sa", Value.sz("a")).with_value(("Token service",), "Port", Value.sz("80"))
-    other = tree.with_value((), "Password", Value.sz("b"))
-    small(tmp_path, {"NODE1": EMPTY.with_key(KEY, tree), "NODE2": EMPTY.with_key(KEY, other)})
-    cluster = read_cluster(tmp_path)
-    here = _values(cluster, "NODE1", KEY)
-    assert {name for name, text in here.items() if str(text).startswith("(masked ")} == {*SECRET, "Secret pin"}
-    assert {name: here[name] for name in PLAIN} == PLAIN
-    assert here["PasswordExpires"] == 1
-    assert str(_values(cluster, "NODE1", KEY / "Passwords")["sa"]).startswith("(masked ")
-    assert _values(cluster, "NODE1", KEY / "Token service") == {"Port": "80"}
 
 
 def test_checkpoint_of_a_32_bit_program_is_matched_to_its_keys(tmp_path: Path) -> None:

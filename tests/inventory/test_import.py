@@ -19,7 +19,7 @@ from tests.support.command_line import called
 def test_scenario_starts_in_the_collected_state(tmp_path: Path, seed: int) -> None:
     planted = Planted(seed)
     folder = planted.write(tmp_path / "c")
-    scenario, cluster = import_cluster(folder), read_cluster(folder)
+    scenario, cluster = import_cluster(folder, show="*"), read_cluster(folder)
     owners = {group["Name"]: group["OwnerNode"] for group in planted.groups}
     assert {name: scenario.cluster.first_owner(name) for name in owners} == owners
     for node, trees in planted.trees.items():
@@ -37,7 +37,7 @@ def test_scenario_starts_in_the_collected_state(tmp_path: Path, seed: int) -> No
     assert states == expected
 
 
-def test_the_command_writes_the_scenario_with_its_files_and_overwrites_none(
+def test_the_command_writes_the_scenario_with_its_files_and_can_be_repeated(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     folder, out = Planted(3).write(tmp_path / "c"), tmp_path / "my.yaml"
@@ -45,7 +45,7 @@ def test_the_command_writes_the_scenario_with_its_files_and_overwrites_none(
     assert (status, printed) == (0, "")
     assert load(out).registry == import_cluster(folder).registry
     status, _, err = called(capsys, "import", str(folder), "--out", str(out))
-    assert (status, err) == (2, f"{out}: already exists; choose another name for --out\n")
+    assert status == 0, "an unedited import is replaced"
     status, _, err = called(capsys, "import", str(tmp_path), "--out", str(tmp_path / "no.yaml"))
     assert status == 0, "the folder is found below"
     status, _, err = called(capsys, "import", str(out), "--out", str(tmp_path / "new.yaml"))

@@ -171,7 +171,7 @@ def test_import_keeps_what_was_collected(tmp_path: Path, capsys: pytest.CaptureF
     folder = collect(
         tmp_path / "in", {"NODE2/a.reg": EDITED, "NODE2/b.reg": TREE}, absent={"NODE1": ["SOFTWARE\\Gone"]}
     )
-    assert called(capsys, "import", str(folder), "--out", str(tmp_path / "my.yaml"))[0] == 0
+    assert called(capsys, "import", str(folder), "--out", str(tmp_path / "my.yaml"), "--show", "*")[0] == 0
     scenario = load(tmp_path / "my.yaml")
     assert scenario.cluster.name == "PROD"
     assert scenario.cluster.collected == {"NODE1": (KEY, KeyPath.parse("SOFTWARE\\Gone")), "NODE2": (KEY,)}

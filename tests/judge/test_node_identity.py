@@ -54,7 +54,7 @@ def audit(folder, key, trees, checkpoints=()):
     groups = {"Name": "G", "OwnerNode": {"Name": "NODE1"}}
     about = {"nodes": [{"Name": node} for node in trees], "groups": groups, "resources": resource}
     (folder / "cluster.json").write_text(json.dumps(about), encoding="utf-8")
-    return [(finding.value, bool(finding.advice)) for finding in failsim.audit(folder).findings]
+    return [(finding.value, bool(finding.advice)) for finding in failsim.audit(folder, show="*").findings]
 
 
 @pytest.mark.quick(one_in=3)

@@ -16,6 +16,7 @@ ALLOWED = {
     "design/model.py": "fills a temporary folder",
     "explore/sampling/journal.py": "appends to its own journal, and refuses any other file",
     "harness/": "performs the file calls of the user's program",
+    "inventory/private_key.py": "creates a key that only its owner can read, and never replaces one",
     "live/": "runs a cluster on real files, in a folder that must be empty",
 }
 

@@ -22,9 +22,9 @@ import pytest
 
 import failsim
 from failsim.inventory import read_cluster
-from failsim.inventory.model import get_secret_mask
 from failsim.live.wine import Agent, WinePrefix, cache_folder
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
+from failsim.registry.masks import get_mask
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.fix import find_correction
 from failsim.simulated.run import start_run
@@ -160,12 +160,17 @@ VALUES = {
     "Big endian": Value(5, b"\x00\x00\x00\x50"),
 }
 OMITTED = {"Own type": Value(0x1234, b"\x01"), "Resources": Value(8, b"\x01"), "Two\rlines": Value.sz("a")}
-SECRETS = {"Psw": Value.sz("hunter2"), "Odbc": Value.multi_sz(["DSN=crm", "PWD=hunter2"]), "Pin": Value.dword(4711)}
+SECRETS = {
+    "Psw": Value.sz("hunter2"),
+    "Odbc": Value.multi_sz(["DSN=crm", "PWD=hunter2"]),
+    "Blob of Other": Value.binary(b"hunter2"),
+}
 TREE = KeyTree.built(VALUES.items()).with_key(("Empty",)).with_key(("Odd",))
 for _name in ("Queue [1]", "a/b", "Größe", "*"):
     TREE = TREE.with_value((_name, "Deep"), "Name", Value.sz(_name))
 
 JOB = {
+    "show": [name.replace(",", "*").strip() + "*" if name else "(default)" for name in (*VALUES, "Name")],
     "name": "CLUSTER",
     "quorum": {"QuorumType": "Majority"},
     "nodes": [
@@ -218,7 +223,7 @@ def test_audit_lists_the_values_that_were_not_collected(collected: Path) -> None
 def test_secrets_are_masked(collected: Path) -> None:
     for registry in read_cluster(collected).registry.values():
         key = registry.key(PRINT.parent / "Other") or EMPTY
-        assert {name for name, value in key.values.items() if get_secret_mask(value)} == set(SECRETS)
+        assert {name for name, value in key.values.items() if get_mask(value)} == set(SECRETS)
 
 
 def test_last_write_times_show_the_edited_key(collected: Path) -> None:

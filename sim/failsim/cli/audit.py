@@ -6,7 +6,7 @@ from pathlib import Path
 import click
 
 from failsim.cli.exit_codes import exit_on, fail, print_stderr
-from failsim.cli.options import accept, as_json, examples, expand_path, flag
+from failsim.cli.options import accept, as_json, examples, expand_path, flag, show
 from failsim.cli.output import echo_json, print_script, report_written, write
 from failsim.cli.output_paths import output_file
 from failsim.files import outputs
@@ -15,8 +15,9 @@ from failsim.files.writer import Update
 from failsim.inventory.audit import Audit
 from failsim.inventory.baseline import apply_baseline, make_baseline, read_baseline
 from failsim.inventory.conversion import convert
+from failsim.inventory.masking import mask_cluster
 from failsim.inventory.model import Cluster, ClusterError
-from failsim.inventory.reader import read_cluster
+from failsim.inventory.reader import read_cluster, read_unmasked
 from failsim.report.console.audit_result import show_audit
 from failsim.report.console.terminal import console
 from failsim.report.page.audit import render_audit_page
@@ -38,6 +39,7 @@ from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, escape_to_one_line
 @flag("--update-baseline", help="With --baseline: accept the current findings and write FILE.")
 @flag("--strict", help="Also fail for a current fault or a risk.")
 @accept
+@show
 @as_json
 def audit(
     cluster: str,
@@ -46,6 +48,7 @@ def audit(
     update_baseline: bool,
     strict: bool,
     accepted: tuple[str, ...],
+    show: tuple[str, ...],
     as_json: bool,
 ) -> int:
     """Find faults, and settings that a failover will revert.
@@ -70,8 +73,8 @@ def audit(
             f"for a YAML file, use 'failsim run {typed}' or 'failsim runbook SCRIPT --cluster {typed}'"
         )
     with exit_on(ClusterError):
-        collected = read_cluster(cluster)
-        found = review_collected(collected, strict=strict, accept=accepted)
+        collected = read_unmasked(cluster)
+        found = review_collected(mask_cluster(collected, show), strict=strict, accept=accepted)
         if baseline is not None:
             found = _with_baseline(found, collected, baseline, update=update_baseline)
     if page is not None:
@@ -100,9 +103,9 @@ def _with_baseline(found: Audit, cluster: Cluster, file: str, *, update: bool) -
 def collector(out: str | None) -> None:
     """Print a read-only PowerShell script that collects cluster data.
 
-    Run the script once, as an administrator, on one cluster node. It lists what it collects, masks values that look
-    like secrets, and writes a folder that you can review before you share it. Pass that folder to 'failsim audit' or
-    to 'failsim runbook --cluster'.
+    Run the script once, as an administrator, on one cluster node. It lists what it collects, masks all text and binary
+    data that failsim does not interpret, and writes a folder. Pass that folder to 'failsim audit' or to
+    'failsim runbook --cluster'.
     """
     print_script("collector.ps1", out, outputs.COLLECTOR)
 
@@ -110,15 +113,16 @@ def collector(out: str | None) -> None:
 @click.command("import", epilog=examples(("failsim import cluster-NODE1 --out my.yaml", "then: failsim run my.yaml")))
 @click.argument("cluster", metavar="CLUSTER", callback=expand_path)
 @output_file("--out", kind=outputs.IMPORTED_CLUSTER, required=True, help="The scenario file to create (.yaml).")
-def import_(cluster: str, out: str) -> None:
+@show
+def import_(cluster: str, out: str, show: tuple[str, ...]) -> None:
     """Convert collected cluster data to a scenario file.
 
     CLUSTER is the folder that the collector script writes, or any other input that 'failsim audit' accepts. The
     scenario has the cluster's roles on their current owner nodes, and each node's registry. Add steps to it, or pass
     it to 'failsim runbook --cluster'.
 
-    The registry data is written to .reg files in a folder named after FILE. Omissions and assumptions are listed on
-    standard error and under 'about' in the scenario.
+    The registry data is written to .reg files in a folder named after FILE, with masks for text and binary data.
+    Omissions and assumptions are listed on standard error and under 'about' in the scenario.
     """
     from failsim.api import scenario_imported, write_imported  # noqa: PLC0415 - `collector` starts faster
 
@@ -127,7 +131,7 @@ def import_(cluster: str, out: str) -> None:
     if path.suffix not in (".yaml", ".yml"):
         fail(f"{out}: the file name must end in .yaml or .yml, such as {folder.name}.yaml")
     with exit_on(ClusterError):
-        found, _ = convert(read_cluster(cluster), scenario_imported, folder.name)
+        found, _ = convert(read_cluster(cluster, show), scenario_imported, folder.name)
         write_imported(found, path)
     for line in found.notes:
         print_stderr(escape_to_one_line(line))

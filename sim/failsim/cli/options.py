@@ -112,6 +112,12 @@ accept = click.option(
     metavar="ID",
     help="Accept the findings with this id, or with ID:NAME those of one role. Can be repeated.",
 )
+show = click.option(
+    "--show",
+    metavar="NAMES",
+    multiple=True,
+    help="Do not mask the data with these names, such as LogDir,Port*. It then appears in the output.",
+)
 as_json = flag("--json", "as_json", help="Print the result as JSON.")
 verdict_as_json = flag("--json", "as_json", help="Print the result as JSON, as 'run' does.")
 story = output_file(

@@ -50,7 +50,7 @@ _OPTION_GROUPS = {
     "Stricter checks and their limits": (
         "--any-owner --disturbed --failures --tolerate --at-most --within --max-memory --jobs"
     ),
-    "Output": "--out --diff --timeline --format --json --scenario",
+    "Output": "--show --out --diff --timeline --format --json --scenario",
     "Configuration": "--config --no-config --force-exclude",
     "Simulation": "--seed --policy --profile",
 }
@@ -224,6 +224,7 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 )
 @output_file("--page", kind=outputs.PAGE, help="Write an HTML report for the person who approves the change.")
 @fix_options
+@options.show
 @options.flag("--timeline", help="Also show the timeline of commands and cluster events.")
 @options.flag("--verbose", help="Also show every change, deciding assumptions and replay tokens.")
 @click.option(
@@ -398,7 +399,7 @@ def _default_folder(config: Config | None) -> str:
 
 def _read_target(target: Target) -> tuple[str, Scenario | None, bytes]:
     """Return the procedure's display name, its cluster and its content."""
-    cluster = load_cluster(target.cluster, target.profile)
+    cluster = load_cluster(target.cluster, target.profile, target.options.show)
     for line in cluster.remarks:
         print_stderr(line)
     if target.file == "-":

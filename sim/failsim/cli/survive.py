@@ -237,7 +237,7 @@ def survive(
         if csv is not None:
             write(csv, to_csv(list_csv_rows(results)), outputs.SURVIVAL_TABLE)
         if page or figure:
-            table = build_table(results, find_suggestions(), full=full, verbose=True)
+            table = build_table(results, find_suggestions(), full=full, verbose=True, with_data=False)
         if page is not None:
             _write_page(page, table, conclusion, results)
         if figure is not None:

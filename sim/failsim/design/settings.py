@@ -16,10 +16,11 @@ from failsim.scenario.model import Scenario
 from failsim.sql_server.node_values import is_engine_state, is_replica_specific
 
 
-def describe_setting_changes(design: Design, *, with_expected: bool = True) -> list[str]:
+def describe_setting_changes(design: Design, *, with_expected: bool = True, with_data: bool = True) -> list[str]:
     """Return a sentence for each value that a failover reverts, and then for each that it leaves different.
 
     `with_expected`: include the values of which each replica has its own, such as its certificate.
+    `with_data`: also state the data, which a page must not have.
     """
     plan = design.plan
     checkpoints = [
@@ -35,13 +36,14 @@ def describe_setting_changes(design: Design, *, with_expected: bool = True) -> l
             for key, name, on_owner, on_node in _list_differences(design.scenario, owner, node, skips_own=skips_own):
                 restoring = [group for group, root in checkpoints if root.covers(key)]
                 if role in restoring and on_node is not None:  # a value that the node lacks is only added
-                    change = f"from {_show(on_node)} to {_show(on_owner)}"
-                    reverted.append(f"A failover of {role} to {node} reverts {name} there {change}.")
+                    change = f" from {_show(on_node)} to {_show(on_owner)}" if with_data else ""
+                    reverted.append(f"A failover of {role} to {node} reverts {name} there{change}.")
                 elif not restoring:
+                    data = f"{_show(on_node)} instead of {_show(on_owner)}" if with_data else "another setting"
                     different.setdefault(
                         (name, frozenset({on_owner, on_node})),
-                        f"After a failover from {owner} to {node}, a service that reads {name} starts with "
-                        f"{_show(on_node)} instead of {_show(on_owner)}, because no checkpoint covers it.",
+                        f"After a failover from {owner} to {node}, a service that reads {name} starts with {data}, "
+                        "because no checkpoint covers it.",
                     )
     return [*reverted, *different.values()]
 

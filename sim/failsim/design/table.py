@@ -62,9 +62,17 @@ _Group = list[Combination]
 
 
 def build_table(
-    results: Sequence[Survival], suggestions: Sequence[Suggestion] = (), *, full: bool, verbose: bool = False
+    results: Sequence[Survival],
+    suggestions: Sequence[Suggestion] = (),
+    *,
+    full: bool,
+    verbose: bool = False,
+    with_data: bool = True,
 ) -> SurvivalTable:
-    """Return the table. The short form has only the kinds of pairs that can be worse than their single failures."""
+    """Return the table. The short form has only the kinds of pairs that can be worse than their single failures.
+
+    `with_data`: state the data of the registry values that differ between nodes.
+    """
     conclusions = [conclude(result, suggestions) for result in results]
     designs = [result.design for result in results]
     names = name_designs(designs)
@@ -78,7 +86,9 @@ def build_table(
         "Checkpoints": _list_by_design(
             names, [list(describe_edits(each.design, each.edits, brief=not verbose)) for each in results]
         ),
-        "Registry": _list_by_design(names, [_list_registry(each, full=full, verbose=verbose) for each in designs]),
+        "Registry": _list_by_design(
+            names, [_list_registry(each, full=full, verbose=verbose, with_data=with_data) for each in designs]
+        ),
         OTHER_CHANGES: [
             each.describe() for each in suggestions if each.change != conclusions[0].change and (full or verbose)
         ],
@@ -137,8 +147,8 @@ def _list_by_design(names: list[str], lines: list[list[str]]) -> list[str]:
     )
 
 
-def _list_registry(design: Design, *, full: bool, verbose: bool) -> list[str]:
-    lines = describe_setting_changes(design, with_expected=full or verbose)
+def _list_registry(design: Design, *, full: bool, verbose: bool, with_data: bool) -> list[str]:
+    lines = describe_setting_changes(design, with_expected=full or verbose, with_data=with_data)
     if not full and len(lines) > MAX_SETTINGS + 1:
         lines[MAX_SETTINGS:] = [f"{len(lines) - MAX_SETTINGS:,} more values differ; --all lists them."]
     return lines

@@ -33,7 +33,7 @@ from failsim.driver.core.world import END_OF_TIME, World
 from failsim.driver.core.world_parts import Processes, StepProgress, WorldSettings
 from failsim.driver.execution.failure_rates import FailRepeatedly
 from failsim.driver.execution.operator import start_operator
-from failsim.driver.execution.step_checks import doubt_witness_state
+from failsim.driver.execution.step_checks import doubt_expectations
 from failsim.driver.execution.steps import AwaitStep, RunStep
 from failsim.driver.handlers import database_disk, forced_quorum, membership, polls
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
@@ -217,7 +217,7 @@ class ActiveRun:
         end = self.limit.find(world)
         unfinished = list_unfinished(world, self.scenario.steps)
         audit_run(world)
-        doubt_witness_state(world, self.scenario.expect)
+        doubt_expectations(world, self.scenario.expect)
         add_notes(world, *list_for_end(world))
         for lost in forced_quorum.list_lost_images(world):
             world.recorder.emit(events.ImageDamaged, end, None, (), lost)

@@ -1,6 +1,6 @@
 """A whole audit: the registry findings of `inventory`, and the risks that the simulator finds."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -24,14 +24,15 @@ MAX_BRANCHES = 300
 """The limit of each search, which keeps an audit short."""
 
 
-def audit(path: str | Path, *, strict: bool = False, accept: Collection[str] = ()) -> Audit:
+def audit(path: str | Path, *, strict: bool = False, accept: Collection[str] = (), show: Iterable[str] = ()) -> Audit:
     """Find a collected cluster's faults and risks, and the registry changes that the next failover would revert.
 
     `path` is the collector's output folder, or a `.zip` of it. Raises ClusterError if it cannot be read.
     With `strict`, a fault or risk fails the audit, unless its id is in `accept`.
+    Text and binary data is masked, except that of the values whose names are in `show`.
     """
     accept = parse_accepted(accept)
-    return review_collected(read_cluster(path), strict=strict, accept=accept)
+    return review_collected(read_cluster(path, show), strict=strict, accept=accept)
 
 
 def review_collected(cluster: Cluster, *, strict: bool, accept: Collection[str]) -> Audit:

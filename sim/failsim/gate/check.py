@@ -47,7 +47,7 @@ def check_target(
     detail: Detail | None = None,
     *,
     among: Sequence[Target] = (),
-    load: Callable[[str | None, str | None], LoadedCluster] = load_cluster,
+    load: Callable[[str | None, str | None, tuple[str, ...]], LoadedCluster] = load_cluster,
 ) -> FileReport:
     """Check one target. Invalid input and internal errors become the report's `error`.
 
@@ -56,7 +56,7 @@ def check_target(
     """
     detail = detail or Detail()
     try:
-        cluster = load(target.cluster, target.profile)
+        cluster = load(target.cluster, target.profile, target.options.show)
         others = [other.options for other in among if other.file == target.file and other.name != target.name]
         result = check_procedure(
             target.file,

@@ -1,5 +1,6 @@
 """Loads the cluster of a check: a scenario file, or the data that the collector wrote."""
 
+from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
@@ -18,12 +19,12 @@ class LoadedCluster(NamedTuple):
     remarks: tuple[str, ...] = ()
 
 
-def load_cluster(name: str | None, profile: str | None = None) -> LoadedCluster:
+def load_cluster(name: str | None, profile: str | None = None, show: Iterable[str] = ()) -> LoadedCluster:
     """Load the argument of `--cluster`. Raises ScenarioError or ClusterError."""
     if name is None:
         return LoadedCluster()
     if is_collected(Path(name)):
-        imported, scenario = read_collected(name, with_notes=False)
+        imported, scenario = read_collected(name, with_notes=False, show=show)
         scenario = mark_guessed_owners(imported, scenario)
         remarks = tuple(map(escape_to_one_line, imported.notes))
     else:

@@ -251,6 +251,10 @@ def _read_declarations(key: str, node: YamlNode, example: str) -> tuple[str, ...
     return tuple(item.value for item in _as_list(node))
 
 
+def _read_names(key: str, node: YamlNode, example: str) -> tuple[str, ...]:
+    return tuple(_read_text(key, item, example) for item in _as_list(node))
+
+
 def _read_arguments(key: str, node: YamlNode) -> tuple[ArgumentSet, ...]:
     """Read one list, a list of lists, or a table of named lists."""
 
@@ -273,6 +277,7 @@ _READERS: dict[str, Callable[[str, YamlNode], object]] = {
     "arguments": _read_arguments,
     "call": partial(_read_text, expected="a command, such as 'Set-Port -Port 8080'"),
     "env": _read_env,
+    "show": partial(_read_names, example="a list of names, such as ['LogDir', 'Port*']"),
     "harmless": partial(_read_declarations, example="a list of command names, such as ['Send-Report']"),
     "writes": partial(_read_declarations, example=r"a list such as ['setup.exe=HKLM\SOFTWARE\Contoso']"),
     "strict": _read_flag,

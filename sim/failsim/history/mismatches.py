@@ -29,10 +29,22 @@ def find_mismatches(ledger: Ledger, expect: Expect, *, in_step: bool) -> Iterato
 
     for expected in expect.registry:
         actual = ledger.place_of(expected.node, expected.key).value_at(expected.key, expected.name)
-        if not _is_as_expected(expected, actual):
+        if not (_is_as_expected(expected, actual) or _find_placeholder(expected, actual)):
             name = "" if expected.name is None else f"\\{expected.name or '(default)'}"
             expectation = f"{as_typed(expected.key)}{name}: expected {_format_expected(expected)}"
             yield Mismatch("registry", expected.node, expectation, _format_actual(actual))
+
+
+def list_undecided(ledger: Ledger, expect: Expect) -> Iterator[tuple[str, str]]:
+    """Yield the name and placeholder of each value whose expected data cannot be compared, because it is masked."""
+    for expected in expect.registry:
+        actual = ledger.place_of(expected.node, expected.key).value_at(expected.key, expected.name)
+        if not _is_as_expected(expected, actual) and (placeholder := _find_placeholder(expected, actual)):
+            yield expected.name or "", placeholder
+
+
+def _find_placeholder(expected: ExpectedValue, actual: object) -> str | None:
+    return actual.placeholder() if expected.present and isinstance(actual, Value) else None
 
 
 def _check_roles(observed: ObservedState, expect: Expect) -> Iterator[Mismatch]:

@@ -4,7 +4,8 @@ Truth:    the reference copy of a checkpointed key is on the owner node, where i
           saved, and a passive node (any other) receives them when the resource comes online on it.
 Copies:   a node keeps the data that it had when the resource left. An edit is a finding, an old copy is not, and only
           key timestamps distinguish them. Without timestamps, a difference is reported as `differs`.
-Unknown:  nothing is claimed about keys that were not collected or about masked values. Those keys are listed.
+Unknown:  nothing is claimed about keys that were not collected. Those keys are listed.
+Masked:   masks show whether nodes agree. A finding about masked data has no command, because nobody can review it.
 
 `audited` is the entry point. `_list_findings` compares the nodes: `_audit_checkpoint` inside the checkpointed keys, and
 `_compare_nodes` outside them. `_list_coverage` and `_list_uncollected` then list the coverage and the gaps.
@@ -43,12 +44,12 @@ from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.result import Result, decide, exit_code, warn_of_truth_test
 from failsim.judge.wording import RESULT_WORDS
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Type, Value, as_typed, diff, upcase
+from failsim.registry.masks import get_mask, is_from_collector, suggest_show
 from failsim.registry.names import is_covered
-from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
 from failsim.sql_server.instance import INSTANCE_NAMES
 from failsim.sql_server.node_values import is_engine_state, is_replica_specific, manual_fix
 from failsim.syntax.quoting import TargetShell
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_pairs
 
 ONLINE = "Online"
 OFFLINE = "Offline"
@@ -99,6 +100,11 @@ class Finding(Frozen, kw_only=True):
     why: str
     advice: tuple[str, ...] = ()
     shell: TargetShell | None = None
+
+    @property
+    def mask(self) -> str | None:
+        """The mask of its data on either node, if there is one."""
+        return get_mask(self.here) or get_mask(self.truth)
 
     def to_json(self) -> JsonObject:
         return {
@@ -188,6 +194,14 @@ class Audit(Frozen):
         strict = (*(risk.text for risk in self.risks if risk.fails_strict), *self.unreviewed) if self.is_strict else ()
         return (*(finding.why for finding in self.findings), *self.inconclusive, *strict)
 
+    @property
+    def masked(self) -> tuple[str, ...]:
+        """How to see the masked data of the findings: one sentence for the collector, and one for failsim."""
+        masks = ((finding.mask, finding.value or "") for finding in self.findings if finding.mask)
+        by_source = group_pairs((is_from_collector(mask), (mask, name)) for mask, name in masks)
+        remedies = (suggest_show(pairs[0][0], *(name for _, name in pairs)) for pairs in by_source.values())
+        return tuple(f"To see the data and get a command for it, {remedy}." for remedy in remedies)
+
     def __repr__(self) -> str:
         of_cluster = f" of {self.cluster!r}" if self.cluster else ""
         noun = "finding" if len(self.findings) == 1 else "findings"
@@ -205,6 +219,8 @@ class Audit(Frozen):
             "risks": [risk.to_json() for risk in self.risks],
             "unreviewed": list(self.unreviewed),
         }
+        if self.masked:
+            document["masked"] = list(self.masked)
         if self.baselined is not None:
             document["baselined"] = [finding.to_json() for finding in self.baselined]
             document["fixed"] = list(self.fixed)
@@ -236,6 +252,8 @@ def audited(cluster: Cluster, *, strict: bool = False) -> Audit:
         # `_list_inconclusive_reasons` reports the conflicting exports.
         if is_engine_state(finding.key, finding.value) or _is_disputed(cluster, finding):
             continue
+        if finding.mask:
+            finding = replace(finding, advice=())
         if finding.advice and not finding.shell:
             finding = replace(finding, shell=shell)
         findings.append(finding)
@@ -566,7 +584,7 @@ Difference = tuple[KeyPath, str | None, Value | None, Value | None]
 
 
 def _list_differences(top: KeyPath, copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
-    """Compare two trees of the key `top`, ignoring key classes, trailing nulls, and secrets that cannot be compared."""
+    """Compare two trees of the key `top`, ignoring key classes, trailing nulls, and masks that cannot be compared."""
     for change in diff(copy, truth):
         key = top.descend(change.path)
         if change.name is None:
@@ -735,7 +753,7 @@ def _export_command(cluster: Cluster, key: str, file: str) -> str | None:
 
 
 def _fix_commands(cluster: Cluster, node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
-    """Return the command that sets this data on a node; empty if it cannot be rendered or the data is secret."""
+    """Return the command that sets this data on a node; empty if it cannot be rendered."""
     kind = events.Change.DELETE if data is None else events.Change.SET
     event = events.Write(id=0, at=0, node=node, write=0, command=0, key=key, value=name, change=kind, data=data)
     command = _command_writer(cluster).edit(event, node)

@@ -62,8 +62,10 @@ MAX_LISTED_FILES = 12
 READ_ERRORS = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
 """The exceptions that reading any kind of file may raise."""
 
-# An optional byte order mark, then "Windows Registry Editor Version 5.00" or "REGEDIT4".
-_REG_FILE_HEADER = re.compile(rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4)")
+# An optional byte order mark, then "Windows Registry Editor Version 5.00", "REGEDIT4" or `MASKED_HEADER`.
+_REG_FILE_HEADER = re.compile(
+    rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4|Masked registry)"
+)
 
 
 class ClusterBuilder(Struct):
@@ -475,7 +477,7 @@ def _read_file(builder: ClusterBuilder, name: str, read: Callable[[], bytes]) ->
     if not all(word.encode() in data or word.encode("utf-16-le") in data for word in ("Groups", "Resources")):
         return True
     with describe_parse_errors():
-        tree = without_classes(read_hive(data)) if is_hive else apply_reg(EMPTY, import_reg(data))
+        tree = without_classes(read_hive(data)) if is_hive else apply_reg(EMPTY, import_reg(data, allow_masked=True))
     candidates = [tree] if is_hive else [tree.at(key) for key in DATABASES]
     for candidate in candidates:
         if candidate is not None and is_database(candidate):

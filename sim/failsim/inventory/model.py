@@ -16,10 +16,10 @@ from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.settings import CLUSTER, NUMERIC_PROPERTIES, ROLE
 from failsim.history.names import NodeNames, ResourceNames
 from failsim.json_types import Frozen
-from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
+from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, physical, upcase
 from failsim.registry.files import with_end
+from failsim.registry.masks import UNLABELED, get_mask
 from failsim.registry.names import is_covered
-from failsim.registry.placeholders import MASKED
 from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import group_pairs
 
@@ -175,6 +175,7 @@ class Cluster(Frozen):
     `sites`: the nodes of each site, or None if they were not collected. `transitions`: the state changes of all
     resources, including pending states, in the order of each node's log.
     `volumes`: the folder of each Cluster Shared Volume. `logged`: the nodes whose `transitions` were collected.
+    `shown`: the names of the collector's `-Show`. `key_id`: identifies the key of its masks, if it keeps that key.
     """
 
     name: str
@@ -193,6 +194,8 @@ class Cluster(Frozen):
     networks: tuple[Network, ...] = ()
     volumes: dict[str, str] = {}
     logged: tuple[str, ...] = ()
+    shown: tuple[str, ...] = ()
+    key_id: str = ""
 
     def group(self, name: str) -> Group | None:
         return next((group for group in self.groups if is_same_name(group.name, name)), None)
@@ -274,7 +277,7 @@ def format_value_path(key: KeyPath, name: str | None) -> str:
 
 
 def values_differ(one: Value | None, other: Value | None, *, same_node: bool = False) -> bool:
-    """Return whether two non-identical values are different settings. Secrets are compared by their hashes.
+    """Return whether two non-identical values are different settings. Masks are compared by their labels.
 
     The collector applies the same rules on every node, so a value that it masked on only one of them differs. Of two
     exports of the `same_node`, one may simply not have been masked.
@@ -284,15 +287,8 @@ def values_differ(one: Value | None, other: Value | None, *, same_node: bool = F
     if with_end(one) == with_end(other):
         return False
 
-    # A mask without a hash, which is `MASKED` and only the closing parenthesis, cannot be compared.
-    masks = [mask for mask in map(get_secret_mask, (one, other)) if mask is not None]
-    return MASKED + ")" not in masks and not (same_node and len(masks) == 1)
-
-
-def get_secret_mask(value: Value) -> str | None:
-    """Return the collector's replacement text for a secret, or None if the value is not masked."""
-    plain = value.plain() if value.type == Type.SZ else None
-    return plain if isinstance(plain, str) and plain.startswith(MASKED) else None
+    masks = [mask for mask in map(get_mask, (one, other)) if mask is not None]
+    return UNLABELED not in masks and not (same_node and len(masks) == 1)
 
 
 def canonical_name(name: str, known: Iterable[str]) -> str:

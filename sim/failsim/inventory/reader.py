@@ -22,6 +22,7 @@ from failsim.inventory import json_values, loose_files, model
 from failsim.inventory.archive import COLLECT_HINT, list_files
 from failsim.inventory.cmdlet_output import is_truncated
 from failsim.inventory.json_values import RESOURCE_STATES, as_dict, as_list, as_number, as_text, as_texts, parse_time
+from failsim.inventory.masking import mask_cluster
 from failsim.inventory.model import (
     MANIFEST,
     ClusterError,
@@ -50,8 +51,16 @@ _INVALID_NODE_NAME = re.compile(
 """A node's name becomes a file name, so it must be a valid one on Windows."""
 
 
-def read_cluster(path: str | Path) -> model.Cluster:
-    """Read a collected cluster from a folder or a `.zip` of one. Raises ClusterError."""
+def read_cluster(path: str | Path, show: Iterable[str] = ()) -> model.Cluster:
+    """Read a collected cluster from a folder or a `.zip` of one, and mask its private data. Raises ClusterError.
+
+    `show`: the names of the values whose data stays readable.
+    """
+    return mask_cluster(read_unmasked(path), show)
+
+
+def read_unmasked(path: str | Path) -> model.Cluster:
+    """Read a collected cluster with the data that its files have. Only a baseline may use that data."""
     files = list_files(Path(path))
     manifest_file = next((name for name in files if name.lower() == MANIFEST), None)
     unread: list[model.Unread] = []
@@ -115,6 +124,8 @@ def read_cluster(path: str | Path) -> model.Cluster:
         networks=tuple(_networks(manifest, names)),
         volumes={as_text(row.get("Name")): as_text(row.get("Path")) for row in _rows(manifest, "shared_volumes")},
         logged=tuple(as_dict(manifest.get("transitions"))),
+        shown=as_texts(manifest.get("shown")),
+        key_id=as_text(manifest.get("key_id")),
     )
 
 
@@ -306,7 +317,7 @@ def _add_reg_file(local: CollectedRegistry, data: bytes) -> Callable[[], KeyTree
         raise ValueError("the file ends in the middle of a line; export it again")
 
     with loose_files.describe_parse_errors():
-        file = in_view(import_reg(data))
+        file = in_view(import_reg(data, allow_masked=True))
     local.tree = apply_reg(local.tree, file)
 
     # A top is an exported key that is not below the previous top.

@@ -13,6 +13,7 @@ from failsim.registry import reg_text
 from failsim.registry.hive import SIGNATURE, HiveError
 from failsim.registry.hive_read import HiveHeader, read_header, read_hive
 from failsim.registry.hive_write import write_hive
+from failsim.registry.masks import has_placeholders
 from failsim.registry.names import KeyPath
 from failsim.registry.tree import EMPTY, Change, KeyTree, diff
 from failsim.registry.values import Type, Value
@@ -61,7 +62,7 @@ def read_file(data: bytes, source: str, key: KeyPath | None = None, code_page: i
 
 
 def _reg_file(data: bytes, source: str, key: KeyPath | None, code_page: int) -> RegistryFile:
-    entries = reg_text.import_reg(data, source=source, code_page=code_page)
+    entries = reg_text.import_reg(data, source=source, code_page=code_page, allow_masked=True)
     gone = sum(isinstance(entry, (reg_text.RegDeleteKey, reg_text.RegDeleteValue)) for entry in entries.entries)
     named = {entry.key for entry in entries.entries if not isinstance(entry, reg_text.RegDeleteKey)}
     if not named:
@@ -161,6 +162,8 @@ def as_reg(file: RegistryFile, key: KeyPath | None) -> bytes:
 
 def as_hive(file: RegistryFile) -> bytes:
     """Return the file's tree as a hive of version 1.5. FileError for what the format cannot hold."""
+    if has_placeholders(file.tree):  # `reg restore` would write them to a real registry
+        raise FileError(f"{file.source}: the file has masks instead of data; export the key on a node")
     try:
         return write_hive(file.tree)
     except ValueError as error:

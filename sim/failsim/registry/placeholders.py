@@ -1,26 +1,23 @@
 """Placeholders for unknown registry data: a masked secret, a value that was not collected, or a computed one."""
 
-import re
 from hashlib import blake2b
 from typing import NamedTuple
 
 from failsim.files.text import collapse_spaces
 from failsim.registry.names import KeyPath
+from failsim.registry.unknown_text import PLACEHOLDER as PLACEHOLDER  # noqa: PLC0414 - part of this interface
 from failsim.registry.unknown_text import UNKNOWN_TEXT as UNKNOWN_TEXT  # noqa: PLC0414 - part of this interface
 from failsim.registry.values import Type, Value
 
 MASKED = "(masked"
-"""The prefix of a value that the collector masked as a secret. A hash for comparisons may follow."""
+"""The start of every mask (`failsim.registry.masks`)."""
 
 NOT_COLLECTED = "(not collected)"
 """The data of a value that a node may or may not have."""
 
-PLACEHOLDER = re.compile(r"\(masked(?: \w+)?\)|\(not collected\)")
-
 
 def is_placeholder(value: Value | None) -> bool:
-    plain = value.plain() if value is not None and value.type == Type.SZ else None
-    return isinstance(plain, str) and PLACEHOLDER.fullmatch(plain) is not None
+    return value is not None and value.placeholder() is not None
 
 
 CURRENT_VALUE, ORIGINAL = "current value", "(original data)"
@@ -40,9 +37,9 @@ class UnknownData(NamedTuple):
 def unknown_text(identity: str, expression: str) -> str:
     """Return the text that stands for an unknown value. It is a valid name for a key or a value.
 
-    The identity of data that was read from such a text is that text, so writing it again gives equal data.
+    Data that was read from such a text, or from a mask, has that text as its identity, so it is written back as it was.
     """
-    if UNKNOWN_TEXT.fullmatch(identity):
+    if UNKNOWN_TEXT.fullmatch(identity) or PLACEHOLDER.fullmatch(identity):
         return identity
     shown = collapse_spaces(expression.translate(_NOT_IN_TEXT))[:80]
     return f"<unknown {blake2b(identity.encode('utf-8', 'surrogatepass'), digest_size=6).hexdigest()}: {shown}>"

@@ -13,6 +13,7 @@ Modes:     `parse_reg` is strict and reports invalid input with its position. `i
            and `\n`, `\r` and `\0` are escapes.
 Roots:     HKEY_CLASSES_ROOT maps to HKLM\SOFTWARE\Classes unless the user has a key of the same name (Microsoft's page
            on HKEY_CLASSES_ROOT; assumed: there is none). No other root is read.
+Masks:     a file with masks, or other placeholders, has `MASKED_HEADER` instead, so that Windows refuses to import it.
 Never:     class names and volatility (the format has neither).
 Invariant: `apply_reg(EMPTY, parse_reg(write_reg(tree, key)))` is `EMPTY.with_key(key, tree)`, including name case.
 Units:     lines and columns count from 1, columns in characters.
@@ -35,6 +36,9 @@ from failsim.registry.views import NATIVE, physical
 
 HEADERS = {5: "Windows Registry Editor Version 5.00", 4: "REGEDIT4"}
 """The first line of a file of each version."""
+
+MASKED_HEADER = "Masked registry export for failsim. Windows cannot import it."
+"""The first line of a version 5 file whose data must never reach a real registry. The collector writes it too."""
 
 _ROOT = "HKEY_LOCAL_MACHINE"
 _SHORT_ROOTS = {
@@ -140,15 +144,18 @@ class RegTextError(ValueError):
 
 def parse_reg(data: bytes, *, source: str = "<reg>") -> RegFile:
     """Parse a `.reg` file strictly. Invalid input raises only RegTextError, which carries the file name `source`."""
-    return _Reader(data, source, texts.WESTERN_CODE_PAGE, strict=True).file()
+    return _Reader(data, source, texts.WESTERN_CODE_PAGE, strict=True).file(allow_masked=True)
 
 
-def import_reg(data: bytes, *, code_page: int = texts.WESTERN_CODE_PAGE, source: str = "<reg>") -> RegFile:
+def import_reg(
+    data: bytes, *, code_page: int = texts.WESTERN_CODE_PAGE, source: str = "<reg>", allow_masked: bool = False
+) -> RegFile:
     """Parse a `.reg` file as reg.exe imports it: skip invalid lines, and warn about those that look intended.
 
     `code_page` applies to ANSI files. Raise RegTextError if reg.exe rejects the whole file or it is not text.
+    `allow_masked`: the file only describes a registry, so it may have `MASKED_HEADER`.
     """
-    return _Reader(data, source, code_page, strict=False).file()
+    return _Reader(data, source, code_page, strict=False).file(allow_masked=allow_masked)
 
 
 def _text(data: bytes, source: str, code_page: int) -> texts.DecodedText:
@@ -193,8 +200,8 @@ class _Reader:
         self.remarks: list[Remark] = []
         self.elsewhere: dict[str, list[int]] = {}  # the keys of other roots: the lines that name them
 
-    def file(self) -> RegFile:
-        self.version = self._header()
+    def file(self, *, allow_masked: bool) -> RegFile:
+        self.version = self._header(allow_masked=allow_masked)
         entries = tuple(self._entries())
         for root, lines in self.elsewhere.items():
             keys = "1 key" if len(lines) == 1 else f"{len(lines)} keys"
@@ -222,8 +229,12 @@ class _Reader:
         self.begun = self.number
         return True
 
-    def _header(self) -> int:
+    def _header(self, *, allow_masked: bool) -> int:
         self._next_line()
+        if self.line == MASKED_HEADER:
+            if not allow_masked:
+                self._fail(0, "the file has masks instead of data, so it cannot be imported; export the key on a node")
+            return 5
         first = self.line if self.strict else self.line.lstrip(" \t")
         version = next((version for version, header in HEADERS.items() if header == first.rstrip(" \t")), None)
         if not self.strict and first.startswith("REGEDIT") and first != HEADERS[4]:
@@ -532,6 +543,8 @@ def write_changes(entries: Iterable[RegEntry], *, version: int = 5) -> bytes:
             open_key = entry.key
         if isinstance(entry, RegSet):
             lines += _value_lines(entry, version)
+            if version == 5 and entry.value.placeholder():
+                lines[0] = MASKED_HEADER
         elif isinstance(entry, RegDeleteValue):
             lines.append(f"{_name_text(entry)}=-")
     return _encoded("\r\n".join((*lines, "", "")), version)
@@ -576,7 +589,8 @@ def _value_lines(entry: RegSet, version: int) -> list[str]:
         return [f"{name}=dword:{plain:08x}"]
     data = _ansi_data(entry) if version == 4 and value.type in _ANSI_TYPES else value.data
     kind = "hex:" if value.type == Type.BINARY else f"hex({value.type:x}):"
-    return _wrapped(f"{name}={kind}", data)
+    comment = [f"; {value.placeholder()}"] if value.placeholder() else []
+    return [*_wrapped(f"{name}={kind}", data), *comment]
 
 
 def _quotable(text: str, version: int) -> bool:

@@ -5,6 +5,9 @@ import re
 UNKNOWN_TEXT = re.compile(r"<unknown (?P<digest>[0-9a-f]{12}): (?P<expression>[^<>\\]*)>")
 """The text that stands for unknown data, or for an unknown name of a subkey or value."""
 
+PLACEHOLDER = re.compile(r"\(masked(?: #?[\w.-]+)*\)|\(not collected\)")
+"""The text that stands for masked data (`failsim.registry.masks`), or for data that was not collected."""
+
 
 def show_unknown(text: str) -> str:
     """Replace each unknown part of a text by its expression in angle brackets."""

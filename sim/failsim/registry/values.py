@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from enum import IntEnum
 
 from failsim.json_types import Frozen
-from failsim.registry.unknown_text import UNKNOWN_TEXT, show_unknown
+from failsim.registry.unknown_text import PLACEHOLDER, UNKNOWN_TEXT, show_unknown
 from failsim.syntax.sequences import select_instances
 
 Json = int | str | list[str] | dict[str, str]
@@ -138,10 +138,19 @@ class Value(Frozen, gc=False):  # holds nothing that could be part of a cycle
             return None
         return found["expression"] if found[0] == text else '"' + show_unknown(text).replace("\0", '", "') + '"'
 
+    def placeholder(self) -> str | None:
+        """Return the text that stands for data that is masked or was not collected; None for any other data."""
+        if not self.data.startswith((b"(\0m\0", b"(\0n\0")):
+            return None
+        text = self.decoded()
+        return text if PLACEHOLDER.fullmatch(text) else None
+
     def to_json(self) -> Json:
         """Return the JSON form for results: numbers, strings and lists as they are, the rest as type and bytes."""
         if (expression := self.expression()) is not None:
             return {"unknown": expression}
+        if placeholder := self.placeholder():
+            return placeholder
         plain = None if self.type in (Type.EXPAND_SZ, Type.DWORD_BIG_ENDIAN) else self.plain()
         return {"type": type_name(self.type), "data": self.data.hex(" ")} if plain is None else plain
 
@@ -178,7 +187,7 @@ class Value(Frozen, gc=False):  # holds nothing that could be part of a cycle
 
     def show(self, longest: int = SHOWN) -> str:
         """Format for display: `80`, `"text"`, `["a", "b"]`, `hex:01,02,ff`, truncated with `…` to `longest`."""
-        match self.plain():
+        match self.placeholder() or self.plain():
             case _ if (expression := self.expression()) is not None:
                 shown = expression
             case int(number):

@@ -21,7 +21,8 @@ from failsim.files.supplied import ALL_SCRIPTS
 from failsim.files.text import WESTERN_CODE_PAGE
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_hive
-from failsim.registry.placeholders import NOT_COLLECTED, PLACEHOLDER, contains_unknown, is_placeholder
+from failsim.registry.masks import explain_placeholders
+from failsim.registry.placeholders import NOT_COLLECTED, PLACEHOLDER, contains_unknown
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.script_protocol import Inputs
 from failsim.scripts.questions import report_read
@@ -170,9 +171,9 @@ class ScriptEnvironment(Frozen):
         node = asked.target.node or node
         has_more = self._has_more_for(key, node, asked)
         why = self.described(node).reason(physical(key), asked.name or "")
-        # A search in data may miss a match in a masked value, so only a hit is certain.
-        if asked.search is not None and asked.search.data and self._hides_data(key, asked.name, node):
-            return found or None, HIDDEN_DATA
+        # A search in data may miss a match in a masked value, so only a hit in other data is certain.
+        if asked.search is not None and asked.search.data and (hidden := self._explain_hidden(key, asked.name, node)):
+            return (found and not PLACEHOLDER.search(output)) or None, hidden
 
         if not found:
             # The real node may have what the simulated registry lacks.
@@ -188,7 +189,9 @@ class ScriptEnvironment(Frozen):
             return None, why
         if has_more and (asked.name is None or asked.search is not None or asked.recurse):
             return True, why
-        return True, HIDDEN_DATA if PLACEHOLDER.search(output) else ""
+        if PLACEHOLDER.search(output):
+            return True, self._explain_hidden(key, asked.name, node) or HIDDEN_DATA
+        return True, ""
 
     def _judge_comparison(self, asked: CompareKeys, found: bool, node: str | None) -> tuple[bool | None, str]:
         """`finds` for `reg compare`: the simulated result stands only if enough is known of both sides."""
@@ -199,23 +202,24 @@ class ScriptEnvironment(Frozen):
             is_unknown = has_more if found else self.has_key(side.key, side_node) is not False
             if is_unknown or (has_more and asked.name is not None):
                 return None, self.described(side_node).reason(physical(side.key))
-            if found and self._hides_data(side.key, asked.name, side_node):
-                return None, HIDDEN_DATA
+            if found and (hidden := self._explain_hidden(side.key, asked.name, side_node)):
+                return None, hidden
         return found, ""
 
     def _has_more_for(self, key: KeyPath, node: str | None, asked: QueryKey | CompareKeys) -> bool:
         return self.find_incomplete(key, node) is not None if asked.recurse else self.has_more(key, node, asked.name)
 
-    def _hides_data(self, key: KeyPath, name: str | None, node: str | None) -> bool:
-        """Whether a value of this name (None: any) in or below the key is a placeholder."""
+    def _explain_hidden(self, key: KeyPath, name: str | None, node: str | None) -> str:
+        """Return the reason if a value of this name (None: any) in or below the key has no known data; else ""."""
         known = self.described(node)
         case = RUNNING_CASE.get()
-        tree = (known.listed if case is None else case.visible(known.current)).at(physical(key))
-        return tree is not None and any(
-            (is_placeholder(value) or contains_unknown(value)) and (name is None or name.lower() == value_name.lower())
+        tree = (known.listed if case is None else case.visible(known.current)).at(physical(key)) or EMPTY
+        has_unknown = any(
+            contains_unknown(value) and (name is None or name.lower() == value_name.lower())
             for _, subtree in tree.walk()
             for value_name, value in subtree.values.items()
         )
+        return explain_placeholders(tree, name) or (HIDDEN_DATA if has_unknown else "")
 
     def has(self, path: str, disks: FileSystem, node: str) -> bool | None:
         """Return whether a file or folder exists on this node; None if unknown."""

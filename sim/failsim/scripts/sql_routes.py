@@ -18,7 +18,7 @@ from failsim.declarations.resource_types import ResourceType
 from failsim.history.account import REJECTED, UNKNOWN_VALUE
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed
-from failsim.registry.placeholders import is_placeholder
+from failsim.registry.masks import explain_placeholder
 from failsim.scenario.script_protocol import ClusterView
 from failsim.sql_server import settings, unknown_parameters
 from failsim.sql_server.instance import DEFAULT_INSTANCE, INSTANCE_NAMES, SqlInstance, split_server_name
@@ -26,7 +26,7 @@ from failsim.sql_server.placement import list_installed
 from failsim.sql_server.settings import Setting, SettingEdit, startup_parameter
 from failsim.syntax.reason import Reason
 from failsim.windows.filesystem import FileSystem
-from failsim.windows.known_keys import HIDDEN_DATA, RUNNING_CASE
+from failsim.windows.known_keys import RUNNING_CASE
 
 UNKNOWN_INSTANCE, UNKNOWN_COMPUTER, NOT_CONNECTED = "unknown-instance", "unknown-computer", "not-connected"
 """Reason codes. The cluster file lacks the instance or the computer; or both exist, but the connection fails."""
@@ -80,8 +80,8 @@ class Connection(Frozen):
     def read(self, setting: Setting) -> Value | None:
         """Return a setting's value; None if the cluster file has none. Raises ConnectError if it is masked."""
         value = setting.read(self.root)
-        if value is not None and is_placeholder(value):
-            raise ConnectError(HIDDEN_DATA)
+        if value is not None and (placeholder := value.placeholder()):
+            raise ConnectError(explain_placeholder(setting.value, placeholder))
         return value
 
     def startup_parameters(self) -> list[str]:

@@ -25,6 +25,7 @@ from failsim.history.key_copies import KeySource
 from failsim.history.names import NodeNames
 from failsim.json_types import Frozen
 from failsim.registry import HiveError, KeyPath, KeyTree, read_hive, upcase, write_reg
+from failsim.registry.masks import explain_placeholders
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.syntax import lazy_re as re
 from failsim.windows.windows_defaults import ENVIRONMENT, SCRIPT_FOLDER
@@ -201,7 +202,11 @@ class FileSystem(Frozen):
 def get_file_text(content: FileContent) -> WrittenFile | None:
     """Return a file's text, or None if it is not a text file."""
     if isinstance(content, SavedKeyFile):
-        return WrittenFile(write_reg(content.tree, content.key).decode("utf-16")) if content.text else None
+        if not content.text:
+            return None
+        return WrittenFile(
+            write_reg(content.tree, content.key).decode("utf-16"), explain_placeholders(content.tree) or ""
+        )
     if isinstance(content, SuppliedFile):
         try:
             return WrittenFile(re.sub(r"\r(?!\n)", "\n", read_text(content.data, content.code_page).text))

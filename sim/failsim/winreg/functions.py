@@ -11,6 +11,7 @@ from typing import Any
 
 from failsim.commands import requests
 from failsim.registry import Value, Win32
+from failsim.registry.masks import explain_placeholder
 from failsim.windows import windows_defaults
 from failsim.winreg import constants
 from failsim.winreg.conversion import from_value, to_error, to_name, to_value
@@ -122,7 +123,7 @@ def QueryValue(key: Handle, sub_key: str | None, /) -> str:
     value = opened.read().value("") or Value.sz("")
     if value.type != constants.REG_SZ:
         raise to_error(Win32.INVALID_DATA)
-    return str(from_value(value))
+    return str(_read_data("", value))
 
 
 def QueryValueEx(key: Handle, name: str | None, /) -> tuple[Any, int]:
@@ -130,7 +131,7 @@ def QueryValueEx(key: Handle, name: str | None, /) -> tuple[Any, int]:
     opened = resolve(key, constants.KEY_QUERY_VALUE)
     current_process().note_read(opened.node, opened.path, name)
     value = _value_of(opened, name)
-    return from_value(value), value.type
+    return _read_data(name, value), value.type
 
 
 def QueryInfoKey(key: Handle, /) -> tuple[int, int, int]:
@@ -148,7 +149,7 @@ def EnumValue(key: Handle, index: int, /) -> tuple[str, Any, int]:
     opened = resolve(key, constants.KEY_QUERY_VALUE)
     name, value = _item_at(opened.read().values.items(), index)
     current_process().note_read(opened.node, opened.path, name)
-    return name, from_value(value), value.type
+    return name, _read_data(name, value), value.type
 
 
 def FlushKey(key: Handle, /) -> None:
@@ -189,6 +190,14 @@ def ExpandEnvironmentStrings(string: str, /) -> str:
 
 def _target(key: Key) -> requests.Target:
     return requests.Target(key.path, None if key.node == current_process().node else key.node)
+
+
+def _read_data(name: str, value: Value) -> Any:
+    """Code that got a mask as its data would behave differently than on the real node."""
+    if placeholder := value.placeholder():
+        why = explain_placeholder(name, placeholder)
+        current_process().refuse(f"the code {why}; {why.remedy}", RuntimeError)
+    return from_value(value)
 
 
 def _value_of(key: Key, name: str) -> Value:

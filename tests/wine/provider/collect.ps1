@@ -12,4 +12,4 @@ function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {
     $serializer::Deserialize($serializer::Serialize((& $ScriptBlock @given)))
 }
 
-& "$PSScriptRoot\collector.ps1" -Here -Out "$PSScriptRoot\collected"
+& "$PSScriptRoot\collector.ps1" -Here -Out "$PSScriptRoot\collected" -KeyFile "$PSScriptRoot\mask.key" -Show $Job.show

@@ -9,7 +9,7 @@ $OmittedOptions = '--fix', '--out', '--diff', '--timeline', '--verbose', '--form
 # Every other option is a parameter with the same name: -AnyOwner is --any-owner.
 $PathParameters = 'Cluster', 'Config', 'Scenario', 'Page'
 $ValueParameters = 'On', 'Pace', 'Call', 'Env', 'Harmless', 'Writes', 'Tolerate', 'AtMost', 'Within', 'MaxMemory',
-    'Failures', 'Jobs', 'Seed', 'Policy', 'Profile'
+    'Failures', 'Jobs', 'Seed', 'Policy', 'Profile', 'Show'
 $SwitchParameters = 'NoConfig', 'ForceExclude'
 $NegatableParameters = 'EachNode', 'AnyOwner', 'Check', 'Disturbed', 'Strict'
 
@@ -126,6 +126,9 @@ function Test-ClusterChange {
     .PARAMETER Writes
     Unsupported programs that change a key, each as 'PROGRAM=KEY'.
 
+    .PARAMETER Show
+    Names of values, arguments and variables whose data is not masked.
+
     .PARAMETER AnyOwner
     Pass only if the changes survive whichever node owns the roles.
 
@@ -209,6 +212,7 @@ function Test-ClusterChange {
         [string[]] $Env,
         [string[]] $Harmless,
         [string[]] $Writes,
+        [string[]] $Show,
         [switch] $AnyOwner,
         [switch] $Check,
         [switch] $Disturbed,

@@ -165,7 +165,7 @@ def _matches(search: Search, text: str) -> bool:
 def _data_text(request: QueryKey, value: Value) -> str:
     """Format data as the tool does. reg.exe prints numbers as `0x50`, bytes as `0102FF`, lists joined by `/se`."""
     reg = request.shell is Shell.REG
-    if contains_unknown(value):
+    if contains_unknown(value) or value.placeholder():
         return value.decoded().replace("\0", request.separator)
     match value.plain():
         case int(number):

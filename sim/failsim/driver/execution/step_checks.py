@@ -8,10 +8,11 @@ from failsim.checkpoint.effects import Op
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, InstantEnded, Listeners, World
 from failsim.driver.execution.completion import StepEffect
-from failsim.history.account import WITNESS_RESOURCE, Entry, Location, Status
+from failsim.history.account import UNKNOWN_VALUE, WITNESS_RESOURCE, Entry, Location, Status
 from failsim.history.events import Checked, Mismatch
 from failsim.history.expect import Expect
-from failsim.history.mismatches import find_mismatches
+from failsim.history.mismatches import find_mismatches, list_undecided
+from failsim.registry.masks import explain_placeholder
 
 
 class GetDeadline(StepEffect):
@@ -53,7 +54,15 @@ def check_failure(world: World, index: int) -> None:
         world.emit(Checked, None, step=index + 1, within=0.0, unmet=unmet)
 
 
-def doubt_witness_state(world: World, expect: Expect) -> None:
+def doubt_expectations(world: World, expect: Expect) -> None:
+    """Make the run inconclusive if it expects something that the simulation cannot tell."""
+    _doubt_witness_state(world, expect)
+    for name, placeholder in list_undecided(world.ledger, expect):
+        why = explain_placeholder(name, placeholder)
+        world.ledger.note(Entry(Status.UNRESOLVED, Location(0), "expect", why, why.remedy, code=UNKNOWN_VALUE))
+
+
+def _doubt_witness_state(world: World, expect: Expect) -> None:
     """Make the run inconclusive if it expects a state of the witness's resource while the witness has failed."""
     cluster = world.cluster
     name = world.plan.witness_resource
@@ -75,7 +84,7 @@ def _check_state(world: World, _: RunningOperation, effect: CheckState) -> bool:
     within = world.steps[effect.index].within
     if unmet and within and world.now < effect.deadline:
         return False
-    doubt_witness_state(world, world.steps[effect.index].expect or Expect())
+    doubt_expectations(world, world.steps[effect.index].expect or Expect())
     world.emit(Checked, None, step=effect.index + 1, within=within / 1e6, unmet=unmet)
     return True
 

@@ -132,6 +132,8 @@ def contains_node_name(text: str, node: str) -> bool:
 
 def _get_text(value: Value) -> str:
     """A number identifies a node only by the value's name, so it has no text."""
+    if placeholder := value.placeholder():
+        return placeholder  # a mask keeps the node names of its text
     if value.type == Type.BINARY:
         return value.data.hex()
     is_text = value.type in (Type.SZ, Type.EXPAND_SZ, Type.MULTI_SZ) and value.expression() is None

@@ -73,7 +73,8 @@ def render_write_command(event: events.Write, node: str, writer: LineWriter = _P
 
 def is_masked(value: Value) -> bool:
     """Whether any part of the data is a placeholder for a secret, or for data that is not known."""
-    return contains_unknown(value) or any(mark.encode("utf-16-le") in value.data for mark in (MASKED, NOT_COLLECTED))
+    marks = (MASKED, NOT_COLLECTED, "__masked")
+    return contains_unknown(value) or any(mark.encode("utf-16-le") in value.data for mark in marks)
 
 
 def _reg_arguments(event: events.Write) -> list[str | QuotedArgument] | None:

@@ -85,6 +85,7 @@ def list_unchecked_items(audit: Audit) -> list[str]:
 def list_remarks(audit: Audit) -> dict[str, list[str]]:
     """The lists that follow the findings, by heading."""
     remarks = {
+        "Masked data": list(audit.masked),
         "Fixed since the baseline (--update-baseline removes these entries)": list(audit.fixed),
         "Simulated edits": list(audit.edits),
         "Not checked": list(distinct([*list_unchecked_items(audit), *audit.unreviewed])),

@@ -6,10 +6,13 @@ Cell:      a value or key below a relevant key: one that a checkpoint covers or 
 Section:   a topmost relevant key and the places that cover it. Stored copies come first, as the basis for comparison.
 Invariant: a delta gives one cell's data and writes in one place after an event. The page steps back with the previous
            delta, so moving in time costs only as much as changes.
+Private:   only values that a step writes, or that the scenario expects, have their data. Any other has a number, which
+           shows where its data is the same.
 Units:     events are positions in the history, from 0 for `begin`.
 """
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from failsim.history import events
 from failsim.history.events import AnyEvent, Cell, cell
@@ -33,6 +36,13 @@ Standing = tuple[int, ...]
 """The IDs of the writes that a cell's data comes from."""
 
 
+class _Hidden(NamedTuple):
+    """Data that the page does not need. `variant` counts the different data of its value, from 0."""
+
+    type: int
+    variant: int
+
+
 def registries(reading: HistoryIndex) -> JsonObject:
     """Return the places, sections, cells, values, initial contents and deltas as plain data."""
     return _Recorder(reading).replay()
@@ -50,10 +60,12 @@ class _Recorder:
         self.nodes = reading.begin.nodes
         self.images: list[ImageName] = list(reading.checkpoints)
         self.roots = relevant_roots(reading)
+        self.needed = _list_needed_cells(reading)
+        self.hidden: dict[Cell, InternTable[Value]] = {}  # the different data of each other value
         self.keys: InternTable[str] = InternTable()
         self.cells: dict[Cell, int] = {}  # each cell's index in `rows`
         self.rows: list[tuple[int, str | None, int]] = []  # key, value name, section
-        self.values: InternTable[Value | int] = InternTable(ABSENT, PRESENT)
+        self.values: InternTable[Value | _Hidden | int] = InternTable(ABSENT, PRESENT)
         self.standings: InternTable[Standing] = InternTable(())
         self.deltas: list[tuple[int, int, int, int, int]] = []  # event, place, row, value, standing
         self.headings: list[tuple[int, int, str]] = []  # event, place, text
@@ -61,7 +73,7 @@ class _Recorder:
     def replay(self) -> JsonObject:
         # The initial contents, each as (place, row, value)
         initial_cells = [
-            (place, self._row(path, name), self.values.number(value))
+            (place, self._row(path, name), self._number_value(path, name, value))
             for place, tree, at in self._trees()
             for path, name, value in self._list_cells(tree, at)
         ]
@@ -166,7 +178,14 @@ class _Recorder:
             return
         standing = self._place(place, path).standing.get(cell(path, name), ())
         row = self._row(path, name)
-        self.deltas.append((index, place, row, self.values.number(value), self.standings.number(standing)))
+        self.deltas.append((index, place, row, self._number_value(path, name, value), self.standings.number(standing)))
+
+    def _number_value(self, path: KeyPath, name: str | None, value: Value | int) -> int:
+        identity = cell(path, name)
+        if not isinstance(value, Value) or identity in self.needed:
+            return self.values.number(value)
+        variant = self.hidden.setdefault(identity, InternTable()).number(value)
+        return self.values.number(_Hidden(value.type, variant))
 
     def _place(self, place: int, path: KeyPath) -> Place | Image:
         if place < len(self.nodes):
@@ -211,8 +230,16 @@ def relevant_roots(reading: HistoryIndex) -> list[KeyPath]:
     return sorted(roots)
 
 
-def _shown(value: Value | int) -> list[str]:
+def _list_needed_cells(reading: HistoryIndex) -> set[Cell]:
+    """Return the values that a step writes, or that are expected."""
+    written = {event.cell for _, event in reading.writes.values()}
+    return written | {cell(expected.key, expected.name) for expected in reading.begin.expect.registry}
+
+
+def _shown(value: Value | _Hidden | int) -> list[str]:
     """Return a value's type, its short form, and its long form if that differs."""
+    if isinstance(value, _Hidden):
+        return [type_name(value.type), f"(not shown, version {value.variant + 1})" if value.variant else "(not shown)"]
     if not isinstance(value, Value):
         return ["", "present" if value == PRESENT else "absent"]
     short = value.show()

@@ -1,6 +1,7 @@
 """Loads the `registry:` section and checks that the cluster can start with it. Raises ScenarioError."""
 
 from collections.abc import Sequence
+from itertools import product
 
 from failsim.cluster import database
 from failsim.cluster.application import first_unmet_need
@@ -9,6 +10,7 @@ from failsim.commands.arguments import find_name
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE, HiveError
+from failsim.registry.masks import get_mask, suggest_show
 from failsim.scenario.loading.cluster import get_resources_item
 from failsim.scenario.loading.source import (
     NO_SETTINGS,
@@ -166,7 +168,7 @@ def _import_file(
     if data[:4] != SIGNATURE:
         if key is not None:
             raise source.fail(name, f"file {quoted(name.value)} is not a hive, so it takes no key; remove the key")
-        tree = apply_reg(tree, in_view(source.parsed(name.value, data)))
+        tree = apply_reg(tree, in_view(source.parsed(name.value, data, allow_masked=True)))
         if tree.at(database.ROOT) is not None:
             problem = "contains cluster database keys (HKLM\\Cluster), which failsim generates; remove them"
             raise source.fail(name, f"file {quoted(name.value)} {problem}")
@@ -241,6 +243,12 @@ def checkpointed(source: Source, plan: ClusterPlan, cluster: YamlNode, registry:
 def healthy(source: Source, plan: ClusterPlan, cluster: YamlNode, registry: dict[str, KeyTree]) -> None:
     """Check that the owner's registry satisfies the needs of each initially online resource."""
     for resource in plan.resources.values():
+        for need, tree in product(resource.needs, registry.values()):
+            if mask := get_mask(tree.value_at(need.key, need.name)):
+                item = get_resources_item(cluster, resource.group).value[resource.name]
+                problem = f"the data of {quoted(need.name)} is masked; {suggest_show(mask, need.name)}"
+                raise source.fail(item.value["needs"], problem)
+
         owner = plan.first_owner(resource.group)
         unmet = first_unmet_need(resource.needs, registry[owner]) if resource.online else None
         if unmet is not None:

@@ -228,11 +228,11 @@ class Source:
         """Read and parse a required `.reg` file."""
         return self.parsed(name, self.there(item, name))
 
-    def parsed(self, name: str, data: bytes) -> RegFile:
+    def parsed(self, name: str, data: bytes, *, allow_masked: bool = False) -> RegFile:
         """Parse a `.reg` file for import, and record any notes about it."""
         place = str(name if self.folder is None else self.folder / name)
         try:
-            reg_file = import_reg(data, code_page=self.code_page)
+            reg_file = import_reg(data, code_page=self.code_page, allow_masked=allow_masked)
         except RegTextError as error:
             raise ScenarioError(place, error.line, error.column, error.message) from None
         self.remark(remarks_on(reg_file, place))

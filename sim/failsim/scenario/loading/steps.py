@@ -306,7 +306,7 @@ class StepLoader:
         act = Script(shell, script.value, node, "script", pace, files, self._source.code_page, inputs, role)
         resource = self._source.known_or_none(item.get("app"), self.resources, "resource")
         has_read = tuple(each.value for each in get_value(item, "has_read", default=()))
-        return replace(act, resource=resource, has_read=has_read)
+        return replace(scripts.mask_secrets(act), resource=resource, has_read=has_read)
 
     def read_named_files(self, text: str) -> dict[str, bytes]:
         return self._source.named_in(text)

@@ -34,6 +34,7 @@ from failsim.commands.requests import CANCELLED, UNANSWERED, CompareKeys, QueryK
 from failsim.commands.side_effects import is_declared_harmless
 from failsim.history.account import DECLARED, REPORTED, Entry, Location, Status
 from failsim.registry import Win32
+from failsim.registry.masks import SECRET_MASK, UNLABELED, explain_placeholder, explain_secret
 from failsim.registry.placeholders import PLACEHOLDER, UNKNOWN_TEXT
 from failsim.scenario.script_protocol import (
     NOT_FOUND_ERROR,
@@ -137,7 +138,17 @@ class BatchInterpreter(BatchState):
             disks=FileSystem(surroundings.names.nodes),
             command=("", Location(line or 1)),
         )
+        self.variables = {key: (name, self._mark_secrets(value)) for key, (name, value) in self.variables.items()}
         self.account.open(script.source, 0)
+
+    def _mark_secrets(self, text: str) -> str:
+        """Replace the mask of each secret with an assumed value, which can be passed on, but not compared."""
+
+        def assume(found: re.Match[str]) -> str:
+            origin = unknowns.UnknownOrigin(explain_secret(found[0]) or "", about=UNLABELED)
+            return unknowns.assumed(found[0], self._intern_origin(origin))
+
+        return SECRET_MASK.sub(assume, text)
 
     def report_next_change(self, reason: str, *, in_section: bool = False, here: bool = False) -> Skipped | None:
         return skipped.report_next_change(self, reason, in_section=in_section, here=here)
@@ -330,7 +341,8 @@ class BatchInterpreter(BatchState):
         if task.asked is not None and answer.error in (None, NOT_FOUND_ERROR):
             output, stream = self._query_output(task.asked, answer)
         if stream != CONSOLE and output:
-            self.write(UNKNOWN_TEXT.sub(self._read_back, output), stream)
+            output = PLACEHOLDER.sub(lambda found: self.unknown(explain_placeholder("*", found[0])), output)
+            self.write(UNKNOWN_TEXT.sub(self._read_back, self._mark_secrets(output)), stream)
         return None
 
     def _format_omitted_properties(self, request: Request, output: str) -> str:
@@ -391,7 +403,8 @@ class BatchInterpreter(BatchState):
         self.stack.append(replace(script, at=script.at + 1))  # expansion and syntax errors refer to this line
 
         def expand(line: str) -> str:
-            return expansion.expand_percent(line, self.look, script.arguments, batch=script.batch, given=script.given)
+            line = expansion.expand_percent(line, self.look, script.arguments, batch=script.batch, given=script.given)
+            return self._mark_secrets(line)
 
         node, after = batch.parse_command(script.lines, script.at, expand, script.line)
         self.stack[-1] = replace(script, at=after)

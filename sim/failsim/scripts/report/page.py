@@ -23,6 +23,7 @@ from failsim.judge.rule_ids import INCOMPLETE_CHECK
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, inflect
 from failsim.judge.write_verdicts import WriteVerdict
+from failsim.registry.masks import SECRET_MASK
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import CONTENTS, VALUES
 from failsim.report import account
@@ -111,10 +112,13 @@ def render_procedure_page(
 
     if corrected is not None:
         markup = "".join(_highlight_changes(lines, corrected.splitlines()))
+        copy = '<button type="button" class="copy primary" data-part="copy">Copy</button>'
+        if SECRET_MASK.search(corrected):
+            copy = '<b class="note">Do not run this text: its secrets are masked. --fix prints it with them.</b>'
         parts.append(
             '<section class="panel"><div class="panel-head"><h2>Corrected script</h2><span class="note">This version '
             "makes the same changes, and all of them survive. New and moved lines are highlighted.</span>"
-            '<button type="button" class="copy primary" data-part="copy">Copy</button></div>\n'
+            f"{copy}</div>\n"
             f'<pre data-part="corrected" data-text="{html.escape(json.dumps(corrected))}">{markup}</pre></section>\n'
         )
 

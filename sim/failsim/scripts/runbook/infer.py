@@ -28,6 +28,7 @@ from failsim.scripts.runbook.loading.infer_clues import Clue, IssuedRequest, Kin
 from failsim.scripts.runbook.loading.infer_report import describe_guess, init_command
 from failsim.scripts.runbook.loading.line_by_line import NO_INPUTS
 from failsim.scripts.runbook.loading.load import load_procedure
+from failsim.scripts.secret_inputs import SecretMasker, get_shell
 from failsim.syntax.procedure_file import read_procedure_file
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError, quoted
@@ -63,7 +64,9 @@ def infer_guess(text: str | bytes, file: str, inputs: Inputs = NO_INPUTS, *, on:
     given = [] if on is None else list(infer_clues.host_clues(Kind.RUNS_ON, on))
     if on is not None and [clue.name for clue in given] != [on]:
         raise InputError("on", f"{quoted(on)}: not a node name; use a name such as SQL01, without a domain")
-    return _Inference(read_procedure_file(text, file).text, file, inputs, on).settle(given)
+    masker = SecretMasker()
+    text = masker.mask_text(read_procedure_file(text, file).text, get_shell(file))
+    return _Inference(text, file, masker.mask_inputs(inputs, text, get_shell(file)), on).settle(given)
 
 
 class _Trial(NamedTuple):

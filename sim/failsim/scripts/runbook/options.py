@@ -21,6 +21,7 @@ class ProcedureOptions:
     env: Mapping[str, str] = field(default_factory=dict)
     harmless: tuple[str, ...] = ()
     writes: tuple[str, ...] = ()
+    show: tuple[str, ...] = ()
     any_owner: bool = False
     each_node: bool = False
     every: bool = False
@@ -50,6 +51,8 @@ def with_settings(options: ProcedureOptions, settings: Mapping[str, Any]) -> Pro
     inputs = validate_inputs(given.get("arguments", ()), None, None, given.get("harmless", ()), given.get("writes", ()))
     given |= {name: getattr(inputs, name) for name in ("arguments", "harmless", "writes") if name in given}
     given |= {name: to_microseconds(given[name], name) for name in ("within", "tolerate") if name in given}
+    if "show" in given:
+        given["show"] = (given["show"],) if isinstance(given["show"], str) else tuple(given["show"])
     if "policy" in given:
         given["policy"] = Policy(given["policy"])
     combined = replace(options, **given)

@@ -54,6 +54,7 @@ from failsim.scripts.runbook.hosts import (
 )
 from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
 from failsim.scripts.runbook.loading.load import find_header_node, taken_for_talk
+from failsim.scripts.runbook.masked_values import note_masked_values
 from failsim.scripts.runbook.options import ProcedureOptions
 from failsim.scripts.runbook.owner_conditions import list_conditions
 from failsim.scripts.runbook.owners import OtherOwners, decide, find_worst, try_other_owners
@@ -64,6 +65,7 @@ from failsim.scripts.runbook.search import CaseSearch, CheckCase, Measured, RunS
 from failsim.scripts.runbook.timings import describe_timings, find_delayed_failure, list_race_free, needs_timings
 from failsim.scripts.runbook.undo import UndoCheck, check_undo_modes
 from failsim.scripts.runbook.workers import SearchWorkers
+from failsim.scripts.secret_inputs import SecretMasker, get_shell
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import read_bytes
 
@@ -94,6 +96,7 @@ class Procedure:
     """A script or ticket with its cluster and options. It builds and checks the scenarios of any version of the text.
 
     Without `cluster`, one is guessed from the text. `text` replaces the content of `file`.
+    Each version is masked where it enters, and only the text of a `Correction` gets its secrets back.
     """
 
     def __init__(
@@ -111,6 +114,7 @@ class Procedure:
         # These limits apply to all that is done with this file.
         self.limits = Limits(options.within, options.max_memory, options.jobs or 1)
         self.data = read_bytes(Path(file), file, RUNBOOK_FILE) if text is None else text
+        self._masker = SecretMasker(options.show)
         self.cluster = cluster or self._guess_cluster()
         self.pace = PACES if options.pace is None and options.every and not is_script(file) else options.pace
         self._versions: dict[str, Scenario] = {}  # the results of `single_run`, by text
@@ -123,10 +127,16 @@ class Procedure:
         """The scenario of a text. `single`: with the default pace instead of the range that `--check` explores."""
         return self._build(text, cluster, self._host, single=single)
 
-    @property
+    @cached_property
     def _inputs(self) -> Inputs:
         options = self.options
-        return validate_inputs(options.arguments, options.call, options.env, options.harmless, options.writes)
+        inputs = validate_inputs(options.arguments, options.call, options.env, options.harmless, options.writes)
+        # Names are ASCII, so the cluster's code page, which may not be known yet, does not matter here.
+        text = decode_transcript(self.data, self.file) if inputs.arguments else ""
+        return self._masker.mask_inputs(inputs, text, get_shell(self.file))
+
+    def _mask(self, text: str) -> str:
+        return self._masker.mask_text(text, get_shell(self.file))
 
     def _guess_cluster(self) -> Scenario:
         from failsim.scripts.runbook.infer import infer_cluster  # noqa: PLC0415 - only without a cluster file
@@ -163,6 +173,7 @@ class Procedure:
             each_node=self.options.each_node,
             pace=None if single and self.options.every else self.pace,
             failing=get_failing_node(self.own_scenario) if is_built else None,
+            masker=self._masker,
         )
 
     @cached_property
@@ -172,6 +183,7 @@ class Procedure:
 
     def single_run(self, text: str) -> Scenario:
         """The scenario in which a fix is tried."""
+        text = self._mask(text)
         if text == self.text and not (self.options.every and self.pace):
             return self.own_scenario
         if text not in self._versions:
@@ -251,6 +263,12 @@ class Procedure:
 
     def correct(self, text: str, trials: int | None = None) -> Correction | None:
         """Search for a fix; None if that takes more than `trials`. With that limit, it is tried in one timing."""
+        correction = self._correct_masked(self._mask(text), trials)
+        if correction is None or (restored := self._masker.restore(correction.text)) == correction.text:
+            return correction
+        return replace(correction, text=restored, masked_text=correction.text)
+
+    def _correct_masked(self, text: str, trials: int | None) -> Correction | None:
         from failsim.scripts.runbook import fix  # noqa: PLC0415 - a script that passes needs no fix
 
         original = self.decide_once(text)
@@ -385,8 +403,14 @@ class Procedure:
                 *undo.warnings,
             ),
             is_check_implied=decision.check is not None and not options.every,
-            sha256=hashlib.sha256(self.data).hexdigest().upper() if isinstance(self.data, bytes) else "",
+            sha256=self._hash_file(),
         )
+
+    def _hash_file(self) -> str:
+        """A page has the rest of the text, so with the hash of the whole, a secret could be guessed."""
+        if not isinstance(self.data, bytes) or self._masker.restore(self.text) != self.text:
+            return ""
+        return hashlib.sha256(self.data).hexdigest().upper()
 
     def recommend(self, result: ProcedureResult, *, thorough: bool = False) -> ProcedureResult:
         """Add the fix to a result that needs one. Unless `thorough` or with `--check`, the search is short."""
@@ -421,7 +445,8 @@ class Procedure:
 
     @cached_property
     def text(self) -> str:
-        return decode_transcript(self.data, self.file, self.cluster.code_page)
+        """The procedure without its secrets."""
+        return self._mask(decode_transcript(self.data, self.file, self.cluster.code_page))
 
     @cached_property
     def _own_search(self) -> CaseSearch:
@@ -544,7 +569,7 @@ class Procedure:
             pairs=pairs,
             pace=pace,
             timings=timings,
-            notes=(*collect_notes(decision, disturbed), *undo.notes),
+            notes=(*collect_notes(decision, disturbed), *undo.notes, *note_masked_values(decision)),
         )
 
 

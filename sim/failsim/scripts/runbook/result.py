@@ -47,6 +47,7 @@ from failsim.scripts.report.runbook_result import (
 )
 from failsim.scripts.report.uncertainty import describe_cases, describe_unfinished, list_unfinished_warnings
 from failsim.scripts.runbook.case import list_example_tokens
+from failsim.scripts.secret_inputs import SecretMasker, get_shell
 from failsim.syntax.reprs import make_result_repr
 from failsim.syntax.sequences import distinct
 
@@ -62,6 +63,7 @@ class Correction(Frozen):
     `untested`: the original lines, from 1, whose added checkpoint commands can fail without changing the exit code.
     `lines`: the original lines that still lose something, if they are known.
     `moves_back`: the original lines that may have been meant to undo a change by moving the role.
+    `masked_text`: the text for reports, if it has secrets.
     """
 
     text: str
@@ -74,6 +76,7 @@ class Correction(Frozen):
     untested: tuple[int, ...] = ()
     lines: tuple[int, ...] = ()
     moves_back: tuple[int, ...] = ()
+    masked_text: str = ""
 
     @property
     def subject(self) -> str:
@@ -337,8 +340,8 @@ class ProcedureResult:
         has_other_runs = self.check is not None or self.warnings or any(self.others.values())
         return render_procedure_page(
             self.verdict,
-            text or self.text,
-            fix.text if fix is not None and fix.summary and fix.keeps_everything else None,
+            SecretMasker().mask_text(text, get_shell(self.context.file)) or self.text,
+            (fix.masked_text or fix.text) if fix is not None and fix.summary and fix.keeps_everything else None,
             self.list_scope(),
             drop_unresolved(self.context.talk, self.verdict.unresolved),
             proved=combine_results(*(check.passed for check in self.checks)),

@@ -15,6 +15,7 @@ from fnmatch import fnmatchcase
 
 from msgspec.structs import replace
 
+from failsim.registry.masks import SECRET_MASK, UNLABELED, explain_secret
 from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown
 from failsim.registry.unknown_text import show_unknown
 from failsim.scripts.sql_routes import Connection
@@ -238,6 +239,9 @@ def evaluate(expression: Expression, variables: Mapping[str, SqlValue]) -> SqlVa
             shown = show_unknown(text).strip("<>")
             prefix = text[: named.start()]
             return Unknown(why, identity=text, expression=shown, prefix=prefix, may_be_null=False)
+        case Constant(value=str(text)) if secret := SECRET_MASK.search(text):
+            why = explain_secret(text) or ""
+            return Unknown(why, identity=text, expression=UNLABELED, prefix=text[: secret.start()], may_be_null=False)
         case Constant():
             return expression.value
         case Variable():

@@ -13,7 +13,8 @@ from failsim.commands.reasons import effect_reason, needs_edit_reason
 from failsim.commands.requests import DeleteKey, DeleteValue, Request, SetValue, Target
 from failsim.history.account import WRONG_KEY
 from failsim.registry import KeyPath, Type, Value, as_typed, type_number
-from failsim.registry.placeholders import UNKNOWN_TEXT, is_placeholder, read_unknown, unknown_text, unknown_value
+from failsim.registry.masks import explain_placeholder
+from failsim.registry.placeholders import UNKNOWN_TEXT, read_unknown, unknown_text, unknown_value
 from failsim.scripts import questions
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.sql_routes import Connection
@@ -22,7 +23,6 @@ from failsim.sql_server.settings import SETTINGS
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 from failsim.syntax.tsql.nodes import Call, SqlValue, Unknown
-from failsim.windows.known_keys import HIDDEN_DATA
 
 _REGISTRY = re.compile(r"xp_(instance_)?reg(read|write|deletevalue|deletekey|addmultistring|removemultistring)")
 _ARGUMENTS = {
@@ -153,8 +153,8 @@ def _get_value(key: KeyPath, name: str, connection: Connection, around: ScriptEn
     tree = connection.registry.at(key)
     node = connection.node
     value = None if tree is None else tree.value(name)
-    if is_placeholder(value):
-        raise UnknownDataError(HIDDEN_DATA)
+    if value is not None and (placeholder := value.placeholder()):
+        raise UnknownDataError(explain_placeholder(name, placeholder))
     is_open = around.has_more(key, node, name)
     if value is None and (is_open or (tree is None and around.has_key(key, node) is not False)):
         raise UnknownDataError(around.described(node).reason(key, name))

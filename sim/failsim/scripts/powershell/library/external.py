@@ -10,6 +10,8 @@ from failsim.commands.read_only import is_query, is_read_only
 from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import Shell
 from failsim.history.account import DECLARED, Entry, Status
+from failsim.registry.masks import explain_placeholder
+from failsim.registry.placeholders import PLACEHOLDER
 from failsim.scenario.script_protocol import Answer, Note, Skipped
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
@@ -141,7 +143,7 @@ def stops_on_error_output(shell: PSState, stage: PipelineStage) -> bool:
 
 def write_output(shell: PSState, stage: PipelineStage, tool: Shell, answer: Answer) -> None:
     """Write the lines of a program's output. `reg` and `net` write their errors to stderr."""
-    lines: Sequence[PSValue] = answer.output.splitlines()
+    lines: Sequence[PSValue] = [_mark_masked(line) for line in answer.output.splitlines()]
     if answer == ASSUMED_FAILURE:
         lines = [Unknown("depends on an error message, which is unknown")]
     is_error = answer.error or answer == ASSUMED_FAILURE
@@ -149,6 +151,12 @@ def write_output(shell: PSState, stage: PipelineStage, tool: Shell, answer: Answ
         shell.write(lines, stage.out)
     elif get_error_target(shell, stage):
         shell.merge_into_output("2", lines)
+
+
+def _mark_masked(line: str) -> PSValue:
+    """A line with a masked private property is known only up to its data."""
+    mask = PLACEHOLDER.search(line)
+    return line if mask is None else Unknown(explain_placeholder("*", mask[0]), line[: mask.start()], single=True)
 
 
 def handle_failure(shell: PSState, stage: PipelineStage) -> None:

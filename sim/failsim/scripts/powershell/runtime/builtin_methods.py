@@ -39,6 +39,7 @@ from failsim.scripts.powershell.runtime.values import (
     collected,
     convert,
     find_assumed,
+    find_secret,
     get_full_type_name,
     is_object,
     mark_assumed,
@@ -71,6 +72,8 @@ def call(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
     assumed = find_assumed((of, *given))
     if assumed is None or not (isinstance(of, str) or name.lower() == "tostring"):
         return result
+    if name.lower() not in ("tostring", "trim") and (secret := find_secret([of])):
+        return secret
     return Unknown(assumed.why) if isinstance(result, bool | int) else mark_assumed(result, assumed)
 
 

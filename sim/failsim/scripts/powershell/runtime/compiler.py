@@ -23,7 +23,15 @@ from failsim.history.account import Location
 from failsim.scripts.powershell.runtime import command_sites
 from failsim.scripts.powershell.runtime import instructions as ops
 from failsim.scripts.powershell.runtime.command_sites import get_constant_name
-from failsim.scripts.powershell.runtime.values import Int64, Number, TypeLiteral, UInt64, Unknown, fit_integer
+from failsim.scripts.powershell.runtime.values import (
+    Int64,
+    Number,
+    TypeLiteral,
+    UInt64,
+    Unknown,
+    fit_integer,
+    mark_secret,
+)
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose, blank_strings
 from failsim.syntax.errors import ParseError
@@ -790,7 +798,7 @@ class Emitter:
         at = node.at
         match node:
             case ast.Constant():
-                self.emit(at, ops.PushOp(node.value))
+                self.emit(at, ops.PushOp(node.value and mark_secret(node.value)))
             case ast.Number():
                 self.emit(at, ops.PushOp(_evaluate_number(node)))
             case ast.UnknownValue():

@@ -41,6 +41,7 @@ from failsim.scripts.powershell.runtime.values import (
     as_list,
     convert,
     find_assumed,
+    find_secret,
     is_list,
     is_object,
     mark_like,
@@ -118,6 +119,8 @@ def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSVa
     if method is not None:
         try:
             result = builtin_methods.apply_method(method, name, given)
+            if type(result) is not str and not low.startswith("isnullor") and (secret := find_secret(given)):
+                return secret
             return mark_like(find_assumed(given), result)
         except ScriptError as error:
             # An unsupported overload of a harmless method has an unknown result, unless it could run a script block.

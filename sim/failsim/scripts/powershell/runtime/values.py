@@ -15,6 +15,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any, TypeGuard, final
 
 from failsim.commands.reasons import NEEDS_EDIT, get_reason_code
+from failsim.registry.masks import explain_secret
 from failsim.scenario.script_protocol import Withheld
 from failsim.scripts.powershell.runtime import date_text
 from failsim.syntax import lazy_re as re
@@ -405,6 +406,18 @@ class Assumed(str):
         return Assumed, (str(self), self.why, self.marks)
 
 
+def mark_secret(text: str) -> str:
+    """Return a text as Assumed if it has the mask of a secret."""
+    why = explain_secret(text)
+    return text if why is None else Assumed(text, why)
+
+
+def find_secret(items: Iterable[object]) -> Unknown | None:
+    """Return the result of an operation that looks into one of these values, if that has the mask of a secret."""
+    reasons = (explain_secret(item) for item in items if type(item) is Assumed)
+    return next((Unknown(why) for why in reasons if why), None)
+
+
 _WORDS = re.compile(r"[a-zA-Z]\]? +[a-zA-Z]")
 """Matches a message, which means the same with any timestamp."""
 
@@ -494,6 +507,8 @@ def nothing_to_null(value: PSValue) -> PSValue:
 def normalize_hash_key(key: object) -> object:
     """Normalize a key for hashtable lookup."""
     if isinstance(key, str):
+        if type(key) is Assumed and (secret := find_secret([key])):
+            raise UnknownValueError(secret)
         return ("char", str(key)) if isinstance(key, Char) else key.lower()
     if isinstance(key, Number | None):
         return type(key).__name__, key

@@ -11,7 +11,7 @@ from failsim.scripts.powershell.runtime.compiler import Code, Compiler
 from failsim.scripts.powershell.runtime.frames import Continuation, Invocation, PipelineStage
 from failsim.scripts.powershell.runtime.parameters import binding_error
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Array, PSValue, ScriptError, fit_integer
+from failsim.scripts.powershell.runtime.values import Array, PSValue, ScriptError, fit_integer, mark_secret
 from failsim.scripts.powershell.vm import functions
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
@@ -32,7 +32,7 @@ def launch(shell: PSState) -> None:
     """Prepare a script to run. Raises ParseError for invalid arguments or an invalid `--call`."""
     inputs = shell.surroundings.inputs
     code = shell.code
-    shell.processes[None].environment.update(inputs.environment)
+    shell.processes[None].environment.update({name: mark_secret(text) for name, text in inputs.environment.items()})
     if inputs.call:
         try:
             tree = parse_script(inputs.call)
@@ -92,7 +92,7 @@ def _parse_arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
         owner = (name or pending).lower()
         value: PSValue
         if owner and any(string.startswith(owner) for string in strings):
-            value = text
+            value = mark_secret(text)
         elif "," in text:
             value = Array(map(_parse_value, text.split(",")))
         else:
@@ -104,7 +104,7 @@ def _parse_arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
 def _parse_value(word: str) -> PSValue:
     if re.fullmatch(r"-?\d{1,18}|0x[\da-f]{1,7}", word, re.IGNORECASE | re.ASCII):
         return fit_integer(int(word, 16 if "x" in word.lower() else 10))
-    return _CONSTANTS.get(word.lower(), word)
+    return _CONSTANTS.get(word.lower(), mark_secret(word))
 
 
 def _validate(shell: PSState, names: tuple[str, ...]) -> None:

@@ -58,6 +58,7 @@ from failsim.scripts.powershell.runtime.values import (
     collected,
     comparable_text,
     find_assumed,
+    find_secret,
     first_unknown,
     format_nested_value,
     has_member,
@@ -362,6 +363,8 @@ def _apply_binary(shell: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
         shell.reads_time()
     if op.operator.endswith(("replace", "split")):
         pipeline_coverage.record_callbacks(shell, right)
+        if secret := find_secret([left]):
+            raise UnknownValueError(secret)
 
     # An empty pipeline is `$null`, except for operators that enumerate it.
     if right is NOTHING:

@@ -114,7 +114,7 @@ def _value_of_then(shell: PSState, frame: CallFrame, key: KeyPath, name: str, de
     elif not things and type(default) is not Unknown:
         default = None  # GetValue returns the default only if the key exists
     contents = {listed.lower(): value for listed, value in things[0].values.items()} if things else {}
-    frame.push(to_ps_data(contents[name.lower()]) if name.lower() in contents else default)
+    frame.push(to_ps_data(contents[name.lower()], name) if name.lower() in contents else default)
 
 
 def open_base_key(shell: PSState, name: str, given: list[PSValue]) -> PSObject:

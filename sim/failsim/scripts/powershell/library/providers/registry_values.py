@@ -6,6 +6,7 @@ Sources:  about_Registry_Provider, fact 184 (which type a value gets); recorded 
 from failsim.commands.cmdlets import TYPES
 from failsim.commands.reasons import get_remedy
 from failsim.registry import KeyPath, Type, Value, physical, placeholders
+from failsim.registry.masks import UNLABELED, explain_placeholder
 from failsim.registry.unlisted import entry_identity
 from failsim.scenario import script_protocol as protocol
 from failsim.scripts.environment import ScriptEnvironment
@@ -26,6 +27,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     Unknown,
     as_number,
+    mark_secret,
     to_integer,
     to_lower_string,
     to_ps_string,
@@ -43,10 +45,12 @@ NAMES = {kind: name for name, kind in TYPES.items()}
 # --- registry to PowerShell ---
 
 
-def to_ps_data(value: Value) -> PSValue:
+def to_ps_data(value: Value, name: str = "*") -> PSValue:
     """Convert a registry value to a PowerShell value, expanding system variables in REG_EXPAND_SZ."""
-    if placeholders.is_placeholder(value):
-        return Unknown(HIDDEN_DATA)
+    if placeholder := value.placeholder():
+        identity = "" if placeholder in (UNLABELED, placeholders.NOT_COLLECTED) else placeholder
+        is_single = bool(identity) and value.type in (Type.SZ, Type.EXPAND_SZ)
+        return Unknown(explain_placeholder(name, placeholder), identity=identity, expression=identity, single=is_single)
     if (expression := value.expression()) is not None:
         why = Reason(f"depends on registry data that is unknown ({expression})", HIDDEN_DATA.remedy)
         shown = placeholders.ORIGINAL if expression == placeholders.CURRENT_VALUE else expression
@@ -58,13 +62,13 @@ def to_ps_data(value: Value) -> PSValue:
         case Type.QWORD if isinstance(plain, int):
             return Int64(plain - 2**64 if plain >= 2**63 else plain)
         case Type.SZ:
-            return plain if isinstance(plain, str) else ""
+            return mark_secret(plain) if isinstance(plain, str) else ""
         case Type.EXPAND_SZ:
             text = plain if isinstance(plain, str) else ""
-            for name, known in ENVIRONMENT.items():
-                place = text.lower().find(f"%{name}%")
+            for variable, known in ENVIRONMENT.items():
+                place = text.lower().find(f"%{variable}%")
                 if place >= 0:
-                    text = text[:place] + known + text[place + len(name) + 2 :]
+                    text = text[:place] + known + text[place + len(variable) + 2 :]
             return text
         case Type.MULTI_SZ:
             return Array(plain if isinstance(plain, list) else [], "string")
@@ -93,9 +97,9 @@ def make_key_object(found: protocol.CmdletObject, around: ScriptEnvironment, nod
         ("Property", if_complete(Array((name or "(default)" for name in contents), "string"))),
         ("SubKeyCount", if_complete(len(found.properties["Keys"]))),
         ("ValueCount", if_complete(len(contents))),
-        (members.VALUES, Hashtable((name, to_ps_data(value)) for name, value in contents.items())),
+        (members.VALUES, Hashtable((name, to_ps_data(value, name)) for name, value in contents.items())),
         (members.KINDS, Hashtable((name, NAMES.get(value.type, "Unknown")) for name, value in contents.items())),
-        (members.RAW, Hashtable((name, _to_unexpanded_data(value)) for name, value in contents.items())),
+        (members.RAW, Hashtable((name, _to_unexpanded_data(value, name)) for name, value in contents.items())),
         (members.SUBKEYS, if_complete(Array(found.properties["Keys"], "string"))),
         *([(members.MORE, Reason(path, get_remedy(why_incomplete)))] if why_incomplete else []),
         (members.NODE, node),
@@ -113,11 +117,11 @@ def _to_path_text(path: str, why: str) -> str | Unknown:
     return Unknown(why, path[:at], identity=path[at:], expression=placeholder["expression"], single=True)
 
 
-def _to_unexpanded_data(value: Value) -> PSValue:
+def _to_unexpanded_data(value: Value, name: str) -> PSValue:
     """Return the data without expanding environment variables."""
     plain = value.plain()
-    is_expandable = value.type == Type.EXPAND_SZ and not placeholders.contains_unknown(value)
-    return plain if is_expandable and isinstance(plain, str) else to_ps_data(value)
+    is_expandable = value.type == Type.EXPAND_SZ and not (placeholders.contains_unknown(value) or value.placeholder())
+    return plain if is_expandable and isinstance(plain, str) else to_ps_data(value, name)
 
 
 def make_properties_object(
@@ -128,7 +132,7 @@ def make_properties_object(
     for name, value in found.values.items():
         shown = name or "(default)"
         if not names or any(operators.wildcard(pattern).fullmatch(shown) for pattern in names):
-            properties.append((shown, to_ps_data(value)))
+            properties.append((shown, to_ps_data(value, name)))
     if names and not properties:
         return None
 

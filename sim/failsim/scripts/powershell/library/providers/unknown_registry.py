@@ -4,6 +4,7 @@ Sources:  `failsim.registry.placeholders` for how an unknown value is written.
 """
 
 from failsim.registry import KeyPath, Value, as_typed, physical
+from failsim.registry.masks import UNLABELED, explain_secret
 from failsim.registry.placeholders import unknown_text, unknown_value
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import entry_identity
@@ -35,7 +36,8 @@ def to_unknown_data(value: PSValue, kind: int) -> Value | None:
         identity = drop_reading(value.identity) or questions.new_identity()
         return unknown_value(kind, identity, value.expression or "(unknown)")
     if isinstance(value, Assumed | Date):
-        return unknown_value(kind, f"example/{to_ps_string(value)}", "(set at run time)")
+        text = to_ps_string(value)
+        return unknown_value(kind, f"example/{text}", UNLABELED if explain_secret(text) else "(set at run time)")
 
     items = unroll(value)
     if Unknown not in map(type, items):
