@@ -35,6 +35,7 @@ MAP: dict[str, Any] = {
     "complete": True,
     "left": [],
     "windows": {"step/1/1": [10.0, 40.0], "step/2/1": [20.0, 50.0]},
+    "axes": {f"step/{number}/1": {"name": f"step {number}", "instant": False} for number in (1, 2)},
     "regions": [
         region("lost", [16, 40], [20, 44], difference=[0, 4]),
         region("kept", [10, 40], [20, 50], difference=[4, 1e12]),
@@ -58,6 +59,7 @@ def checked(label: str = "edit", **other: Any) -> dict[str, Any]:
         "passed": True,
         "failures": [],
         "counterexample": None,
+        "counterexample_departures": None,
         "bounds": {"windows": {"step/1": [1.0, 3.0]}, "may": []},
         "writes": {label: {"always": None, "fates": fates, "causes": {}, "without": 0}},
         "anomalies": {},
