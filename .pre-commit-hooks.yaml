@@ -1,5 +1,5 @@
 # A script's result also depends on failsim.toml, the cluster and the files that it reads, and pre-commit does not
-# report deleted files. So this hook runs on every commit, and lets failsim find the scripts and configured tickets.
+# report deleted files. So this hook runs on every commit, and lets failsim find the scripts and configured files.
 - id: failsim
   name: failsim
   description: Check whether the registry changes of every script in the repository survive a failover.

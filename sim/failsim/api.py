@@ -190,7 +190,7 @@ def runbook(
     any_owner: bool = False,
     each_node: bool = False,
 ) -> Scenario:
-    """Build the scenario that runs a script or ticket on a cluster and then fails over. Pass it to `run` or `check`.
+    """Build the scenario that runs a procedure on a cluster and then fails over. Pass it to `run` or `check`.
 
     The scenario expects every write to survive, and labels each by its line: `failsim.run(...).writes["line 7"]`.
     It stands for all cases of the script, which `run` and `check` explore. They also fail if the script costs the
@@ -236,7 +236,7 @@ def check_procedure(
     search: Search = check_within,
     **settings: Any,
 ) -> ProcedureResult:
-    """Check a script or ticket in all of its cases, as `failsim runbook` does, without printing.
+    """Check a script or pasted commands in all of its cases, as `failsim runbook` does, without printing.
 
     The result has `passed` (True, False, or None for inconclusive), `reasons`, `findings()`, `to_json()`, `to_html()`
     and `show()`. `cluster` and `text` are as for `runbook`. No `failsim.toml` is read.

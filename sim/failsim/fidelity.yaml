@@ -3706,22 +3706,6 @@ chapters:
         pins:
           - tests/sql_server/test_unknown_data.py::test_startup_parameter_after_a_gap_is_inconclusive
         fixed: 'a parameter after a gap makes the result inconclusive'
-      - id: sql-tools-route
-        statement: 'Configuration Manager writes the registry of the node on which it runs, and SSMS writes through the engine.'
-        source: ['page learn.microsoft.com Configure server startup options', 'our default']
-        strength: assumed
-        code: [failsim.scripts.tickets.running.ticket_sql.SqlStepRunner, failsim.sql_server.display_names.BOXES]
-        pins:
-          - tests/scripts/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
-        fixed: 'Microsoft documents that the other node gets a startup parameter only by a failover'
-      - id: sql-tools-restart
-        statement: 'Stop, Start and Restart in Configuration Manager and SSMS act on the SQL Server resource, through the cluster.'
-        source: ['our default']
-        strength: assumed
-        code: [failsim.scripts.tickets.running.ticket_sql.SqlStepRunner]
-        pins:
-          - tests/scripts/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
-        fixed: 'to simulate a stop that bypasses the cluster, write the step as Stop-Service'
   - title: Python programs
     clauses:
       - id: program-stop

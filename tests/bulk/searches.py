@@ -67,8 +67,8 @@ SEARCHES: dict[str, Search] = {
     "words": Search("Words in comments, messages and names change no result", "tests.differential.words:check_words"),
     "unrelated-lines": Search("An unrelated line hides no failure", "tests.differential.words:check_unrelated_line"),
     "broken-features": Search("No loss passes in a broken interpreter", "tests.differential.mutations:check_seed"),
-    "tickets": Search(
-        "A command planted in a ticket prevents a pass",
+    "planted-commands": Search(
+        "A command planted in pasted text prevents a pass",
         "tests.commands.test_planted:test_planted_command_prevents_a_pass",
     ),
     # The checker
@@ -184,7 +184,7 @@ SEARCHES: dict[str, Search] = {
     # Formats and malformed input
     "hives": Search("Independent readers agree on a written hive", "tests.hives.test_agreement:check_seed"),
     "quoting": Search("Suggested commands are read back as the same write", "tests.bulk.inputs:check_quoting"),
-    "fuzz-procedures": Search("Malformed scripts and tickets cause no traceback", "tests.fuzz.procedures:check_seed"),
+    "fuzz-procedures": Search("Malformed procedures cause no traceback", "tests.fuzz.procedures:check_seed"),
     "fuzz-scenarios": Search("Malformed scenarios cause no traceback", "tests.bulk.inputs:check_scenario"),
     "fuzz-commands": Search("Malformed commands cause no traceback", "tests.bulk.inputs:check_commands"),
     "fuzz-sequences": Search("Commands and faults in any order give a verdict", "tests.bulk.inputs:check_sequence"),

@@ -308,7 +308,7 @@ WRONG = [
     (("runbook", TIDY, "--profile", "wsfc"), "--profile requires --cluster"),
     (("runbook", "tidy-chnge.txt", "--cluster", EDIT), "file not found"),
     (("runbook", ".", "--cluster", EDIT, "--fix"), "--fix needs a single script"),
-    (("runbook", EDIT, "--cluster", EDIT), "is a scenario, not a script or ticket; use 'failsim run'"),
+    (("runbook", EDIT, "--cluster", EDIT), "is a scenario, not a script; use 'failsim run'"),
     (("runbook", TIDY, "--cluster", "no-such.yaml"), "file not found"),
     (("runbook", TIDY, "--cluster", EDIT, "--on", "NODE3"), "--on 'NODE3': no such node; did you mean 'NODE"),
     (("runbook", TIDY, "--cluster", EDIT, "--pace", "10"), "--pace '10': add a unit, such as 10s or 10min"),

@@ -101,7 +101,7 @@ def test_a_changed_file_is_not_overwritten(capsys: Capture) -> None:
         (("examples", "--copy", "change.ps1"), "change.ps1: not a folder"),
         (("run", "change.ps1"), "to check a script, use 'failsim runbook change.ps1 --cluster CLUSTER'"),
         (("check", "my change.cmd"), "use 'failsim runbook \"my change.cmd\" --cluster CLUSTER'"),
-        (("blame", "ticket.txt"), "to check a script or ticket, use 'failsim runbook ticket.txt"),
+        (("blame", "ticket.txt"), "to check a list of commands, use 'failsim runbook ticket.txt"),
         (("run", "collected"), "found a folder; to audit a collected cluster, use 'failsim audit collected'"),
         (("run", "collected.zip"), "use 'failsim audit collected.zip'"),
         (("run", "app.reg"), "use 'failsim hive show app.reg'"),

@@ -7,9 +7,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.commands.cluster_names import collect_cluster_names
-from failsim.scripts.detect import ProcedureForm, detect
-from failsim.scripts.environment import ScriptEnvironment
+from failsim.scripts.detect import shell_for_file
 from tests.support.runbook_command import ADD, CLUSTER, KEY, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 
 FUNCTION = f"function Set-Port([int]$Port) {{\n  {SET.format('$Port')}\n}}\n"
@@ -28,15 +26,15 @@ SUPPLIED = {
     "a variable of a batch file": ("a.cmd", ADD.format("%PORT%"), "--env", "port=8080"),
     "a variable of pasted cmd": ("a.txt", f"C:\\> {ADD.format('%PORT%')}", "--env", "PORT=8080"),
     "a variable of pasted PowerShell": ("a.txt", f"rem port\n{ADD.format('$env:PORT')}", "--env", "PORT=8080"),
-    "a variable of a ticket": ("a.txt", f"Hi team,\n\n1. {ADD.format('%PORT%')}", "--env", "PORT=8080"),
+    "a variable of a list": ("a.txt", f"// Hi team,\n\n1. {ADD.format('%PORT%')}", "--env", "PORT=8080"),
     "a harmless cmdlet": ("a.ps1", f"Send-Note x\n{SET.format(8080)}", "--harmless", "send-note"),
     "a harmless program": ("a.cmd", f"notify.exe /x\n{ADD.format(8080)}", "--harmless", "notify"),
     "a harmless pasted cmdlet": ("a.txt", f"Send-Note x\n{ADD.format(8080)}", "--harmless", "Send-Note"),
     "a harmless pasted program": ("a.txt", f"notify /x\n{SET.format(8080)}", "--harmless", "notify.exe"),
-    "a harmless step": ("a.txt", f"Hi team,\n\n1. notify.exe /x\n2. {ADD.format(8080)}", "--harmless", "notify"),
+    "a harmless step": ("a.txt", f"// Hi team,\n\n1. notify.exe /x\n2. {ADD.format(8080)}", "--harmless", "notify"),
     "a comment above a pasted line": ("a.txt", f"# failsim: harmless\nnotify /x\n{ADD.format(8080)}"),
     "a comment on a pasted line": ("a.txt", f"Send-Note x # failsim: harmless\n{ADD.format(8080)}"),
-    "a comment in a ticket": ("a.txt", f"Hi team,\n\n// failsim: harmless\n1. notify.exe /x\n2. {ADD.format(8080)}"),
+    "a comment in a list": ("a.txt", f"// Hi team,\n\n// failsim: harmless\n1. notify.exe /x\n2. {ADD.format(8080)}"),
 }
 
 
@@ -52,7 +50,7 @@ def test_an_input_is_used_listed_and_kept_in_the_scenario_and_the_token(call):
 
 
 WRONG = {
-    "arguments for a ticket": ("a.txt", ["--", "80"], "only a .ps1, .cmd or .bat script takes arguments"),
+    "arguments for a list": ("a.txt", ["--", "80"], "only a .ps1, .cmd or .bat script takes arguments"),
     "a stray word": ("a.ps1", ["80"], "unexpected argument '80'; arguments for the script go last, after '--'"),
     "a stray parameter": ("a.ps1", ["-Port", "80"], "unexpected argument '-Port'"),
     "a call for a batch file": ("a.cmd", ["--call", "x"], "--call 'x': only a PowerShell script has functions"),
@@ -123,30 +121,33 @@ def test_python_api_accepts_the_same_inputs():
 
 
 FORMS = {
-    "a prompt in comment help": ("a.ps1", "<#\n.EXAMPLE\nPS> .\\a.ps1\n#>\n$x = 1", ProcedureForm.POWERSHELL, True),
-    "a prompt in a here-string": ("a.ps1", "$usage = @'\nIt's\nPS C:\\> .\\a.ps1\n'@", ProcedureForm.POWERSHELL, True),
-    "a prompt in a long string": ("a.ps1", 'Write-Host "Usage:\nC:\\> a.ps1"', ProcedureForm.POWERSHELL, True),
-    "a module": ("a.PSM1", FUNCTION, ProcedureForm.POWERSHELL, True),
-    "a redirected program": ("a.cmd", r"C:\Windows\System32\reg.exe query HKLM >nul", ProcedureForm.CMD, True),
-    "a prompt that is jumped over": ("a.cmd", "goto main\nC:\\> a.cmd 80\n:main\necho x", ProcedureForm.CMD, True),
-    "a session that is named like a script": ("a.ps1", f"PS C:\\> {SET.format(1)}", ProcedureForm.COMMANDS, False),
-    "plain commands": ("a.txt", ADD.format(1), ProcedureForm.COMMANDS, False),
-    "a typed variable": ("a.txt", f"[int]$p = 1\n{SET.format('$p')}", ProcedureForm.POWERSHELL, False),
-    "a typed list": (
-        "a.txt",
-        f"[ValidateCount(1,2)][int[]] $p = 1\n{SET.format('$p[0]')}",
-        ProcedureForm.POWERSHELL,
-        False,
-    ),
-    "a pasted variable of cmd": ("a.txt", f"set P=1\n{ADD.format('%P%')}", ProcedureForm.CMD, False),
-    "sentences": ("a.txt", f"Hi team,\nplease change the port:\n\n    {ADD.format(1)}", ProcedureForm.TICKET, False),
+    "a prompt in comment help": ("a.ps1", "<#\n.EXAMPLE\nPS> .\\a.ps1\n#>\n$x = 1", "powershell"),
+    "a prompt in a here-string": ("a.ps1", "$usage = @'\nIt's\nPS C:\\> .\\a.ps1\n'@", "powershell"),
+    "a prompt in a long string": ("a.ps1", 'Write-Host "Usage:\nC:\\> a.ps1"', "powershell"),
+    "a module": ("a.PSM1", FUNCTION, "powershell"),
+    "a redirected program": ("a.cmd", r"C:\Windows\System32\reg.exe query HKLM >nul", "cmd"),
+    "a prompt that is jumped over": ("a.cmd", "goto main\nC:\\> a.cmd 80\n:main\necho x", "cmd"),
+    "a session that is named like a script": ("a.ps1", f"PS C:\\> {SET.format(1)}", None),
+    "plain commands": ("a.txt", ADD.format(1), None),
 }
 
 
-@pytest.mark.parametrize(("file", "text", "form", "is_file"), FORMS.values(), ids=FORMS)
-def test_the_form_of_a_procedure_is_detected(file, text, form, is_file):
-    found = detect(text, file, ScriptEnvironment(collect_cluster_names(CLUSTER.load().cluster), "NODE1"))
-    assert (found.form, found.is_file) == (form, is_file)
+@pytest.mark.parametrize(("file", "text", "shell"), FORMS.values(), ids=FORMS)
+def test_the_shell_of_a_file_is_detected(file, text, shell):
+    assert shell_for_file(text, file) == shell
+
+
+@pytest.mark.parametrize(
+    ("text", "shell"),
+    [
+        (f"[int]$p = 1\n{SET.format('$p')}", "powershell"),
+        (f"[ValidateCount(1,2)][int[]] $p = 1\n{SET.format('$p[0]')}", "powershell"),
+        (f"set P=1\n{ADD.format('%P%')}", "cmd"),
+        (f"Hi team,\nset P=1\n{ADD.format('%P%')}", "commands"),
+    ],
+)
+def test_a_pasted_script_gets_its_shell(text, shell):
+    assert failsim.runbook("a.txt", CLUSTER.load(), text=text).scripts[0].shell == shell
 
 
 def shown(file, text, *options):

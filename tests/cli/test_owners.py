@@ -58,7 +58,7 @@ GUARDED = {
     "a batch file": ("a.cmd", ADD.format(8080), CLUSTER),
     "a batch file without cmdlets": ("a.cmd", ADD.format(8080), CLUSTER.cluster(profile="nt4")),
     "pasted lines": ("a.txt", ADD.format(8080), CLUSTER),
-    "a ticket": ("a.txt", f"1. {ADD.format(8080)}\n2. Restart the role.", CLUSTER),
+    "a numbered list": ("a.txt", f"1. {ADD.format(8080)}\n2. Wait 1 minute.", CLUSTER),
 }
 
 

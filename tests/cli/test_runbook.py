@@ -122,7 +122,7 @@ def test_procedure_that_needs_another_file_is_run_but_not_written(
 
 REG_ADD = f"reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f"
 SCRIPTED = {
-    "ticket.txt": f"1. Take the Spooler resource offline.\n2. On NODE1, run:\n   {REG_ADD}\n3. Bring Spooler online.\n",
+    "list.txt": f"1. Stop-ClusterResource Spooler\n2. On NODE1:\n   {REG_ADD}\n3. Start-ClusterResource Spooler\n",
     "change.ps1": f"Stop-ClusterResource Spooler\n{REG_ADD}\nStart-ClusterResource Spooler\n",
     "change.cmd": f"@echo off\nset KEY={SPOOLER}\n{REG_ADD.replace(SPOOLER, '%KEY%')}\n",
 }
@@ -144,54 +144,6 @@ def test_script_gives_the_same_result_as_a_scenario_and_in_a_check(
     checked, out, err = called(capsys, str(file), *ONLINE, "--check", "--at-most", "50")
     assert (checked, err) == (status, "")
     assert "in every simulated timing" in out or "1 timing checked" in out
-
-
-PLAIN = {
-    "a ticket": """CHG0099 - New port for the print service
-
-Requested by: service desk
-Affected service: Spooler on NODE1, NODE2
-Cluster: PRINT01
-Impact: printing is down for a minute
-
-1. Log on to the node that owns the Print Group.
-2. Check that the Spooler is online.
-3. Open regedit and go to HKLM\\SOFTWARE\\Contoso\\Spooler.
-4. Set Port to 8080.
-5. Check in Failover Cluster Manager that the role is running.
-6. Inform the service desk and close the ticket.
-
-Rollback: set Port back to 80.
-""",
-    "a mail": f"""# Change the port of the spooler
-
-Hi Tom,
-
-please change the port tonight. Run this on NODE1:
-
-```
-{REG_ADD}
-```
-
-Then restart the role:
-
-```powershell
-Stop-ClusterGroup 'Print Group'
-Start-ClusterGroup 'Print Group'
-```
-
-No other restart is needed. Thanks, Anna
-""",
-}
-
-
-@pytest.mark.parametrize("kind", PLAIN)
-def test_commentary_around_steps_does_not_prevent_a_pass(
-    capsys: pytest.CaptureFixture[str], tmp_path: Path, kind: str
-) -> None:
-    (tmp_path / "x.txt").write_text(PLAIN[kind])
-    status, out, _ = called(capsys, str(tmp_path / "x.txt"), *ONLINE)
-    assert (status, "registry change survives a failover" in out) == (0, True), out
 
 
 def test_unanalyzed_step_prevents_a_pass(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -364,41 +316,3 @@ def test_fix_for_another_cluster_is_reported(capsys: pytest.CaptureFixture[str],
     status, out, err = called(capsys, str(file), *ONLINE, "--fix")
     assert (status, out.count("reg add")) == (0, 2)
     assert f"{file}: HKLM\\SOFTWARE\\Harbour does not exist on any node. Is this the right cluster?\n" in err
-
-
-THANKS = "Thanks a lot, and have a nice weekend."
-
-
-@pytest.fixture
-def ticket(tmp_path: Path) -> str:
-    file = tmp_path / "ticket.txt"
-    file.write_text(
-        f"New port\n\n1. reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f\n\n{THANKS}\n",
-        encoding="utf-8",
-        newline="\n",
-    )
-    return str(file)
-
-
-@pytest.mark.parametrize("more", [(), ("--check",)])
-def test_ignored_sentences_are_listed_with_the_verdict(capsys, ticket, tmp_path, more):
-    page = tmp_path / "ticket.html"
-    status, out, _ = called(capsys, ticket, *ONLINE, *more, "--page", str(page))
-    assert status == 0
-    assert f"  line 1: New port\n  line 5: {THANKS}\n" in out.partition("Ignored as commentary")[2]
-    assert re.search(rf"{THANKS}.*commentary<(?s:.*)lines 1, 5 was ignored", page.read_text(encoding="utf-8"))
-    document = json.loads(called(capsys, ticket, *ONLINE, *more, "--json")[1])
-    assert document["taken_for_talk"] == [{"line": 1, "text": "New port"}, {"line": 5, "text": THANKS}]
-
-
-@pytest.mark.parametrize("more", [("--fix",), ("--fix", "--check"), ("--format", "lines"), ("--format", "sarif")])
-def test_ignored_sentences_become_a_note_when_stdout_is_in_use(capsys, ticket, more):
-    status, out, err = called(capsys, ticket, *ONLINE, *more)
-    assert (status, "commentary" in out) == (0, False)
-    assert f"{ticket}:5:1: note: ignored as commentary: {THANKS}\n" in err
-
-
-def test_plain_commands_have_no_ignored_sentences(capsys, change):
-    for file in (SAFE, change):
-        assert "commentary" not in called(capsys, file, *ONLINE)[1]
-        assert "taken_for_talk" not in json.loads(called(capsys, file, *ONLINE, "--json")[1])

@@ -26,7 +26,6 @@ NOT_NEEDED = (
     "failsim.scripts.batch.state",
     "failsim.scripts.tsql",
     "failsim.syntax.tsql",
-    "failsim.scripts.tickets.items",
     "multiprocessing",
     "rich.progress",
     "rich.table",

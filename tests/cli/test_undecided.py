@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from failsim.cli import main
 from tests.pytest_plugin.conftest import QUIET
 from tests.support import runbook_command
-from tests.support.tickets import CLUSTER, EDIT
+from tests.support.license_server import CLUSTER, EDIT
 
 
 def call(line):
@@ -22,14 +22,14 @@ def doubtful(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("scenarios").mkdir()
     Path("cluster.yaml").write_text(CLUSTER.to_yaml(), "utf-8")
-    Path("ticket.txt").write_text(f"Subject: while you are patching LIC2\n{EDIT}\n", "utf-8")
+    Path("ticket.txt").write_text(f"rem seats\n{EDIT} & widget.exe\n", "utf-8")
     assert call("runbook ticket.txt --cluster cluster.yaml --scenario scenarios/a.yaml --page a.html").exit_code == 3
 
 
 @pytest.mark.parametrize("files", [1, 2])
 def test_run_reports_the_unresolved_line(files):
     output = call("run" + " scenarios/a.yaml" * files)
-    assert "line 2 was not fully analyzed" in output.output
+    assert "line 2 was not analyzed" in output.output
     assert output.output.splitlines()[-1].startswith("INCONCLUSIVE: ")
 
 
@@ -37,7 +37,7 @@ def test_run_reports_the_unresolved_line(files):
 def test_reports_include_the_unresolved_line():
     call("report scenarios/a.yaml --out out")
     for pattern in ("*.md", "*.xml"):
-        assert "line 2 was not fully analyzed" in next(Path("out").glob(pattern)).read_text("utf-8")
+        assert "line 2 was not analyzed" in next(Path("out").glob(pattern)).read_text("utf-8")
     assert '">inconclusive</td>' in Path("a.html").read_text("utf-8")
 
 
@@ -46,7 +46,7 @@ def test_pytest_does_not_pass_an_unresolved_line():
     command = [sys.executable, "-m", "pytest", *QUIET, "-o", "failsim_scenarios=scenarios", "scenarios"]
     ran = subprocess.run(command, capture_output=True, check=False)
     assert ran.returncode == 1
-    assert b"line 2 was not fully analyzed" in ran.stdout
+    assert b"line 2 was not analyzed" in ran.stdout
 
 
 @pytest.mark.slow

@@ -172,11 +172,6 @@ def test_an_evicted_node_can_restart():
     assert errors(run("Remove-ClusterNode C -Force", RESTART_C)) == [None, None]
 
 
-def test_a_ticket_switches_on_a_node_that_it_has_shut_down():
-    result = run(script("1. Shut down node B.", "2. Power on node B.", "3. Move G to B.", shell="prose"))
-    assert (errors(result), state(result, "App")) == ([None] * 3, "Online on B")
-
-
 @pytest.mark.parametrize(("where", "crashed", "passed"), [({}, "A", True), ({"on": "A"}, "A", False), ({}, "B", False)])
 def test_the_loss_of_a_default_node_does_not_fail_completed_work(where, crashed, passed):
     move = do("Move-ClusterGroup G -Node B", at="10s", **where)

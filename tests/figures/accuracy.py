@@ -1,45 +1,13 @@
-"""Error rates on labelled tickets, and simulated downtime compared with formulas."""
+"""Simulated downtime compared with formulas."""
 
-import json
-from collections import Counter
 from math import comb, exp
 from typing import Any
 
 import failsim
-from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.explore.runs.executors import cpu_count
-from tests.figures.results import ROOT, Table
-from tests.maintenance.classifier import train
-from tests.maintenance.classifier.dataset import HELD_OUT
-from tests.runbook.procedures import PROCEDURES
+from tests.figures.results import Table
 
 MTBF_HOURS = 1000
-
-
-def tickets() -> Table:
-    labels = json.loads((ROOT / "tests/runbook/field/right.json").read_bytes())
-    codes = Counter()
-    for each in PROCEDURES:
-        is_ticket = each.file in labels and not each.file.endswith((".ps1", ".cmd", ".bat"))
-        if is_ticket and labels[each.file]["status"] == 0:
-            scenario = failsim.runbook(each.file, failsim.loads(each.cluster), text=each.text, on=each.on)
-            codes[exit_code_for_runs([failsim.run(scenario)])] += 1
-    return Table([{"Safe tickets": codes.total(), "Pass": codes[0], "Inconclusive": codes[3], "Fail": codes[1]}])
-
-
-def classifier() -> Table:
-    rows = []
-    for kind, files in (("General", HELD_OUT["exam"]), ("Hard", HELD_OUT["sure"])):
-        for context, count_errors in (("classifier alone", train.errors), ("in a ticket", train.errors_in_tickets)):
-            errors = count_errors(files)
-            rows.append(
-                {
-                    "Sentences": f"{kind}, {context}",
-                    "Actions wrongly ignored": f"{errors.ignored} of {errors.actions}",
-                    "Comments wrongly unresolved": f"{errors.listed} of {errors.comments}",
-                }
-            )
-    return Table(rows)
 
 
 def downtime(years: int) -> Table:

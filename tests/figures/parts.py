@@ -29,8 +29,6 @@ PARTS = {
     "crash-points": Part("Cost of crash points", "speed:crashes", {"writes": 5, "calls": 67, "rounds": 5}),
     "checks": Part("Time to check every timing", "speed:checks", {"rounds": 1}),
     "reviews": Part("Time to review designs", "speed:reviews", {"rounds": 1}),
-    "tickets": Part("Verdicts of safe tickets", "accuracy:tickets", {}),
-    "classifier": Part("Errors of the ticket classifier", "accuracy:classifier", {}),
     "downtime": Part("Downtime compared with formulas", "accuracy:downtime", {"years": 100}),
     **sample("survey", 7_200_000, 500, "verdicts"),
     **sample("pwsh", 7_300_000, 80, needs_pwsh=True),

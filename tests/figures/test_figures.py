@@ -10,7 +10,7 @@ from collections import Counter
 import pytest
 
 from tests.bulk.searches import SEARCHES, Search
-from tests.figures import accuracy, command, page, samples, suite
+from tests.figures import command, page, samples, suite
 from tests.figures.parts import PARTS
 from tests.figures.results import PAGE, RESULTS, ROOT, TRUST_PAGE, Table, describe_source, load_results
 
@@ -62,10 +62,10 @@ def test_the_pages_show_each_part_once():
 
 
 def test_a_measurement_replaces_only_its_table_in_the_manual(root, monkeypatch):
-    text = "<!-- figures: survey -->\nNo end marker\n<!-- figures: classifier -->\n\n{}\n\n<!-- end -->\nAfter\n"
+    text = "<!-- figures: survey -->\nNo end marker\n<!-- figures: outages -->\n\n{}\n\n<!-- end -->\nAfter\n"
     (root / TRUST_PAGE).write_text(text.format("| Old |"), encoding="utf-8")
-    monkeypatch.setattr(accuracy, "classifier", lambda: Table([{"New": 7}]))
-    assert command.main(["classifier"], root) == 0
+    monkeypatch.setattr("tests.figures.samples.failures", lambda **_: Table([{"New": 7}]))
+    assert command.main(["outages"], root) == 0
     table = f"| New | Release |\n| ---: | --- |\n| 7 | {SOURCE['version']} |"
     assert (root / TRUST_PAGE).read_text(encoding="utf-8") == text.format(table)
     assert "| New |" not in read_current_page(root)
@@ -110,11 +110,11 @@ def test_resume_repeats_a_part_after_a_change(root, outcomes, monkeypatch, store
 @pytest.mark.parametrize(
     ("arguments", "stored", "message"),
     [
-        ("tickets tikets", "{}", "unknown part 'tikets'"),
+        ("downtime downtim", "{}", "unknown part 'downtim'"),
         ("--fast", "{}", "unknown option '--fast'"),
-        ("tickets fixes", "{}", "pwsh not found"),
-        ("--page tickets", "{}", "--page measures nothing"),
-        ("tickets", "<<<<<<<", "is damaged"),
+        ("downtime fixes", "{}", "pwsh not found"),
+        ("--page downtime", "{}", "--page measures nothing"),
+        ("downtime", "<<<<<<<", "is damaged"),
         ("--page", '{"tests": {}}', "is damaged"),
     ],
 )

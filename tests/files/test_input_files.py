@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import io
 import json
 import os
@@ -384,8 +383,8 @@ def test_a_called_batch_file_inherits_the_code_page():
     assert site("a.cmd", b"chcp 866\r\ncall inner.cmd\r\n")[0] == "Москва"
 
 
-@pytest.mark.parametrize("above", ["", "Hello,\r\n\r\nOn NODE1:\r\n\r\n", "set X=1\r\n"])
-def test_a_ticket_is_read_in_the_code_page_of_the_cluster(above):
+@pytest.mark.parametrize("above", ["", "// Hello,\r\n\r\nOn NODE1:\r\n\r\n", "set X=1\r\n"])
+def test_pasted_text_is_read_in_the_code_page_of_the_cluster(above):
     assert site("a.txt", f"{above}{add('Łódź')}".encode("cp1250"), 1250)[0] == "Łódź"
 
 
@@ -405,46 +404,3 @@ def test_a_batch_file_with_cr_line_endings_never_passes(call):
     save({"cr.cmd": f"rem one\r{add('x')}".encode(), "a.cmd": f"{add('y')}call cr.cmd\r\n".encode()})
     assert "cr.cmd:1:8: the line ends with CR alone" in refusal(call("runbook", "cr.cmd", "--cluster", "c.yaml"))
     assert call("runbook", "a.cmd", "--cluster", "c.yaml")[0] == 3
-
-
-HEADERS = "From: a@example.com\r\nSubject: Change 4711\r\nMIME-Version: 1.0\r\n"
-PRINTABLE = (
-    "Content-Type: text/plain;\r\n charset=iso-8859-1\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n"
-    + add("a=3D=\r\n=FC")
-)
-BASE64 = "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: base64\r\n\r\n"
-
-
-def multipart(kind: str, *parts: str) -> str:
-    body = "".join(f"--b\r\n{part}\r\n" for part in parts)
-    return f"Content-Type: multipart/{kind}; boundary=b\r\n\r\n{body}--b--\r\n"
-
-
-@pytest.mark.parametrize(
-    "body",
-    [
-        PRINTABLE,
-        BASE64 + base64.encodebytes(add("a=ü").encode()).decode(),
-        multipart("alternative", PRINTABLE, "Content-Type: text/html\r\n\r\n<p>other</p>"),
-        "Content-Type: text/plain; charset=cp850\r\n\r\n" + add("a=ü"),
-        "Content-Type: text/plain; charset=cp850; format=flowed\r\n\r\n" + add("a=ü").replace(" /d", " \r\n/d"),
-    ],
-    ids=["quoted-printable", "base64", "alternative", "8bit", "flowed"],
-)
-def test_a_mail_is_decoded(body):
-    assert site("a.eml", (HEADERS + body).encode("cp850"))[0] == "a=ü"
-
-
-@pytest.mark.parametrize(
-    ("body", "cause"),
-    [
-        (multipart("mixed", PRINTABLE, "Content-Disposition: attachment; filename=b.ps1\r\n\r\nx"), "'b.ps1'"),
-        (multipart("mixed", PRINTABLE).removesuffix("--b--\r\n"), "truncated"),
-        (BASE64 + "cmVnI", "truncated"),
-        (PRINTABLE.replace("iso-8859-1", "klingon"), "'klingon'"),
-    ],
-    ids=["attachment", "no end", "base64", "charset"],
-)
-def test_partly_unreadable_mail_is_rejected(call, body, cause):
-    save({"a.eml": (HEADERS + body).encode()})
-    assert cause in refusal(call("runbook", "a.eml", "--cluster", "c.yaml"))

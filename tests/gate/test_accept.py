@@ -63,7 +63,7 @@ def outcome(result: ProcedureResult) -> tuple[bool | None, list[str], list[str]]
         ("a.cmd", f"cluster res App /off\r\nREM {IGNORE}\r\n{ADD}\r\ncluster res App /on\r\n"),
         ("a.cmd", f"cluster res App /off\n{ADD} & :: {IGNORE}\ncluster res App /on\n"),
         ("a.txt", f"{STOP}{ADD} # {IGNORE}\n{START}"),
-        ("a.txt", f"1. Take App offline.\n# {IGNORE}\n2. Run: {ADD}\n3. Bring App online.\n"),
+        ("a.txt", f"1. {STOP}# {IGNORE}\n2. On N1: {ADD}\n3. {START}"),
     ],
 )
 def test_suppressed_finding_is_counted_and_passes(name: str, text: str) -> None:

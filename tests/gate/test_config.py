@@ -21,7 +21,7 @@ MANUAL = (ROOT / "sim/docs/reference/configuration.md").read_text(encoding="utf-
 @pytest.fixture(autouse=True)
 def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    for name in (SCRIPT, "changes/sql/a.ps1", "tickets/1.txt", "cluster.yaml", "clusters/sql.yaml"):
+    for name in (SCRIPT, "changes/sql/a.ps1", "commands/1.txt", "cluster.yaml", "clusters/sql.yaml"):
         Path(name).parent.mkdir(parents=True, exist_ok=True)
         Path(name).touch()
 
@@ -41,7 +41,7 @@ def test_the_examples_in_the_manual_work() -> None:
     assert (sql.cluster, sql.options.on, sql.strict) == ("clusters/sql.yaml", "SQL02", True)
     assert sql.sources["on"] == "failsim.toml:10:6"
     config = find_config(Path())
-    assert config.includes("tickets/1.txt")
+    assert config.includes("commands/1.txt")
     assert config.excludes("x/build/a.ps1")
     assert not config.excludes(SCRIPT)
     assert [each.name for each in targets(second)] == [f"{SCRIPT}[-Port 8080]", f"{SCRIPT}[-Port 443 -Restart]"]
@@ -59,7 +59,7 @@ def test_every_option_has_a_documented_key() -> None:
 def test_the_nearest_file_applies_from_any_folder(monkeypatch: pytest.MonkeyPatch) -> None:
     targets(r"cluster = 'clusters\sql.yaml'")
     Path("changes/sql/failsim.toml").write_text("on = 'B'", encoding="utf-8")
-    monkeypatch.chdir("tickets")
+    monkeypatch.chdir("commands")
     assert find_targets(f"../{SCRIPT}")[0].cluster == find_targets("-")[0].cluster == "../clusters/sql.yaml"
     (inner,) = find_targets("../changes/sql/a.ps1")
     assert (inner.cluster, inner.options.on) == (None, "B")

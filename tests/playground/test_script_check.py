@@ -60,8 +60,8 @@ def test_a_script_that_quotes_the_hint_about_files_keeps_its_text() -> None:
     assert "copy the file there first" in answer["findings"][0]["message"]
 
 
-def test_ignored_and_suppressed_lines_are_shown() -> None:
-    assert rows(check(TICKET)) == [(3, "lost"), (1, "ignored as commentary")]
+def test_unresolved_and_suppressed_lines_are_shown() -> None:
+    assert rows(check(TICKET)) == [(line, "not analyzed") for line in range(1, 5)]
     accepted = f"Stop-ClusterResource App\n# failsim: ignore[offline-edit] a test\n{WRITE}\nStart-ClusterResource App"
     assert rows(check(accepted)) == [(3, "suppressed")]
 
@@ -85,8 +85,8 @@ def test_the_verdict_is_that_of_the_same_script_in_a_file(rule: str, tmp_path: P
         (REG_ADD, "cmd"),
         ("@echo off\nsome-tool /quiet", "cmd"),
         ("EXEC sp_configure 'show advanced options', 1", "tsql"),
-        (TICKET, "prose"),
-        (f"PS C:\\> {WRITE}", "prose"),
+        (TICKET, "commands"),
+        (f"PS C:\\> {WRITE}", "commands"),
     ],
 )
 def test_the_language_is_detected(text: str, language: str) -> None:
@@ -179,7 +179,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("cmd", f"reg restore {KEY} a.hiv"),
         ("cmd", "call a.cmd"),
         ("tsql", ":r a.sql"),
-        ("prose", "reg import a.reg"),
+        ("commands", "reg import a.reg"),
     ],
 )
 def test_a_line_that_needs_a_file_is_inconclusive(language: str, line: str, folder: Path) -> None:

@@ -59,7 +59,12 @@ def run_example(rule: Rule, example: Example, options: str) -> tuple[int, set[st
     return code, {each.split()[1] for each in found}
 
 
-@pytest.mark.parametrize("rule", RULES.values(), ids=lambda rule: rule.id)
+def test_a_backout_must_be_written_as_commands() -> None:
+    rule = RULES["unchecked-backout"]
+    assert [run_example(rule, each, "") for each in rule.examples] == [(3, {"unsupported-command"}), (0, set())]
+
+
+@pytest.mark.parametrize("rule", [RULES[name] for name in RULES if name != "unchecked-backout"], ids=attrgetter("id"))
 def test_wrong_example_has_the_finding_and_right_example_has_none(rule: Rule) -> None:
     wrong, right = rule.examples
     code, ids = run_example(rule, wrong, rule.wrong_options)
@@ -86,7 +91,9 @@ def test_a_risky_setting_fails_strict_unless_it_is_suppressed(comment: str, resu
 def test_every_cause_fate_and_kind_has_a_rule_and_no_rule_is_unused() -> None:
     kinds = {value for name, value in vars(rule_ids).items() if name.isupper() and isinstance(value, str)}
     fates = set(Fate) - {Fate.KEPT, *FATES_WITH_CAUSES}
-    assert {*Cause, *fates, *kinds, *rule_ids.RULE_OF_CODE.values(), "unused-suppression"} == set(RULES)
+    assert {*Cause, *fates, *kinds, *rule_ids.RULE_OF_CODE.values(), "unused-suppression"} == set(RULES) - {
+        "unchecked-backout"
+    }
 
 
 @pytest.mark.slow

@@ -188,35 +188,12 @@ cluster res "%RES%" /addcheckpoints:"SOFTWARE\Corvin\Common"
 """),
 ]  # fmt: skip
 
-PROSE = [
-    Procedure("boxes.txt", MAIL, {5: "lost", 6: "lost"}, 1, "the console stops the role, then regedit is used", r"""
-Requested by: mail team      Window: Sat 02:00-04:00
-
-[ ] 02:00 Announce it in the channel
-[ ] 02:05 Failover Cluster Manager > Roles > Relay Role > Stop Role
-[ ] 02:10 POST1: regedit > HKLM\SOFTWARE\Corvin\Relay\Routes > Default = mx9
-[ ] 02:12 HKLM\SOFTWARE\Corvin\Relay  Retries: 3 -> 8
-[ ] 02:15 Failover Cluster Manager > Roles > Relay Role > Start Role
-"""),
-    Procedure("standby-first.txt", MAIL, {1: "lost"}, 1, "each node gets it while it hosts nothing", r"""
-1. On POST2: reg add HKLM\SOFTWARE\Corvin\Relay /v Port /t REG_DWORD /d 587 /f
-2. Reboot POST2.
-3. When POST2 is back, fail the Relay Role over to it.
-4. Repeat steps 1 and 2 on POST1.
-"""),
-    Procedure("heading.txt", MAIL, {4: "lost"}, 1, "typed on the passive node, which restarts before", r"""
-POST2 (passive):
-  shutdown /r /t 0
-  (wait for it to come back)
-  reg add HKLM\SOFTWARE\Corvin\Relay /v Port /t REG_DWORD /d 587 /f
-Move-ClusterGroup "Relay Role" POST2
-"""),
-    Procedure("places.md", MAIL, {3: "kept", 4: "lost", 5: "kept"}, 1, "a column says where each row is done", r"""
-| Step | Server | Action |
-|---|---|---|
-| 1 | both nodes | `reg add HKLM\SOFTWARE\Corvin\Common /v Proxy /d proxy4 /f` |
-| 2 | passive node | `reg add HKLM\SOFTWARE\Corvin\Relay /v Port /t REG_DWORD /d 587 /f` |
-| 3 | active node | Set `Retries` to 5 in `HKLM\SOFTWARE\Corvin\Relay` |
+PASTED = [
+    Procedure("standby-first.txt", MAIL, {2: "lost"}, 1, "the passive node gets it, and restarts before the move", r"""
+On POST2:
+1. reg add HKLM\SOFTWARE\Corvin\Relay /v Port /t REG_DWORD /d 587 /f
+2. shutdown /r /t 0
+3. Move-ClusterGroup "Relay Role" POST2
 """),
     Procedure("letter.txt", MAIL, {}, 3, "a letter without a command: what it asks for is not known", r"""
 Hi,
@@ -224,69 +201,46 @@ Hi,
 could you please change the port of the mail relay? It has to be 587 instead of 25.
 The setting is Port under HKLM\SOFTWARE\Corvin\Relay. Please do it on the standby first.
 """),
-    Procedure("ticket.txt", MAIL, {6: "lost"}, 1, "the second step is done while the relay is offline", r"""
-CHG-1182  Relay listens on port 587
+    Procedure("list.txt", MAIL, {6: "lost"}, 1, "the second step is done while the relay is offline", r"""
+// CHG-1182  Relay listens on port 587
 
-Run as administrator on POST1.
+On POST1:
 
-1. Stop the relay:  cluster res "Mail Relay" /offline
+1. cluster res "Mail Relay" /offline
 2. reg add HKLM\SOFTWARE\Corvin\Relay /v Port /t REG_DWORD /d 587 /f
 3. cluster res "Mail Relay" /online
 
-Rollback: the same with 25
+// Rollback: the same with 25
 """),
-    Procedure("both-nodes.txt", MAIL, {3: "kept"}, 0, "no checkpoint has it, and both nodes get it", r"""
-On both nodes, open an elevated prompt and type:
-
-    reg add HKLM\SOFTWARE\Corvin\Common /v Proxy /d proxy4 /f
-
-No restart is needed.
+    Procedure("both-nodes.txt", MAIL, {1: "kept", 2: "kept"}, 0, "no checkpoint has it, and both nodes get it", r"""
+On POST1: reg add HKLM\SOFTWARE\Corvin\Common /v Proxy /d proxy4 /f
+On POST2: reg add HKLM\SOFTWARE\Corvin\Common /v Proxy /d proxy4 /f
 """),
-    Procedure("regedit.txt", MAIL, {3: "kept"}, 0, "set in the editor, on the node that runs the relay", r"""
-1. RDP to POST1.
-2. Open regedit and go to HKEY_LOCAL_MACHINE\SOFTWARE\Corvin\Relay
-3. Set Port to 587
-4. Close regedit.
-"""),
-    Procedure("table.md", MAIL, {4: "lost"}, 1, "the commands of the table are typed from top to bottom", r"""
-| step | server | command |
-| --- | --- | --- |
-| 1 | POST1 | `cluster res "Mail Relay" /offline /wait` |
-| 2 | POST1 | `reg add HKLM\SOFTWARE\Corvin\Relay /v Retries /t REG_DWORD /d 5 /f` |
-| 3 | POST1 | `cluster res "Mail Relay" /online /wait` |
-"""),
-    Procedure("rollback.md", MAIL, {5: "kept", 12: "stranded"}, 1, "the rollback edits the key offline", r"""
-## Change
-
-Run this in a command prompt:
+    Procedure("blocks.md", MAIL, {8: "lost"}, 1, "the second block runs while the relay is offline", r"""
 ```cmd
-reg add HKLM\SOFTWARE\Corvin\Relay /v Retries /t REG_DWORD /d 5 /f
+cluster res "Mail Relay" /offline /wait
 ```
 
-## Rollback
+Wait 2 minutes.
 
 ```cmd
-cluster res "Mail Relay" /offline
-reg add HKLM\SOFTWARE\Corvin\Relay /v Retries /t REG_DWORD /d 3 /f
+reg add HKLM\SOFTWARE\Corvin\Relay /v Retries /t REG_DWORD /d 5 /f
+cluster res "Mail Relay" /online /wait
 ```
 """),
     Procedure("installer.txt", MAIL, {2: "kept"}, 3, "nobody knows what the installer does to the registry", r"""
-1. Run setup.exe of the new relay on POST1.
+1. setup.exe /quiet
 2. reg add HKLM\SOFTWARE\Corvin\Relay /v Banner /d new /f
 """),
-    Procedure("repeat.txt", MAIL, {1: "kept"}, 0, "the second step does the first one on the other node", r"""
-1. On POST1: reg add HKLM\SOFTWARE\Corvin\Common /v Proxy /d proxy4 /f
-2. Repeat step 1 on POST2.
-"""),
     Procedure("wiki.md", SCAN, {5: "kept"}, 0, "typed on the node that hosts the role, which then moves", r"""
-Log on to the node that hosts the Scan Role.
+On SCAN2:
 
 ```powershell
 $key = 'HKLM:\SOFTWARE\Lumen\Scan'
 Set-ItemProperty $key -Name Depth -Value 8
 ```
 
-Then move the Scan Role to SCAN3 in Failover Cluster Manager.
+- `Move-ClusterGroup 'Scan Role' -Node SCAN3`
 """),
 ]  # fmt: skip
 
@@ -421,19 +375,17 @@ Resume-ClusterNode -Name POST1 | Out-Null
 """),
 ]  # fmt: skip
 
-PROCEDURES = [each._replace(text=_text(each.text)) for each in (*BATCH, *PROSE, *POWERSHELL)]
+PROCEDURES = [each._replace(text=_text(each.text)) for each in (*BATCH, *PASTED, *POWERSHELL)]
 
 
 def _of_the_field() -> Iterator[Procedure]:
-    """Tickets, plans and scripts as their authors saved them, in `field/`."""
+    """Scripts and console sessions as their authors saved them, in `field/`."""
     folder = Path(__file__).with_name("field")
-    inconclusive = (folder / "inconclusive.list").read_text("utf-8").splitlines()[1:]
     for file, right in json.loads((folder / "right.json").read_text("utf-8")).items():
         lines = {int(line): fate for line, fate in right["lines"].items()}
         cluster = (folder / f"{right['cluster']}.cluster").read_text("utf-8")
         text = (folder / file).read_text("utf-8")
-        status = 3 if file in inconclusive else right["status"]
-        yield Procedure(file, cluster, lines, status, right["why"], text, right.get("on"))
+        yield Procedure(file, cluster, lines, right["status"], right["why"], text, right.get("on"))
 
 
 PROCEDURES += _of_the_field()

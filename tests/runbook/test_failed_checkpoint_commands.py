@@ -126,16 +126,16 @@ def test_a_powershell_script(shape):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("file", "text", "line"),
+    ("file", "text", "lines"),
     [
-        ("change.txt", f"$port = 81\n{STOP}\nEnter-PSSession A\n{EDIT}\nexit\n{START}", 5),
-        ("change.cmd", f"cluster res App /removecheckpoints:SOFTWARE\\App\n{CHANGE}", 4),
-        ("change.ps1", f"{STOP}\n{EDIT}\nif ($?) {{ {START}; exit 0 }}\nexit 2", 3),
+        ("change.txt", f"$port = 81\n{STOP}\nEnter-PSSession A\n{EDIT}\nexit\n{START}", ()),
+        ("change.cmd", f"cluster res App /removecheckpoints:SOFTWARE\\App\n{CHANGE}", (4,)),
+        ("change.ps1", f"{STOP}\n{EDIT}\nif ($?) {{ {START}; exit 0 }}\nexit 2", (3,)),
     ],
 )
-def test_untested_commands_are_named_and_do_not_prevent_the_start(file, text, line):
+def test_untested_commands_are_named_and_do_not_prevent_the_start(file, text, lines):
     fix = correct(file, text)
-    assert fix.untested == (line,)
+    assert fix.untested == lines
     assert [count_starts(run(file, fix.text, failing)[1]) for failing in (0, 1)] == [1, 1]
 
 

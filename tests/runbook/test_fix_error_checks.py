@@ -149,25 +149,8 @@ def test_a_failing_command_is_excused_only_as_a_symptom_of_an_existing_loss(owne
     assert _only_adds_symptoms(run(REG), fixed) is is_excused
 
 
-def test_commentary_is_no_obstacle_where_the_edit_is_lost_anyway():
-    stop, edit = "Cluster Administrator: right-click Quotes, Take Offline.", f"On ALDER:\n   {REG}"
-    found = fix("a.txt", f"1. {stop}\n2. {edit}\n3. {ON}\n")
-    assert found.text == f"1. {edit}\n2. {stop}\n3. {ON}\n"
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("other_loss", ["", f"5. {ADD} x\n"], ids=["alone", "other loss"])
-def test_a_fix_does_not_send_commentary_from_the_active_node_to_a_passive_one(other_loss):
-    stop = f"1. On node ALDER: {OFF}\n"
-    found = fix(
-        "a.txt", f"{stop}2. On the active node:\n   {REG}\n3. {ON}\n4. The vendor's tuning follows.\n{other_loss}"
-    )
-    assert found.text.startswith(stop)
-    assert found.keeps_everything
-
-
 def test_a_moved_step_for_the_active_node_is_not_tied_to_the_first_owner():
-    stop, edit = f"On ALDER: {OFF}", f"On the active node:\n   {REG}"
+    stop, edit = f"On ALDER: {OFF}", f"On the node that owns Quotes Role:\n   {REG}"
     assert fix("a.txt", f"1. {stop}\n2. {edit}\n3. {ON}\n").text == f"1. {edit}\n2. {stop}\n3. {ON}\n"
 
 

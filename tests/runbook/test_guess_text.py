@@ -1,4 +1,4 @@
-"""The names that a ticket gives to a guessed cluster, and the description of that guess."""
+"""The names that pasted headings give to a guessed cluster, and the description of that guess."""
 
 import pytest
 
@@ -7,25 +7,12 @@ from failsim.scenario.script_protocol import Inputs
 from failsim.scripts.runbook.loading.infer import Guess, GuessedInstance
 from failsim.scripts.runbook.loading.infer_clues import Clue, Kind
 from failsim.scripts.runbook.loading.infer_report import describe_guess, guess_to_file, init_command
-from failsim.scripts.runbook.loading.infer_text import ticket_clues
+from failsim.scripts.runbook.loading.infer_text import pasted_clues
 
 
-@pytest.mark.parametrize(
-    ("text", "kind", "names"),
-    [
-        ("The active node is SQL01.", Kind.OWNER, {"SQL01"}),
-        ("Start with SQL02 (passive).", Kind.PASSIVE, {"SQL02"}),
-        ("Stop the Ledger role.", Kind.GROUP, {"Ledger"}),
-        ("Stop the Fax Service.", Kind.RESOURCE, {"Fax Service"}),
-        ("Stop the SQL Server service.", Kind.RESOURCE, set()),
-        ("Take SQL Server (PROD) offline.", Kind.INSTANCE, {"PROD"}),
-        ("In SQL Server Configuration Manager, open Protocols for FIN.", Kind.INSTANCE, {"FIN"}),
-        ("Open MSSQL15.FIN.", Kind.INSTANCE_ID, {"MSSQL15.FIN"}),
-        (r"In SSMS, connect to SQLVNN\PROD as CONTOSO\ANN.", Kind.SQL_HOST, {"SQLVNN"}),
-    ],
-)
-def test_the_names_in_a_ticket(text, kind, names):
-    assert {clue.name for clue in ticket_clues(text) if clue.kind is kind} == names
+def test_the_nodes_in_headings():
+    text = "On SQL01:\n2. On SQL02: hostname\nrem on SQL03\nOn Monday:\necho on SQL04"
+    assert [clue.name for clue in pasted_clues(text)] == ["SQL01", "SQL02", "SQL03"]
 
 
 @pytest.mark.parametrize(

@@ -70,10 +70,10 @@ CASES = {
         (),
         ["kept", "kept"],
     ),
-    "a ticket": (
+    "pasted commands": (
         "a.txt",
-        "The active node is APP1.\n\n1. Log on to APP2.\n2. Set Port to 9 in HKLM\\SOFTWARE\\Tern\\Billing.\n"
-        "3. Move the Billing role to APP2.\n",
+        "On APP1:\n1. Stop-ClusterGroup Billing\n2. reg add HKLM\\SOFTWARE\\Tern\\Billing /v Port /d 9 /f\n"
+        "On APP2:\n3. Start-ClusterGroup Billing\n",
         (),
         ["lost"],
     ),

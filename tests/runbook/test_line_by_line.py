@@ -11,7 +11,6 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 
 import failsim
-from failsim.scripts.runbook.loading.load import taken_for_talk
 from tests import sizes
 from tests.library import RUNBOOKS, scenario
 
@@ -176,9 +175,9 @@ MISTAKES = {
     f"C:\\> cls & {PORT} /k": f"x.txt:1:{len(PORT) + 13}: ",
     "reg add HKLM\\SOFTWARE\\X ^\n  /v Port ^\n    /t REG_WORD /d 1": "x.txt:3:8: unknown type 'REG_WORD'",
     "reg add HKLM\\SOFTWARE\\X ^\n  /v Port ^\n/d 1 ^f": "x.txt:3:6: unexpected argument 'f'",
-    "\n[NODE7]: PS C:\\> exit": "x.txt:2:2: unknown node 'NODE7'; did you mean 'NODE",
+    "\n[NODE7]: PS C:\\> cls": "x.txt:2:2: unknown node 'NODE7'; did you mean 'NODE",
     f"Invoke-Command NODE1,NODE3 {{ {PORT} }}": "x.txt:1:22: unknown node 'NODE3'",
-    "Enter-PSSession NODE3": "x.txt:1:17: unknown node 'NODE3'",
+    "Enter-PSSession NODE3\ncls": "x.txt:1:17: unknown node 'NODE3'",
     r"reg import \\files\changes\port.reg": r"x.txt:1:1: file '\\files\changes\port.reg' not found",
     "": "x.txt:1:1: the file is empty; ",
     "rem nothing": "x.txt:1:1: no commands found; ",
@@ -215,9 +214,8 @@ def test_error_location_points_to_the_word(before: list[str], prompt: str, words
         # A mix of batch and PowerShell syntax can have an error of its own.
         assume(str(error) != str(mistake(text.replace("/ofline", "/offline"))))
         assert str(error).startswith(f"x.txt:{line}:{column}: ")
-    else:  # a text that is read as a ticket has no load errors
-        ticket = failsim.runbook("x.txt", CLUSTER, text=text)
-        listed = [*(each.location.line for each in failsim.run(ticket).unresolved), *taken_for_talk(ticket)]
+    else:  # a script has no typing errors
+        listed = [each.location.line for each in run_text(text).unresolved]
         first_line = text.count("\n", 0, text.rindex("cluster")) + 1
         assert any(first_line <= each <= line for each in listed)
 

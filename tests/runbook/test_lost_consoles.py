@@ -1,4 +1,4 @@
-"""The operator of a ticket or a pasted list outlasts the crash of a node, whichever node the procedure starts on."""
+"""The operator of a pasted list outlasts the crash of a node, whichever node the procedure starts on."""
 
 import pytest
 
@@ -8,7 +8,7 @@ from tests.support.two_role_checks import CLUSTER, EDIT
 
 PROCEDURES = {
     "commands": f"[A]: PS C:\\> Start-Sleep 60\n[B]: PS C:\\> {EDIT}",
-    "prose": f"1. On A, run `Get-ClusterGroup`.\n2. Wait 60 seconds.\n3. On B, run `{EDIT}`.",
+    "prose": f"1. On A: `Get-ClusterGroup`\n2. Wait 60 seconds.\n3. On B: `{EDIT}`",
     "powershell": f"Start-Sleep 60\nInvoke-Command B {{ {EDIT} }}",
 }
 

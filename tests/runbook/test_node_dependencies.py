@@ -38,7 +38,6 @@ LOGS = (
         ("a.ps1", f"if ($false) {{ reg export {KEY} a.reg /y }}\n{PORT}", {"on": "BIRCH"}, OWNER),
         ("a.cmd", f"reg export HKLM\\SOFTWARE\\Lark a.reg /y\n{ADD} x", {}, EVERY),
         ("a.txt", f"1. On BIRCH: reg export {KEY} a.reg /y\n2. On BIRCH: {PORT}", {}, OWNER),
-        ("a.txt", f"1. On BIRCH, back up the registry key.\n2. On BIRCH: {PORT}", {}, OWNER),
         ("a.ps1", f"param($N)\nicm $N {{ {SET} x }}", {"arguments": ["BIRCH"]}, "for every node, with its name as -N"),
         ("a.ps1", f"icm $args[0] {{ {SET} x }}", {"arguments": ["BIRCH"]}, "as $args"),
         ("a.ps1", f"foreach ($n in (Get-ClusterNode).Name) {{\n  icm $n {{ {SET} x }}\n  break\n}}", {}, "skips the"),
@@ -189,8 +188,3 @@ def test_a_change_that_saves_no_write_is_not_a_partial_fix_even_if_its_lines_are
 def test_a_fix_may_add_a_node_but_not_repeat_an_edit_on_one(nodes, is_repeated):
     old, new = (trace(f"icm {names} {{ {SET} x }}") for names in ("ALDER", nodes))
     assert find_difference(old, new) == "the fix would repeat an edit on the same node" * is_repeated
-
-
-def test_a_copy_in_a_ticket_changes_its_node_together_with_the_edit():
-    text = f"1. On BIRCH, copy the license file.\n2. On BIRCH: {PORT}"
-    assert fix("a.txt", text).text == text.replace("BIRCH", "ALDER")

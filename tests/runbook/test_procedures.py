@@ -27,12 +27,3 @@ def test_procedure_gets_the_expected_verdict(procedure):
         fates[line] = max(fates.get(line, "kept"), str(write.fate), key=FROM_BEST.index)
     assert fates == {line: fate for line, fate in procedure.lines.items() if fate != "not run"}, procedure.why
     assert exit_code_for_runs([verdict]) == procedure.status, procedure.why
-
-
-def test_unanalyzed_row_does_not_continue_into_the_next():
-    cost = next(each for each in PROCEDURES if each.file == "cost.txt")
-    head, rule, stop, copy, change, edit, start, *_ = cost.text.split("\n")
-    by_hand = copy.replace("Copy T:\\Data to T:\\Data.old", "Reinstall Dispatch from the share")
-    text = "\n".join((head, rule, change, edit, stop, by_hand, start))
-    verdict = failsim.run(failsim.runbook("cost.txt", failsim.loads(cost.cluster), text=text))
-    assert [each.line for each in verdict.passed_over] == [6]

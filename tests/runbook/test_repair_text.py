@@ -357,8 +357,8 @@ def on_b(code):
         ("cmd", False, REG, REMOTE_REG),
         ("cmd", True, f"{REG}\nif errorlevel 1 exit", f"{REG}\nif not errorlevel 1 {REMOTE_REG}"),
         ("cmd", False, "regedit /s a.reg", None),
-        ("prose", True, f"1. {REG}", f"1. {REG}\n   {REMOTE_REG}"),
-        ("prose", False, f"Run `{EDIT}` now.", f"Run `Invoke-Command -ComputerName B {{ {EDIT} }}` now."),
+        ("commands", True, f"1. {REG}", f"1. {REG}\n   {REMOTE_REG}"),
+        ("commands", False, f"1. `{EDIT}`", f"1. `Invoke-Command -ComputerName B {{ {EDIT} }}`"),
         ("powershell", False, f"sp $key Port '$1'\n{START}", on_b("sp $using:key Port '$1'")),
         ("powershell", False, "sp @edit -ea Stop", on_b("sp @using:edit -ea Stop") + " -ErrorAction Stop"),
         ("powershell", False, "sp K V $a.b", "$argument1_1 = $a.b\n" + on_b("sp K V $using:argument1_1")),
@@ -390,7 +390,6 @@ def test_a_long_remote_edit_has_short_lines():
     ("line", "expected"),
     [
         ("$nodes = 'N1', 'N10'", "$nodes = 'N1', 'N10', 'N2'"),
-        ("On all nodes, except N2:", "On all nodes:"),
         ("icm ((Get-ClusterNode).Name -ne $owner)", "icm ((Get-ClusterNode).Name)"),
         ("for %%n in (N1 N2 N10) do", None),
         ("On N1:", None),
@@ -404,8 +403,6 @@ def test_only_a_line_with_one_target_is_renamed():
     assert list(retarget.substitute_node("N2 is busy, so use N10", NODES[1:])) == ["N2 is busy, so use N2"]
     assert not list(retarget.substitute_node("Copy from N1 to N2", NODES))
     assert retarget.use_network_name("sqlcmd -S N10", NODES, "SQL") == "sqlcmd -S SQL"
-    assert retarget.use_active_node("On a standby server:") == "On the active server:"
-    assert retarget.use_active_node("On the passive node, not the owner:") is None
 
 
 def test_the_lines_of_a_remote_session():
@@ -446,8 +443,8 @@ def test_a_node_is_not_renamed_if_another_change_uses_it(use, is_refused):
         ("cmd", "net stop App", f"if exist a.flag {REG}", True),
         ("cmd", "call :halt", f"{REG}\n:halt\nnet stop App\ngoto :eof", False),
         ("cmd", "call :save", f"{REG}\n:save\ncopy a b\ngoto :eof", True),
-        ("prose", "1. Wait until it is offline.", f"2. {REG}", False),
-        ("prose", "1. Storage switches the LUN.", f"2. {REG}", True),
+        ("commands", "1. Wait until App is offline.", f"2. {REG}", False),
+        ("commands", "1. // Storage switches the LUN.", f"2. {REG}", True),
     ],
 )
 def test_what_an_edit_may_move_above(shell, passed, moved, is_refused):
@@ -455,8 +452,7 @@ def test_what_an_edit_may_move_above(shell, passed, moved, is_refused):
     assert reason == (f"moving the edit above '{passed}' could change the result" if is_refused else "")
 
 
-def test_a_fix_keeps_tables_and_step_numbers_intact():
-    assert find_layout_problem(["|a|", "|b|"], ["|a|", REG, "|b|"]) == "the fix would split a table"
+def test_a_fix_keeps_step_numbers_in_order():
     assert "out of order" in find_layout_problem(["rem Step 1", "rem Step 2"], ["rem Step 2", "rem Step 1"])
 
 
@@ -467,8 +463,8 @@ def test_a_fix_keeps_tables_and_step_numbers_intact():
         ("powershell", "ni -Pa $k -Name:X", "if (-not (Test-Path (Join-Path $k X))) { ni -Pa $k -Name:X }"),
         ("powershell", "$key = ni $k", "$key = $(if (Test-Path $k) { Get-Item $k } else { ni $k })"),
         ("powershell", "ni $k -Value 1", None),
-        ("prose", "Run `ni K -Force`.", "Run `if (-not (Test-Path K)) { ni K -Force }`."),
-        ("prose", "Run `ni (K`.", None),
+        ("commands", "1. `ni K -Force`", "1. `if (-not (Test-Path K)) { ni K -Force }`"),
+        ("commands", "1. `ni (K`", None),
     ],
 )
 def test_new_item_runs_only_for_a_missing_key(shell, text, expected):
@@ -481,8 +477,6 @@ def test_new_item_runs_only_for_a_missing_key(shell, text, expected):
         ("powershell", [STOP, "$port = 1", "$other = 2", "sp K Port $port"], 3, 0, [1, 3, 0, 2]),
         ("powershell", [STOP, r"pushd HKLM:\SOFTWARE", "sp App Port 1", "popd", START], 2, 0, [1, 2, 3, 0, 4]),
         ("cmd", ["echo Stopping", "net stop App", REG], 2, 1, [2, 0, 1]),
-        ("prose", ["- Stop the role.", "- Open regedit.", "- Set Port to 1."], 2, 0, [1, 2, 0]),
-        ("prose", ["- Stop the role.", f"- {REG}", "- Do the same on B."], 1, 0, [1, 2, 0]),
     ],
 )
 def test_an_edit_moves_with_the_steps_that_belong_to_it(shell, lines, edit, stop, order):
@@ -491,32 +485,19 @@ def test_an_edit_moves_with_the_steps_that_belong_to_it(shell, lines, edit, stop
 
 
 @pytest.mark.parametrize(
-    ("old", "new"), [("step 3", "step 1"), ("steps 1-2", "steps 2-3"), ("steps 2 to 3", "steps 1 and 3")]
-)
-def test_references_follow_the_moved_steps(old, new):
-    editor = ProcedureEditor(f"1. Stop the role.\n2. Tell Ops.\n3. {REG}\n4. Record {old}.", "prose")
-    assert editor.move_above([2], 0).text == f"1. {REG}\n2. Stop the role.\n3. Tell Ops.\n4. Record {new}."
-
-
-TABLE = "| Name | Data |\n| --- | --- |\n| Port | 1 |\n| Mode | 2 |"
-
-
-@pytest.mark.parametrize(
     ("text", "line", "expected"),
     [
-        (f"1. {REG}\n2. Start it.", 0, f"1. REMOVE\n2. {REG}\n3. ADD\n4. Start it."),
+        (f"1. {REG}\n2. net start App", 0, f"1. REMOVE\n2. {REG}\n3. ADD\n4. net start App"),
         (f"C:\\>{REG}", 0, f"C:\\>REMOVE\nC:\\>{REG}\nC:\\>ADD"),
-        (f"| Run | `{REG}` |", 0, f"| Run | `REMOVE` |\n| Run | `{REG}` |\n| Run | `ADD` |"),
-        (TABLE, 2, f"REMOVE\n\n{TABLE}\n\nADD"),
     ],
 )
-def test_commands_are_inserted_in_the_format_of_a_ticket(text, line, expected):
-    assert ProcedureEditor(text, "prose").insert_around([line], "REMOVE", "ADD") == expected
+def test_commands_are_inserted_in_the_format_of_their_neighbor(text, line, expected):
+    assert ProcedureEditor(text, "commands").insert_around([line], "REMOVE", "ADD") == expected
 
 
-@pytest.mark.parametrize(("edit", "node"), [(REG, "N2"), (f"On N1, run {REG}", None)])
+@pytest.mark.parametrize(("edit", "node"), [(REG, "N2"), (f"On N1: {REG}", None)])
 def test_the_node_that_a_moved_step_would_lose(edit, node):
-    editor = ProcedureEditor(f"1. Stop the role.\n2. Log on to N2.\n3. {edit}", "prose")
+    editor = ProcedureEditor(f"1. net stop App\n2. On N2:\n3. {edit}", "commands")
     assert editor.find_passed_node([2], 0, NODES) == node
 
 
@@ -527,10 +508,10 @@ def test_commands_on_one_line_change_places_unless_they_are_conditional(separato
     assert bool(line.to_reorder(0)) is is_refused
 
 
-def test_a_ticket_keeps_its_node_for_a_step_without_a_known_effect():
-    step = "2. Install the agent."
-    assert barriers(f"1. Log on to B.\n{step}", "prose").to_rename([0]).endswith(f"also affect '{step}'")
-    assert not barriers("1. Log on to B.\n2. On A, install the agent.", "prose").to_rename([0])
+def test_a_list_keeps_its_node_for_a_step_without_a_known_effect():
+    step = "2. // Install the agent."
+    assert barriers(f"1. On B:\n{step}", "commands").to_rename([0]).endswith(f"also affect '{step}'")
+    assert not barriers("1. On B:\n2. On A: // install the agent.", "commands").to_rename([0])
 
 
 # --- comparing effects

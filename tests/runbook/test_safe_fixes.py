@@ -205,25 +205,18 @@ def test_a_machine_wide_key_is_not_checkpointed():
     assert found.goal.endswith("each change on line 3 is made while the resource is online")
 
 
-def test_a_table_stays_whole():
-    table = "| Value | Type | New |\n|---|---|---|\n| Port | DWORD | 587 |"
-    lead = "On POST1, stop the Relay Role. Then set these values under HKLM\\SOFTWARE\\Corvin\\Relay:"
-    found = fix("a.txt", lead, "", table, "", "Finally start the Relay Role.")
-    assert f"{lead}\n\n{table}\n\nAdd-ClusterCheckpoint" in found.text
-
-
 def test_steps_stay_in_order():
     found = fix("a.ps1", "# Step 1", STOP, "# Step 2", EDIT, "# Step 3", START)
     assert [line.strip() for line in found.text.split("\n") if "# Step" in line] == ["# Step 1", "# Step 2", "# Step 3"]
     assert found.verdict.passed
 
 
-def test_a_ticket_keeps_its_copy_before_the_edit():
-    found = fix("a.txt", f"1. {OFF}", "2. Copy E:\\Spool to F:\\Spool", f"3. POST1: {PORT}", f"4. {ON}")
+def test_a_list_keeps_its_copy_before_the_edit():
+    found = fix("a.txt", f"1. {OFF}", "2. xcopy E:\\Spool F:\\Spool", f"3. On POST1: {PORT}", f"4. {ON}")
     assert found.text.split("\n")[1:5] == [
-        "2. Copy E:\\Spool to F:\\Spool",
+        "2. xcopy E:\\Spool F:\\Spool",
         f"3. {REMOVE}",
-        f"4. POST1: {PORT}",
+        f"4. On POST1: {PORT}",
         f"5. {ADD}",
     ]
 

@@ -1,4 +1,4 @@
-"""The commands after `exit` in a ticket or pasted text."""
+"""The commands after `exit` in pasted text."""
 
 import pytest
 
@@ -82,8 +82,8 @@ def test_a_safe_second_part_passes(first):
     assert answer("change.txt", f"{first}\n\n{EDIT.replace('Mode', 'Other')}").passed
 
 
-def check_ticket(language, first, second):
-    text = f"Run:\n```{language}\n{first}\n```\nThen:\n```{language}\n{second}\n```"
+def check_blocks(language, first, second):
+    text = f"```{language}\n{first}\n```\n```{language}\n{second}\n```"
     return failsim.check_procedure("change.txt", cluster(), text=text)
 
 
@@ -100,20 +100,20 @@ ENDINGS = [
 
 
 @pytest.mark.parametrize(("language", "ending"), ENDINGS)
-def test_a_ticket_continues_after_a_block_that_exits(language, ending):
-    assert check_ticket(language, EDIT + ending, BATCH_LOSS + ending).passed is False
+def test_the_operator_continues_after_a_block_that_exits(language, ending):
+    assert check_blocks(language, EDIT + ending, BATCH_LOSS + ending).passed is False
 
 
 @pytest.mark.sampled(one_in=4)
 @pytest.mark.parametrize(("language", "ending"), ENDINGS)
 def test_a_safe_block_after_an_exit_passes(language, ending):
-    assert check_ticket(language, EDIT + ending, EDIT.replace("Mode", "Other")).passed
+    assert check_blocks(language, EDIT + ending, EDIT.replace("Mode", "Other")).passed
 
 
-def test_exit_discards_the_variables_of_a_ticket():
+def test_exit_discards_the_variables_of_a_code_block():
     use = EDIT.replace("live", "$mode")
-    assert check_ticket("powershell", "$mode = 'live'", use).passed
-    assert check_ticket("powershell", "$mode = 'live'\nexit", use).passed is None
+    assert check_blocks("powershell", "$mode = 'live'", use).passed
+    assert check_blocks("powershell", "$mode = 'live'\nexit", use).passed is None
 
 
 @pytest.mark.parametrize(
@@ -121,11 +121,11 @@ def test_exit_discards_the_variables_of_a_ticket():
     [("cmd", "exit /b 0", False), ("powershell", "exit 0", False), ("cmd", "exit\n:unused", True)],
 )
 def test_a_code_block_continues_after_exit_except_with_a_subroutine(language, ending, passed):
-    assert check_ticket(language, f"{EDIT}\n{ending}\n{BATCH_LOSS}", "echo done").passed is passed
+    assert check_blocks(language, f"{EDIT}\n{ending}\n{BATCH_LOSS}", "echo done").passed is passed
 
 
 @pytest.mark.sampled(one_in=5)
-@pytest.mark.parametrize("layout", ["$idle = 1\n{}", "On NODE1, run:\n```powershell\n{}\n```"])
+@pytest.mark.parametrize("layout", ["$idle = 1\n{}", "On NODE1:\n```powershell\n{}\n```"])
 @pytest.mark.parametrize("ending", ["\nexit 0", "\nexit # back", "; exit"])
 def test_each_form_of_exit_leaves_a_remote_session(layout, ending):
     found = answer("change.txt", layout.format(f"Enter-PSSession NODE2\nhostname{ending}\n{EDIT}"))

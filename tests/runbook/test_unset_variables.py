@@ -24,9 +24,7 @@ def test_stored_code_may_come_before_the_assignment(text):
     assert check(text).passed is True
 
 
-@pytest.mark.parametrize(
-    ("first", "second", "passed"), [("port", "other", True), ("other", "port", None), ("other", "other", None)]
-)
-def test_a_ticket_must_set_it_on_the_same_node(first, second, passed):
+@pytest.mark.parametrize(("first", "second", "passed"), [("port", "other", True), ("other", "port", None)])
+def test_pasted_commands_must_set_it_on_the_same_node(first, second, passed):
     steps = ("NODE1", f"${first} = 1"), ("NODE2", f"${second} = 1"), ("NODE1", EDIT)
-    assert check("".join(f"On {node}, run this:\n\n    {line}\n\n" for node, line in steps)).passed is passed
+    assert check("".join(f"On {node}:\n\n    {line}\n\n" for node, line in steps)).passed is passed

@@ -80,16 +80,6 @@ def test_a_stopped_replica_accepts_no_connection() -> None:
 
 
 @pytest.mark.parametrize(
-    "step",
-    ["In SQL Server Configuration Manager, add trace flag 1448.", "In SSMS, set the number of error logs to 30."],
-)
-def test_a_ticket_changes_the_replica_that_the_operator_is_on(step: str) -> None:
-    steps = [f"Log on to {node}.\n{step}\nRestart the SQL Server service.\n" for node in NODES]
-    assert outcome("".join(steps), "ticket.txt") == KEPT
-    assert outcome(steps[1], "ticket.txt") == (False, {("SQL02", "unprotected")})
-
-
-@pytest.mark.parametrize(
     ("entry", "problem"),
     [
         ("version: 2019", "missing required key 'network_name'"),

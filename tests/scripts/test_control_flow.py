@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.syntax.powershell.parser import is_valid_script
 from tests.scripts.sampling import with_safe_twins
-from tests.support.tickets import CLUSTER
+from tests.support.license_server import CLUSTER
 
 cluster = CLUSTER.load()
 

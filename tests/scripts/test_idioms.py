@@ -8,7 +8,7 @@ import pytest
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from tests.scripts.sampling import sample_passes
-from tests.support.tickets import CLUSTER
+from tests.support.license_server import CLUSTER
 
 cluster = CLUSTER.load()
 

@@ -7,7 +7,6 @@ import pytest
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.explore.runs import executors
-from failsim.scripts.tickets.document import limits
 from failsim.syntax import safe_patterns
 from failsim.syntax.yaml_document import ScenarioError
 from tests.scripts.stored import run_without_cases
@@ -17,7 +16,6 @@ KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = nodes("NODE1", "NODE2").checkpoint("Print", "Spooler", KEY, Port=80)
 EDIT = f"Set-ItemProperty HKLM:\\{KEY} Port 1"
 REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
-TICKET = f"Hi team,\n\n1. On NODE1, run: {REG}\n\n"
 
 
 def run(file: str, text: str, runner=failsim.run):
@@ -75,36 +73,16 @@ def test_a_replacement_cannot_grow_without_limit():
     assert "limit on data size" in reasons(run("a.ps1", f"$x = ('a' * 2000) -replace 'a', '$_'\n{EDIT}"))
 
 
-@pytest.mark.parametrize(
-    ("line", "why"),
-    [
-        ("A" * (limits.MAX_LINE_LENGTH + 1), "the line has more than 32,767"),
-        (f"```\n{' ' * limits.MAX_LINE_LENGTH}{REG}\n```", "the line has more than 32,767"),
-        ("and so on " * 401, "more than 4,000 characters"),
-        ("QUJD" * 251, "a word of more than 1,000"),
-        (f"| 2 | {'QUJD' * 251} |", "a word of more than 1,000"),
-        (f'Say "a{" " * 101}b".', "more than 100 spaces in a row"),
-    ],
-    ids=["line", "code", "paragraph", "word", "cell", "blanks"],
-)
-def test_a_long_line_in_a_ticket_is_reported_and_the_rest_is_analyzed(line, why):
-    verdict = run("a.txt", TICKET + line)
-    assert why in reasons(verdict)
+@pytest.mark.parametrize("prompt", ["", "C:\\> "])
+@pytest.mark.parametrize("piece", ["A", "and so on ", "QUJD+/", "- x ", '"a" '])
+def test_a_long_pasted_line_is_reported_and_the_rest_is_analyzed(prompt, piece):
+    verdict = run("a.txt", f"{prompt}{REG}\nSay {piece * 8_000}")
+    assert reasons(verdict)
     assert len(verdict.writes) == 1
 
 
-@pytest.mark.parametrize("length", [2_000, 40_000])
-def test_a_long_line_can_be_marked_as_harmless(length):
-    assert exit_code_for_runs([run("a.txt", f"{TICKET}# failsim: harmless\n{'A' * length}")]) == 0
-
-
-def test_a_long_line_in_a_pasted_session_is_reported():
-    assert "the line has more than" in reasons(run("a.txt", f"C:\\> {REG}\n{'A' * 40_000}"))
-
-
-def test_padding_and_long_commands_are_within_the_limits():
-    verdict = run("a.txt", f"{TICKET}reg add HKLM\\{KEY} /v Blob /d {'A' * 5_000} /f\n\nThanks,{' ' * 5_000}Bea")
-    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 2)
+def test_a_long_line_can_be_marked_as_harmless():
+    assert exit_code_for_runs([run("a.txt", f"{REG}\n# failsim: harmless\n{'A' * 40_000}")]) == 0
 
 
 @pytest.mark.slow

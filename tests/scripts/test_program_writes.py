@@ -102,7 +102,7 @@ def test_a_programs_write_is_kept_online_and_lost_offline(kind: str, line: str, 
     ("kind", "text"),
     [
         ("cmd", r"certutil -config N2\Maple -setreg CA\X 1"),
-        ("txt", "1. On N2, run certutil -setreg CA\\X 1\n"),
+        ("txt", "1. On N2: certutil -setreg CA\\X 1\n"),
         ("cmd", r"psexec \\N2 tool"),
         ("ps1", "Invoke-Command N2 { tool }"),
         ("cmd", "tool\n" + OFFLINE["cmd"].format("tool")),

@@ -15,7 +15,7 @@ from failsim.scripts.powershell.runtime.values import to_ps_string
 from failsim.syntax.errors import ParseError
 from tests.scripts.alone import Alone
 from tests.scripts.sampling import sample_passes
-from tests.support.tickets import CLUSTER
+from tests.support.license_server import CLUSTER
 
 cluster = CLUSTER.load()
 

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.support.tickets import CLUSTER
+from tests.support.license_server import CLUSTER
 
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Kestrel\License Seats"
 OPEN = "$s = New-PSSession LIC1; $t = New-PSSession LIC1\n"

@@ -41,7 +41,7 @@ def test_one_file_does_not_stand_for_two(tmp_path, name, folder, passed):
     ("name", "command", "file"),
     [
         ("a.cmd", "reg import {}", "x.reg"),
-        ("a.txt", "Import the file {} on NODE1.", "x.reg"),
+        ("a.txt", "On NODE1: reg import {}", "x.reg"),
         ("a.cmd", "call {}", "x.cmd"),
         ("a.ps1", "& {}", "x.ps1"),
         ("a.ps1", f"Set-ItemProperty HKLM:\\{KEY} Name (Get-Content {{}})", "x.txt"),
@@ -230,44 +230,6 @@ def test_a_second_session_replaces_the_first(tmp_path, text):
 def test_a_method_does_not_hide_the_branch_that_powershell_takes(tmp_path, condition):
     script = f"if ({condition}) {{ Invoke-Command NODE2 {{ {EDIT} }} }}\n{EDIT.replace('Port', 'Other')}"
     assert check(tmp_path, script, {}, "a.ps1").passed is not True
-
-
-@pytest.mark.parametrize(
-    ("between", "passed"),
-    [("Check that the role is online on the other node.", None), ("Log on to the active node.", True)],
-)
-def test_the_operator_does_not_follow_a_role_to_the_other_node(tmp_path, between, passed):
-    steps = "Log on to the active node.", "Move the role to the other node.", between, f"Set Port to 2 in HKLM\\{KEY}."
-    ticket = "\n".join(f"{number}. {step}" for number, step in enumerate(steps, 1))
-    assert check(tmp_path, ticket, {}, "a.txt").passed is passed
-
-
-SET_PORT = f"Set Port to 2 in HKLM\\{KEY}."
-LOG_ON = "Log on to the active node."
-MOVE = "Move the role to the other node."
-
-
-@pytest.mark.parametrize(
-    ("steps", "passed"),
-    [
-        ([LOG_ON, "On the active node, fail the role over to the other node.", SET_PORT], None),
-        ([LOG_ON, MOVE, "Run Get-ClusterGroup Print | Select-Object OwnerNode", SET_PORT], None),
-        ([LOG_ON, MOVE, "Open cluadmin.msc and check the owner node.", SET_PORT], None),
-        ([LOG_ON, "Restart-Computer -Force", SET_PORT], None),
-        ([LOG_ON, f"{MOVE} Then log on to the active node.", SET_PORT], True),
-        ([MOVE, "Wait 2 minutes, then log on to the active node.", SET_PORT], True),
-        (["Print is on NODE1. I parked it at 05:40 and nothing is listening now.", SET_PORT, "Start Print."], None),
-        ([SET_PORT, "Start Print."], True),
-        ([SET_PORT, "Stop Print.", "Start Print.\nNB the first two are the wrong way round, sorry."], None),
-        (
-            ["// Renew the certificate on NODE2.", "Check the log on NODE1.", f"Back where you did that, run {EDIT}"],
-            None,
-        ),
-    ],
-)
-def test_a_ticket_passes_only_if_the_place_and_time_of_its_edit_are_clear(tmp_path, steps, passed):
-    ticket = "\n".join(f"{number}. {step}" for number, step in enumerate(steps, 1))
-    assert check(tmp_path, ticket, {}, "a.txt").passed is passed
 
 
 @pytest.mark.parametrize(("value", "passed"), [("04", False), ("0X4", False), ("5", True), ("1 -shl 2", None)])

@@ -156,8 +156,8 @@ class Batch(Script):
         super().__init__(*arguments, file="change.cmd", **options)
 
 
-class Ticket(Script):
-    """A ticket in prose, or pasted commands."""
+class Pasted(Script):
+    """Pasted commands."""
 
     def __init__(self, *arguments, **options):
         super().__init__(*arguments, file="change.txt", **options)

@@ -38,12 +38,6 @@ def test_a_change_that_depends_on_the_current_data_is_lost_on_the_passive_node(t
     assert lost(text) == [(value, "wrong-node")]
 
 
-def test_a_ticket_can_exchange_two_trace_flags():
-    text = "On OAK1, open Configuration Manager.\nRemove -T845 from the startup parameters.\n"
-    text += "Add -T3226 to the startup parameters.\n"
-    assert failsim.run(failsim.runbook("a.txt", CLUSTER, text=text)).passed
-
-
 @pytest.mark.parametrize(
     "text",
     [

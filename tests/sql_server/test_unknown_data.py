@@ -28,12 +28,6 @@ def test_fix_does_not_part_an_edit_from_its_lookup():
     assert fix("a.ps1", f"$k = '{ROOT}'\nif (Test-Path $k) {{ Set-ItemProperty $k NumErrorLogs 9 }}\n", "OAK2").summary
 
 
-def test_fix_sends_a_ticket_to_the_active_node():
-    text = "1. On the passive node, open SQL Server Configuration Manager.\n2. Set TCP Port to 14330.\n"
-    found = fix("a.txt", text)
-    assert (found.text, found.verdict.passed) == (text.replace("passive", "active"), True)
-
-
 @pytest.mark.parametrize(("numbers", "lines"), [([5], []), ([3, 5], [2]), ([3, 4], [])])
 def test_startup_parameter_after_a_gap_is_inconclusive(numbers, lines):
     verdict = run("".join(f"Set-ItemProperty '{ROOT}\\Parameters' SQLArg{at} '-T122{at}'\n" for at in numbers))

@@ -6,7 +6,7 @@ import zipfile
 import pytest
 
 import failsim
-from tests.support.tickets import CLUSTER, EDIT, found
+from tests.support.license_server import CLUSTER, EDIT, found
 
 COMPOUND = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + bytes(504)
 TASK = "- name: seats\n  win_regedit:\n    path: HKLM:\\SOFTWARE\\Kestrel\\License\n"
@@ -47,12 +47,10 @@ def test_an_unsupported_format_is_named_whatever_the_file_is_called(case, file):
 @pytest.mark.parametrize(
     "text",
     [
-        f"<p>Please run:</p>\n<pre>{EDIT}</pre>",
-        f"<!-- reviewed -->\nPlease run:\n{EDIT}",
+        f"<!-- reviewed -->\n{EDIT}",
         f"<# seats #>\n$seats = 80\n{EDIT}",
-        f"- hosts: LIC1\n- {EDIT}".replace("hosts", "Node"),
         f"// Converted from a file that began with %PDF-1.7\n{EDIT}",
     ],
 )
-def test_a_ticket_that_only_resembles_such_a_format_is_read(text):
+def test_a_text_that_only_resembles_such_a_format_is_read(text):
     assert found(text) == "kept"

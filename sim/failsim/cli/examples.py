@@ -25,7 +25,7 @@ SECTIONS = (
     "Start here: current Windows Server versions, in teaching order",
     "SQL Server",
     "More scenarios for Windows Server 2012 R2 and later",
-    "Scripts and tickets",
+    "Scripts and commands",
     "Collected clusters",
     "Windows NT 4.0 to Server 2003, from the original articles",
 )

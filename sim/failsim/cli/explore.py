@@ -236,7 +236,7 @@ def check(
     simplest timing that produces it. For each failure, it says at which times it occurs. If one time range decides
     whether a change is lost, a picture shows its fate in each phase, and a failure among those runs ends the search.
 
-    SCENARIO can also be a folder. To check a script or a ticket, use 'failsim runbook --check'.
+    SCENARIO can also be a folder. To check a script, use 'failsim runbook --check'.
 
     --map prints a map of the outcomes by time instead of the list of outcomes, even if nothing fails. So does --figure,
     by default for the steps that have a time range. With --page, failsim produces both the list and the map.

@@ -17,9 +17,8 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, format_line_ranges
 from failsim.scripts.report.acceptance import WARNINGS, Acceptance, is_suppressed_warning, list_suppressed
 from failsim.scripts.report.findings import LineFinding, findings, notes
-from failsim.scripts.report.ignored_sentences import drop_unresolved, ignored_as_lines
 from failsim.scripts.report.result_lines import summarize_check, summarize_procedure
-from failsim.scripts.runbook.loading.load import get_procedure_shell, taken_for_talk
+from failsim.scripts.runbook.loading.load import get_procedure_shell
 from failsim.scripts.runbook.procedure import LINE_REFERENCE, Procedure
 from failsim.scripts.runbook.result import Correction, to_checked_timings
 from failsim.syntax import lazy_re as re
@@ -27,7 +26,7 @@ from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import escape_to_one_line
 
-_COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "prose": "//", "tsql": "--"}
+_COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "commands": "//", "tsql": "--"}
 _MARKED = re.compile(r"\A(?:@rem|#|//|--) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
 """The warning line that an earlier incomplete fix added."""
 _NOT_CORRECTED = "NOT CORRECTED. Do not run this text: a change would still fail or be reverted"
@@ -130,11 +129,10 @@ def _list_findings(verdict: Verdict, warnings: Sequence[LineFinding]) -> tuple[l
 def _format_findings(
     procedure: Procedure, verdict: Verdict, shown: Sequence[LineFinding], text: str, name: str
 ) -> list[str]:
-    """A line for each ignored sentence, finding and assumption of `text`. `name`: the file name to cite."""
+    """A line for each finding and assumption of `text`. `name`: the file name to cite."""
     from failsim.scripts.report.formats.lines import format_finding_lines  # noqa: PLC0415 - it loads the rules
 
-    ignored = drop_unresolved(taken_for_talk(procedure.single_run(text)), verdict.unresolved)
-    return [*ignored_as_lines(ignored, name), *format_finding_lines((*shown, *notes(verdict.assumptions)), name)]
+    return list(format_finding_lines((*shown, *notes(verdict.assumptions)), name))
 
 
 def _choose_kind(shell: str, text: str) -> Kind:
@@ -150,7 +148,7 @@ def _deliver(
 ) -> None:
     """Write the text or its diff. A terminal gets characters; a file or a pipe gets the input's encoding."""
     try:
-        encoded = data if corrected == saved.text and not saved.is_mail else saved.encode(corrected)
+        encoded = data if corrected == saved.text else saved.encode(corrected)
     except UnicodeEncodeError as error:
         character = error.object[error.start]
         fail(f"{file}: this file's encoding cannot store {character!r}, which the fix needs; save the file as UTF-8")
@@ -174,7 +172,7 @@ def _diff(old_name: str, new_name: str, old: str, new: str) -> str:
 
 def _diff_bytes(old_name: str, new_name: str, saved: ProcedureFile, corrected: str, old: bytes, new: bytes) -> bytes:
     """A diff of the bytes, which `patch` can apply; in UTF-8 if the file's lines do not end with the byte LF."""
-    if saved.is_mail or saved.encoding.startswith("utf-16") or "\r" in saved.endings:
+    if saved.encoding.startswith("utf-16") or "\r" in saved.endings:
         return _diff(old_name, new_name, saved.text, corrected).encode("utf-8", "replace")
     # Latin-1 maps each byte to one character and back.
     texts = (data.decode("latin-1") for data in (os.fsencode(old_name), os.fsencode(new_name), old, new))
@@ -211,8 +209,6 @@ def _summarize_fix(
         yield "the change invalidates the script's signature; sign it again with Set-AuthenticodeSignature"
     if saved.needs_mark(corrected):
         yield "added a UTF-8 byte order mark, because the fix contains characters that are not ASCII"
-    if saved.is_mail:
-        yield "the output is the decoded text of the email in UTF-8, not an email file"
 
 
 def _describe_remaining_problem(verdict: Verdict) -> str:

@@ -98,7 +98,7 @@ def run(
     """Run scenarios and show failovers, downtime and lost changes.
 
     A scenario is a YAML file that describes a cluster, the commands and faults to simulate, and the expected result.
-    SCENARIO can also be a folder. To check a script or a ticket, use 'failsim runbook'.
+    SCENARIO can also be a folder. To check a script, use 'failsim runbook'.
 
     For a file without steps, it shows the cluster as failsim reads it: votes, roles, dependencies, checkpoints and
     timers, with a mark on each default or generated value.

@@ -1,4 +1,4 @@
-"""`failsim runbook`: checks scripts, command lists and tickets against a simulated cluster.
+"""`failsim runbook`: checks scripts and pasted commands against a simulated cluster.
 
 `runbook` turns the paths, the options and `failsim.toml` into targets: one `Target` is one file with one set of
 options. A single target goes to `_check_one`, and several go to `runbook_many`. The `_refuse` functions reject options
@@ -156,8 +156,7 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 @click.option(
     "--pace",
     metavar="TIME",
-    help=f"Delay between commands. Default: none for scripts; {PACE} for tickets and pasted commands "
-    f"({PACES} with --check).",
+    help=f"Delay between commands. Default: none for scripts; {PACE} for pasted commands ({PACES} with --check).",
 )
 @click.option("--call", metavar="COMMAND", help="Run COMMAND after a .ps1 or .psm1 has defined its functions.")
 @click.option(
@@ -252,7 +251,7 @@ def runbook(
 ) -> int:
     """Check whether a script's registry changes survive a failover.
 
-    PATH is a PowerShell script, a batch file, a T-SQL script, a list of commands or a change ticket; '-' reads standard
+    PATH is a PowerShell script, a batch file, a T-SQL script, or commands pasted from a console; '-' reads standard
     input. Nothing runs on your computer or cluster: failsim simulates the commands, and then a power loss on the owner
     node.
 

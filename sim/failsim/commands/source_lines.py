@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from itertools import pairwise
 
 from failsim.commands.hints import PROMPT
 from failsim.files.text import measure_indent
@@ -49,12 +50,12 @@ class SourceLine(YamlNode):
         return SourceLine(text.strip(), [(0, *self.place(start)), *later])
 
 
-def join_continued_lines(text: str) -> Iterator[SourceLine]:
+def join_continued_lines(text: str, first_number: int = 1) -> Iterator[SourceLine]:
     """Yield the non-blank lines, each joined with its continuation lines."""
     joined = ""
     parts: list[tuple[int, int, int]] = []
     lines = re.split(r"\r\n|\r|\n", text)
-    for number, line in enumerate(lines, 1):
+    for number, (line, below) in enumerate(pairwise((*lines, "")), first_number):
         # Drop a continuation prompt, or an indent that would only repeat a blank.
         start = 0
         if parts and (prompt := CONTINUATION_PROMPT.match(line)):
@@ -66,7 +67,7 @@ def join_continued_lines(text: str) -> Iterator[SourceLine]:
 
         if not COMMENT.match(joined) and (mark := _CONTINUATION_MARK.search(joined)):
             joined = joined[: mark.start()]
-        elif PROMPT.match(joined) and number < len(lines) and CONTINUATION_PROMPT.match(lines[number]):
+        elif PROMPT.match(joined) and CONTINUATION_PROMPT.match(below):
             # The next line begins with `>>` or `More?`.
             joined += " " if joined.rstrip().endswith(("|", ",")) else "\n"
         elif _BLOCK.match(joined) and count_open_braces(joined) > 0:

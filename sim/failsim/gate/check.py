@@ -19,7 +19,6 @@ from failsim.report.console.terminal import console
 from failsim.scenario.script_protocol import InputError
 from failsim.scripts.markers import SYNTAX
 from failsim.scripts.report.file_report import FileReport
-from failsim.scripts.report.ignored_sentences import ignored_as_lines
 from failsim.scripts.runbook.dependencies import with_dependencies
 from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
 from failsim.scripts.runbook.result import ProcedureResult
@@ -101,7 +100,7 @@ def build_report(target: Target, result: ProcedureResult, detail: Detail) -> Fil
         findings=tuple(result.findings()),
         suppressed=tuple(result.suppressed()),
         notes=tuple(result.notes()),
-        remarks=(*result.remarks, *ignored_as_lines(result.commentary, result.context.file)),
+        remarks=result.remarks,
         source=result.text,
         guessed=target.cluster is None,
         text=_render(result, detail) if detail.text else "",

@@ -79,7 +79,7 @@ class _Search:
 
     def refuse_empty(self, folder: str) -> None:
         problem = f"no scripts to check ({', '.join(SCRIPT_SUFFIXES)})"
-        remedy = f"name a ticket directly, or check 'include' and 'exclude' in {CONFIG_FILE}"
+        remedy = f"name a .txt file directly, or check 'include' and 'exclude' in {CONFIG_FILE}"
         self.refuse(folder, f"{folder}: {problem}; {remedy}")
 
     def _config_of(self, folder: Path) -> Config | None:

@@ -18,7 +18,7 @@ from failsim.syntax.sequences import distinct
 
 
 class Location(Frozen, order=True):
-    """A line in a script or ticket, or in a file that it calls.
+    """A line in a procedure, or in a file that it calls.
 
     `file` is empty for the main script. For a called file, `called_at` is the line of the main script that calls it.
 
@@ -143,14 +143,11 @@ UNLISTED_KEY = "unlisted-key"
 EXPOSED = "exposed"
 """The code of an entry for an unknown program that runs where a change would be lost, or that stops a resource."""
 
-UNCLEAR_SENTENCE = "unclear-sentence"
-"""The code of an entry for a sentence in a ticket that may be a comment or a change."""
+NOT_A_COMMAND = "not-a-command"
+"""The code of an entry for a pasted line that is neither a command nor its expected output."""
 
-UNCHECKED_BACKOUT, IDLE_BACKOUT = "unchecked-backout", "idle-backout"
-"""The codes of entries for a step of a ticket's backout that is not checked, and for a backout that does not run."""
-
-IN_BACKOUT = " in the backout"
-"""Ends the label of each command of a ticket's backout. In `RunFacts.handlers`, it marks a run that has entered one."""
+TICKET_SENTENCE = "ticket-sentence"
+"""The same in a step with `shell: prose`. The run omits that step, so it cannot show that an expectation fails."""
 
 WRONG_KEY = "wrong-key"
 """The code of an entry for a change to a key that SQL Server does not read. The remedy is the fix."""

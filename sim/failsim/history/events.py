@@ -242,9 +242,6 @@ class Checked(Event, kw_only=True, tag="checked"):
     unmet: tuple[Mismatch, ...]
 
 
-NO_COMMAND = "not a recognized command, so its effect is unknown"
-"""The reason given for skipping a sentence of a ticket."""
-
 CHANGED_NOTHING = "changed nothing"
 """The start of the message for a script whose conditions skipped all of its changes."""
 

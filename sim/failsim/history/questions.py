@@ -39,7 +39,7 @@ class QuestionKind(StrEnum):
     JOIN = "join"
     POLL = "poll"
     EXISTS = "exists"
-    BACKOUT = "backout"
+    BACKOUT = "backout"  # only in stored histories
 
 
 NODE_EVENTS = (QuestionKind.NODE, QuestionKind.PAUSE, QuestionKind.JOIN)

@@ -16,7 +16,7 @@ class OwnerCondition(Frozen, kw_only=True):
     """A pass that depends on the owner node: the procedure passes if `owner` owns `role`, but not with the `others`.
 
     `untried`: owners that were not checked. `guard`: the line to add. In a script, it stops the run on any other owner;
-    in a ticket, it says where to run the commands. `shell`: the shell that a script's guard is written for.
+    in pasted text, it says where to run the commands. `shell`: the shell that a script's guard is written for.
     """
 
     role: str

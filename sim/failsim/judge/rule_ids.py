@@ -1,6 +1,6 @@
 """The rule id of each kind of finding. `failsim.rules` describes the ids; tests/rules/test_rules.py compares both."""
 
-from failsim.history import account, notes
+from failsim.history import notes
 from failsim.history.account import Entry, Status
 
 TYPE_CHANGE = "type-change"
@@ -23,7 +23,6 @@ ALREADY_SET = "already-set"
 NOT_REACHED = "not-reached"
 UNFINISHED = "unfinished"
 INCOMPLETE_CHECK = "incomplete-check"
-UNCHECKED_BACKOUT = account.UNCHECKED_BACKOUT
 
 FAILING_WARNINGS = (QUORUM_LOST, LOST_UNDO)
 """The findings that no verdict of a run has, and that fail a procedure even without `--strict`."""
@@ -31,7 +30,7 @@ FAILING_WARNINGS = (QUORUM_LOST, LOST_UNDO)
 RULE_OF_CODE = {
     "unlisted-key": "unknown-value",
     "not-analyzed": "unsupported-command",
-    "unclear-sentence": "unsupported-command",
+    "not-a-command": "unsupported-command",
     "ignored-setting": "unsupported-command",
     "not-simulated": "unsupported-command",
     "invalid-command": "unsupported-command",
@@ -84,6 +83,4 @@ def entry_rule_id(entry: Entry) -> str:
     """The id of an entry of the account; empty for an assumption, which is not a finding."""
     if entry.status is Status.UNRESOLVED:
         return RULE_OF_CODE.get(entry.code, "unsupported-command")
-    if entry.code in (UNCHECKED_BACKOUT, account.IDLE_BACKOUT):
-        return UNCHECKED_BACKOUT
     return NOT_REACHED if entry.status is Status.NOT_REACHED else ""

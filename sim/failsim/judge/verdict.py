@@ -20,6 +20,7 @@ from failsim.declarations.assumptions import OUTSIDE_SUBNET
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.account import (
+    TICKET_SENTENCE,
     Entries,
     Entry,
     Status,
@@ -273,7 +274,7 @@ class Verdict:
         """The expectations that are not met, as objects."""
         expect = self.begin.expect
         timed = availability_failures(expect, self.availability) if expect.has_availability else ()
-        return (*self.untimed_failed, *(failure for failure in timed if self.uncertainty.is_certain(str(failure))))
+        return (*self.untimed_failed, *(failure for failure in timed if self._is_certain(failure)))
 
     @cached_property
     def untimed_failed(self) -> tuple[Failure, ...]:
@@ -283,7 +284,11 @@ class Verdict:
             for overwrite in self.overwrites:
                 lost = self.writes[overwrite.lost]
                 failed += (Failure(Subject.WRITES, lost.label or "", overwrite.text, lost.location, lost.id),)
-        return tuple(failure for failure in failed if self.uncertainty.is_certain(str(failure)))
+        return tuple(failure for failure in failed if self._is_certain(failure))
+
+    def _is_certain(self, failure: Failure) -> bool:
+        omits_steps = any(entry.code == TICKET_SENTENCE for entry in self.unresolved)
+        return not omits_steps and self.uncertainty.is_certain(str(failure))
 
     @property
     def all_warnings(self) -> tuple[ScenarioNote, ...]:

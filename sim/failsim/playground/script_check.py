@@ -1,4 +1,4 @@
-"""Checks a pasted script or ticket as `failsim runbook` does, for the tab "Check my script". It reads no file."""
+"""Checks a pasted procedure as `failsim runbook` does, for the tab "Check my script". It reads no file."""
 
 import time
 from collections.abc import Iterator
@@ -21,9 +21,9 @@ from failsim.rules import CLUSTERS, RULES
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import InputError
-from failsim.scripts.detect import ProcedureForm, detect, is_transcript, shell_for_line
-from failsim.scripts.environment import ScriptEnvironment
-from failsim.scripts.powershell.self_contained import has_only_known_commands
+from failsim.scripts.detect import is_transcript, is_tsql_text, shell_for_line
+from failsim.scripts.pasted.blocks import split_into_blocks
+from failsim.scripts.pasted.reader import read_pasted_text
 from failsim.scripts.report.result_lines import summarize_procedure
 from failsim.scripts.runbook.infer import infer_guess
 from failsim.scripts.runbook.loading.infer_report import guess_to_file
@@ -34,7 +34,7 @@ from failsim.syntax.yaml_document import ScenarioError
 MAX_SECONDS = 40
 """After this time, the remaining cases make the result inconclusive, and the search for a fix ends."""
 
-FILE_NAMES = {"powershell": "script.ps1", "cmd": "script.cmd", "tsql": "script.sql", "prose": "ticket.txt"}
+FILE_NAMES = {"powershell": "script.ps1", "cmd": "script.cmd", "tsql": "script.sql", "commands": "commands.txt"}
 
 _NO_FILES = "this page reads no files, so use 'failsim runbook' on the command line"
 PastedText = Annotated[str, Meta(max_length=50_000)]
@@ -44,7 +44,7 @@ class CheckRequest(Struct, tag_field="kind", tag="check", forbid_unknown_fields=
     """`cluster_file` is the YAML text that applies if `cluster` is `pasted`."""
 
     script: PastedText
-    language: Literal["auto", "powershell", "cmd", "tsql", "prose"] = "auto"
+    language: Literal["auto", "powershell", "cmd", "tsql", "commands"] = "auto"
     cluster: Literal["basic", "sql-known", "guess", "pasted"] = "guess"
     cluster_file: PastedText = ""
 
@@ -88,15 +88,16 @@ def detect_language(text: str, cluster: Scenario | None) -> str:
     if re.match_nocase(r"\s*@echo\s+off\b", text):
         return "cmd"
     if is_transcript(text):
-        return "prose"
-    has_powershell = "powershell" in map(shell_for_line, text.splitlines())
-    if has_powershell and has_only_known_commands(text):
-        return "powershell"
-
+        return "commands"
+    if is_tsql_text(text):
+        return "tsql"
     plan = (cluster or loads(CLUSTERS["basic"].yaml)).cluster
-    form = detect(text, "", ScriptEnvironment(collect_cluster_names(plan), plan.nodes[0])).form
-    if form is not ProcedureForm.COMMANDS:
-        return str(form)
+    names = collect_cluster_names(plan)
+    if not read_pasted_text(text, names).is_bare:
+        return "commands"
+    if logic := split_into_blocks(text, names).logic:
+        return logic
+    has_powershell = "powershell" in map(shell_for_line, text.splitlines())
     return "powershell" if has_powershell else "cmd"
 
 
@@ -130,8 +131,6 @@ def _list_findings(result: ProcedureResult) -> Iterator[JsonObject]:
 
     for finding, reason in result.suppressed():
         yield _row(finding.location.main_line, "note", "suppressed", f"{finding.message} [reason: {reason}]")
-    for line, text in result.commentary.items():
-        yield _row(line, "note", "ignored as commentary", text)
 
 
 def _row(line: int, level: str, kind: str, message: str) -> JsonObject:

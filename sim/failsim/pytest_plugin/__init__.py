@@ -36,7 +36,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     for name, description in VALUES.items():
         group.addoption(f"--failsim-{name.replace('_', '-')}", metavar="VALUE", help=description)
         parser.addini(f"failsim_{name}", description)
-    for name, files in (("failsim_scenarios", "Scenario files"), ("failsim_runbooks", "Scripts and tickets")):
+    for name, files in (("failsim_scenarios", "Scenario files"), ("failsim_runbooks", "Scripts and command lists")):
         parser.addini(name, f"{files}, as globs or folders relative to the rootdir.", type="args", default=[])
     parser.addini("failsim_verdicts", "Folder for the results that --failsim-update saves.", default="reports/verdicts")
 

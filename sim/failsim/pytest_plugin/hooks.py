@@ -41,7 +41,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers", "failsim_open: a scenario with time ranges or optional faults; see --failsim-check"
     )
-    config.addinivalue_line("markers", "failsim_runbook: a script or ticket, checked as a test")
+    config.addinivalue_line("markers", "failsim_runbook: a script or command list, checked as a test")
     config.stash[SELECTION] = selection = Selection(config)
     selection.extend_search()
 
@@ -60,13 +60,13 @@ def pytest_configure_node(node: Any) -> None:
 def pytest_collect_file(
     file_path: Path, parent: pytest.Collector
 ) -> Generator[None, list[pytest.Collector], list[pytest.Collector]]:
-    """Add a collector for a scenario file, script or ticket."""
+    """Add a collector for a scenario file or a procedure."""
     others = yield
     selection = parent.config.stash[SELECTION]
     if selection.is_scenario(file_path):
         return [*others, ScenarioFile.from_parent(parent, path=file_path)]
     if selection.is_runbook(file_path):
-        # pytest would run the quoted lines ('>>>') of a ticket's .txt file as Python.
+        # pytest would run the quoted lines ('>>>') of a procedure's .txt file as Python.
         others = [each for each in others if type(each).__name__ != "DoctestTextfile"]
         return [*others, RunbookFile.from_parent(parent, path=file_path)]
     return others

@@ -1,4 +1,4 @@
-"""A script or ticket as tests, one per set of arguments. PYTEST_DONT_REWRITE"""
+"""A procedure as tests, one per set of arguments. PYTEST_DONT_REWRITE"""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SUPPRESSED = "failsim suppressed finding"
 
 
 class RunbookFile(pytest.File):
-    """A script or ticket, with its settings from `failsim.toml`."""
+    """A procedure, with its settings from `failsim.toml`."""
 
     def collect(self) -> Iterator[pytest.Item]:
         from failsim.gate.config import ConfigError, find_targets  # noqa: PLC0415 - only if there are scripts

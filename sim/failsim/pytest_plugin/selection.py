@@ -142,7 +142,7 @@ class Selection:
         raise pytest.UsageError(
             f"failsim_scenarios: no {missing} in {self._root} matches '{entry}'; "
             "use a folder, a pattern such as 'scenarios/*.yaml' (with forward slashes), "
-            "or failsim_runbooks for scripts and tickets"
+            "or failsim_runbooks for scripts and command lists"
         )
 
     def _find_overlooked(self, pattern: Path) -> list[Path]:

@@ -37,7 +37,7 @@ class Example(NamedTuple):
 
 
 class Rule(NamedTuple):
-    """One kind of finding. `language`: powershell for a script, text for a ticket, or yaml for a scenario's steps.
+    """One kind of finding. `language`: powershell for a script, text for pasted lines, or yaml for a scenario's steps.
 
     `right` is empty if only the options or the cluster file differ from `wrong`.
     """

@@ -532,11 +532,11 @@ STEP = _object(
         "repeat": _integer(1, 1000, "how many times the step runs"),
         "every": _describe(TIME, "the time from the start of one repetition to the next (default: no pause)"),
         "do": _word_or_list("a command, or a list of commands"),
-        "script": _word("the text of a script or ticket"),
+        "script": _word("the text of a script, or pasted commands"),
         "shell": _words(
             SHELL_NAMES,
-            "the language of 'script' (default: powershell); prose is a ticket, process a command line, "
-            "commands a pasted list or terminal session",
+            "the language of 'script' (default: powershell); process is a command line, "
+            "commands a pasted list or terminal session, and prose the same with sentences, which are inconclusive",
         ),
         "pace": _describe(SPAN, "the delay after each command of the script"),
         "arguments": _list(PLAIN_VALUE, description="the script's command-line arguments"),

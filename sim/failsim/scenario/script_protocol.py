@@ -25,7 +25,7 @@ from failsim.windows.filesystem import FileSystem
 # --- starting a script ---
 
 SHELL_NAMES = ("powershell", "cmd", "prose", "tsql", "process", "commands")
-"""The values of a step's `shell`. `prose` is a ticket."""
+"""The values of a step's `shell`."""
 
 SHELL_BY_SUFFIX = {".ps1": "powershell", ".cmd": "cmd", ".bat": "cmd", ".sql": "tsql"}
 

@@ -27,7 +27,7 @@ def suggest_command(name: str) -> str:
         return f"to run a scenario, use 'failsim run {typed}'"
     if suffix in _REGISTRY_SUFFIXES:
         return f"to view a registry file, use 'failsim hive show {typed}'"
-    kind = "a script" if suffix in SCRIPT_SUFFIXES else "a script or ticket"
+    kind = "a script" if suffix in SCRIPT_SUFFIXES else "a list of commands"
     return f"to check {kind}, use 'failsim runbook {typed} --cluster CLUSTER'"
 
 

@@ -1,57 +1,28 @@
-"""Detects the kind of a procedure, by its file name or else by its lines.
+"""Detects the shell of a script file, of a pasted text, and of a single line."""
 
-`detect` takes the first that applies: the suffix of a script, unless the file is a pasted session; T-SQL; the shell
-that `shell_for_text` chooses for prose, assignments or control flow; and otherwise a plain list of commands.
-"""
-
-from enum import StrEnum
 from pathlib import PureWindowsPath
-from typing import NamedTuple
 
-from failsim.commands import transcript
 from failsim.commands.hints import PROMPT
-from failsim.commands.source_lines import COMMENT, SourceLine, join_continued_lines
-from failsim.registry import EMPTY
+from failsim.commands.source_lines import join_continued_lines
 from failsim.scenario.script_protocol import SHELL_BY_SUFFIX
-from failsim.scripts.environment import ScriptEnvironment
 from failsim.syntax import lazy_re as re
-from failsim.syntax.errors import ParseError
 
-# The readers of prose and of PowerShell are slow to import, and a batch file needs neither.
+# The parsers of PowerShell and T-SQL are slow to import, and a batch file needs neither.
 # ruff: noqa: PLC0415
 
-
-class ProcedureForm(StrEnum):
-    """The kinds of procedure. Each is also the name of the shell that runs them."""
-
-    COMMANDS = "commands"
-    POWERSHELL = "powershell"
-    CMD = "cmd"
-    TICKET = "prose"
-    TSQL = "tsql"
-
-
-class DetectedProcedure(NamedTuple):
-    """A procedure's form, and its text without pasted prompts and output. `is_file`: it runs as a script file."""
-
-    form: ProcedureForm
-    text: str
-    is_file: bool = False
-
-
-_ENDINGS = {**SHELL_BY_SUFFIX, ".psm1": ProcedureForm.POWERSHELL}
+_ENDINGS = {**SHELL_BY_SUFFIX, ".psm1": "powershell"}
 
 _NO_CODE = {
-    ProcedureForm.POWERSHELL: re.compile(
+    "powershell": re.compile(
         r"""<\#.*?\#> | \#[^\n]* | @(["'])[ \t]*\r?\n.*?^\1@ | "(?:`.|[^"`])*+" | '[^']*+' | `.""",
         re.DOTALL | re.MULTILINE | re.VERBOSE,
     ),
-    ProcedureForm.CMD: re.compile(r"^@?(?:goto|exit)\b.*?(?=^\s*:|\Z)", re.DOTALL | re.MULTILINE | re.IGNORECASE),
+    "cmd": re.compile(r"^@?(?:goto|exit)\b.*?(?=^\s*:|\Z)", re.DOTALL | re.MULTILINE | re.IGNORECASE),
 }
 """The parts of a script that may show an example: comments, strings, and the lines that a batch file jumps over."""
 
-_REDIRECTED = re.compile_nocase(r"[A-Za-z]:.*(?:\s\d?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b)")
-"""A program that is called by its path, with its output sent to a file. It looks like a prompt."""
+_NO_PROMPT = re.compile_nocase(r"\s*[a-z]:(?:[^\\>]|.*(?:\s[\d=-]?>|\s[-/]\w|\.(?:exe|com|cmd|bat|ps1)\b))")
+"""Text that only looks like a prompt: a program whose output goes to a file, or a label as in `A: 80 -> 81`."""
 
 _POWERSHELL = re.compile_nocase(
     r"[$(\[{&]|(?:if|while|for|switch)\s*\(|(?:[a-z]+-[a-z]+|icm|sleep|iex|foreach|%|\?)(?=\s|\Z)"
@@ -71,8 +42,7 @@ _POWERSHELL_ARGUMENT = re.compile(
 
 _SHELL_LOGIC = {
     "powershell": re.compile(
-        r"^\s*(?:\};?\s*)?(?:Invoke-Command\s+\S+\s*\{\s*)?"  # what `strip_prompts` puts before a command
-        r"(?:\$(?!\w+Preference\b)[\w:]+\s*[-+]?="  # $x = 1
+        r"^\s*(?:\$(?!\w+Preference\b)[\w:]+\s*[-+]?="  # $x = 1
         r"|(?:\[[\w.]+(?:\[\]|\([^\n]*?\))?\]\s*)+\$[\w:]+\s*="  # [int]$x = 1
         r"|(?:if|foreach|while|switch|param)\s*\("
         r"|function\s+\S+\s*[{(]"
@@ -91,32 +61,17 @@ _SHELL_LOGIC = {
 """Assignments and control flow, which need an interpreter: `$x = 1`, `foreach (`, `set A=1`, `goto end`."""
 
 
-def detect(text: str, file: str, surroundings: ScriptEnvironment) -> DetectedProcedure:
-    """Classify a text."""
+def shell_for_file(text: str, file: str) -> str | None:
+    """Return the shell that runs a procedure as a script file; None if it is pasted, whatever its file is called."""
     named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
-    if named is not None and not _is_pasted_session(text, ProcedureForm(named)):
-        return DetectedProcedure(ProcedureForm(named), text, is_file=True)
-    if is_tsql_text(text):
-        return DetectedProcedure(ProcedureForm.TSQL, text, is_file=True)
-    from failsim.scripts.tickets.document.attachments import extract_reg_files
-    from failsim.scripts.tickets.document.layout import get_ticket_layout
-
-    # In a list of commands, sentences and the lines of a .reg file would be mistaken for commands or for output.
-    is_prose = get_ticket_layout(text).is_prose or bool(extract_reg_files(text)[1])
-    bare = transcript.strip_prompts(text) if is_transcript(text) and not is_prose else text
-    if (is_prose or has_shell_logic(bare)) and (shell := shell_for_text(bare, surroundings)):
-        return DetectedProcedure(ProcedureForm(shell), bare)
-    return DetectedProcedure(ProcedureForm.COMMANDS, text)
+    if named is not None and not _is_pasted_session(text, named):
+        return named
+    return "tsql" if is_tsql_text(text) else None
 
 
-def typed_lines_to_script(detected: DetectedProcedure) -> str:
-    """Return a script that behaves like the lines typed at a prompt."""
-    form, text, _ = detected
-    if form is ProcedureForm.CMD:
-        return transcript.to_batch_syntax(text)
-    if form is ProcedureForm.POWERSHELL:
-        return transcript.rewrite_sessions(text)
-    return text
+def match_prompt(line: str) -> re.Match[str] | None:
+    prompt = PROMPT.match(line)
+    return None if prompt is None or _NO_PROMPT.match(prompt[0]) else prompt
 
 
 def is_script(file: str) -> bool:
@@ -135,22 +90,19 @@ def is_tsql_text(text: str) -> bool:
 
 def is_transcript(text: str) -> bool:
     """Return whether any line starts with a shell prompt."""
-    return any(PROMPT.match(line.value) for line in join_continued_lines(text))
+    return any(match_prompt(line.value) for line in join_continued_lines(text))
 
 
 def is_powershell_script(text: str) -> bool:
     """Return whether the text is valid PowerShell as written, without pasted prompts."""
     from failsim.syntax.powershell.parser import is_valid_script
 
-    return is_valid_script(text) and not _is_pasted_session(text, ProcedureForm.POWERSHELL)
+    return is_valid_script(text) and not _is_pasted_session(text, "powershell")
 
 
-def _is_pasted_session(text: str, form: ProcedureForm) -> bool:
+def _is_pasted_session(text: str, shell: str) -> bool:
     """Whether a file that is named like a script has a prompt where a statement would begin."""
-    if form not in _NO_CODE or not is_transcript(text):
-        return False
-    prompts = (PROMPT.match(line.value) for line in join_continued_lines(_NO_CODE[form].sub(" _ ", text)))
-    return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
+    return shell in _NO_CODE and is_transcript(text) and is_transcript(_NO_CODE[shell].sub(" _ ", text))
 
 
 def shell_for_line(line: str) -> str:
@@ -161,67 +113,11 @@ def shell_for_line(line: str) -> str:
     return "powershell" if _POWERSHELL.match(line) or _IN_POWERSHELL.match(line) else "cmd"
 
 
-def has_shell_logic(text: str) -> bool:
-    """Return whether the text has assignments or control flow."""
-    return shell_for_logic(text) is not None
-
-
 def shell_for_logic(text: str) -> str | None:
     """Return the shell of the text's assignments or control flow, if it has any."""
     return next((shell for shell, pattern in _SHELL_LOGIC.items() if pattern.search(text)), None)
 
 
-def shell_for_pasted_script(text: str) -> str | None:
-    """Like `shell_for_logic`, for a text that may have prompts and output."""
-    return shell_for_logic(transcript.strip_prompts(text) if is_transcript(text) else text)
-
-
 def has_powershell_argument(text: str) -> bool:
     """Return whether a program in the text gets a PowerShell variable or a single-quoted name."""
     return _POWERSHELL_ARGUMENT.match(text) is not None
-
-
-def shell_for_text(text: str, surroundings: ScriptEnvironment) -> str | None:
-    """Return the name of the shell that the text needs, or None for a plain list of commands."""
-    from failsim.scripts.powershell.self_contained import has_only_known_commands
-    from failsim.scripts.tickets.document.layout import RESTARTS
-    from failsim.scripts.tickets.running.ticket import prose
-
-    needed = shell_for_logic(text)
-    if needed == "powershell" and has_only_known_commands(text):
-        return needed
-
-    # A text of nothing but commands is a ticket only if it also has instructions, or a shutdown or restart.
-    typed = list(join_continued_lines(text))
-    if all(map(_is_command_or_filler, typed)) and (needed or not any(RESTARTS.match(line.value) for line in typed)):
-        return needed or ("prose" if _has_instructions(text, surroundings) else None)
-    try:
-        return "prose" if prose(text, surroundings) is not None else needed
-    except ParseError:
-        return "prose"
-
-
-def _has_instructions(text: str, surroundings: ScriptEnvironment) -> bool:
-    """Return whether the text says which nodes run its commands, or states the cluster's condition."""
-    from failsim.scripts.tickets.ambiguity import check_ambiguity
-    from failsim.scripts.tickets.document.layout import get_ticket_layout
-    from failsim.scripts.tickets.items import Instruction, UnclassifiedClause
-    from failsim.scripts.tickets.reader import parse_ticket
-
-    reading = parse_ticket(text, surroundings.names, surroundings.registry or EMPTY)
-    if reading is None:
-        return False
-    items = check_ambiguity(reading, get_ticket_layout(text), surroundings.names, surroundings.node)
-    return any(
-        item.nodes if isinstance(item, Instruction) else not isinstance(item, UnclassifiedClause) for item in items
-    )
-
-
-def _is_command_or_filler(line: SourceLine) -> bool:
-    """Return whether a line is a command, shell logic, a comment or a label."""
-    line = line.cut(1) if line.value.startswith("@") else line
-    if re.match(r"\w+[,:]\s", line.value):
-        return False  # `Timeout: 30 -> 60`
-    is_logic = any(pattern.match(line.value) for pattern in _SHELL_LOGIC.values())
-    is_filler = COMMENT.match(line.value) is not None or line.value.startswith(":")
-    return is_logic or is_filler or transcript.is_command_line(line)

@@ -19,7 +19,7 @@ from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import quoted
 
 _NOT_A_NAME = re.compile(r"\s[-/]|[*?|<>,;]")
-_KINDS = {"cmd": "a batch file", "prose": "a ticket", "tsql": "T-SQL"}
+_KINDS = {"cmd": "a batch file", "tsql": "T-SQL"}
 
 
 def is_modelled_change(command: str) -> bool:
@@ -104,9 +104,9 @@ def _validate_writer(given: str, harmless: Collection[str]) -> str:
 def check_inputs_for_shell(inputs: Inputs, shell: str | None, surroundings: ScriptEnvironment, text: str = "") -> None:
     """Raise InputError for inputs that this shell cannot take. `shell` None: the text is a list of plain commands."""
     if shell == "commands":  # a pasted script in several parts takes the same inputs as in one
-        from failsim.scripts.detect import shell_for_pasted_script  # noqa: PLC0415 - only for pasted text
+        from failsim.scripts.pasted.blocks import split_into_blocks  # noqa: PLC0415 - only for pasted text
 
-        shell = shell_for_pasted_script(text)
+        shell = split_into_blocks(text, surroundings.names).logic
     kind = _KINDS.get(shell or "", "a list of commands")
     given = quoted(" ".join(inputs.arguments))
     if shell == "tsql":

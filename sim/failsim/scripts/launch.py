@@ -8,12 +8,12 @@ from failsim.scripts.environment import ScriptEnvironment
 SHELLS = {
     "powershell": "failsim.scripts.powershell.script",
     "cmd": "failsim.scripts.batch.script",
-    "prose": "failsim.scripts.tickets.running.ticket",
-    "commands": "failsim.scripts.pasted",
+    "prose": "failsim.scripts.pasted.ticket",
+    "commands": "failsim.scripts.pasted.script",
     "tsql": "failsim.scripts.tsql.script",
     "process": "failsim.scripts.batch.child",
 }
-"""Shell name to the lazily imported module that defines its `script`. `prose` is a ticket."""
+"""Shell name to the lazily imported module that defines its `script`."""
 
 
 def start_script(shell: str, text: str, surroundings: ScriptEnvironment, **options: bool) -> ScriptMachine:

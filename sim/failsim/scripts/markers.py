@@ -1,6 +1,6 @@
 """Comments that address failsim: `failsim: harmless`, `writes KEY`, `assume true`, and `ignore[ID] reason`.
 
-The text is not parsed, so this also works for tickets and for scripts with syntax errors. `_split_comments` separates
+The text is not parsed, so this also works for pasted text and despite syntax errors. `_split_comments` separates
 comments from code and strings with the patterns of `SYNTAX`. A comment applies to its own line if that has code, and
 otherwise to the line below (`_find_line_below`). `_find_statement_starts` extends a suppression to its statement.
 
@@ -41,8 +41,8 @@ _BEFORE_MARKER = r"(?<![^\s;&|)}])"
 # A string on one line. The lookbehind keeps the apostrophe of "don't" from opening one.
 _QUOTED = r"""(?<!\w)(?:"[^"\n]*"|'[^'\n]*')"""
 
-ANY_SHELL = "prose"
-"""The syntax of tickets and pasted commands, which may use the comments of any shell."""
+ANY_SHELL = "commands"
+"""The syntax of pasted commands, which may use the comments of any shell."""
 
 SHELL_OF_SUFFIX = {"ps1": "powershell", "psm1": "powershell", "cmd": "cmd", "bat": "cmd", "sql": "tsql"}
 
@@ -304,7 +304,7 @@ def _explain_invalid_suppression(ids: list[str], reason: str) -> str:
 
 
 def without_suppressions(text: str) -> str:
-    """A ticket or pasted text with empty comments in place of its suppressions, so that no reason is read as a step."""
+    """Pasted text with empty comments in place of its suppressions, so that no reason is read as a step."""
     if not _IGNORE.search(text):
         return text
     lines = text.split("\n")

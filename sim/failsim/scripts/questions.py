@@ -153,32 +153,6 @@ def has_assumed_failure() -> bool:
     return current is not None and FAILS in (current.inquiry.case or {}).values()
 
 
-def ask_backout(location: Location, text: str) -> bool | None:
-    """Return whether a ticket's change is backed out in this case, by the plan `text`; None if that stays unknown.
-
-    The plan is for a change that has gone as written, so it is not combined with an assumed failure of that change.
-    """
-    if (current := _CURRENT.get()) is None:
-        return None
-    if has_assumed_failure() and not _list_failing(QuestionKind.BACKOUT):
-        return False
-    answer = current.inquiry.ask(QuestionKind.BACKOUT, location, text, (SUCCEEDS, FAILS))
-    return None if answer is None else answer == FAILS
-
-
-def list_failing_starts() -> list[str]:
-    """Return the resources that the running case keeps from starting, at some point."""
-    return _list_failing(QuestionKind.START)
-
-
-def _list_failing(kind: QuestionKind) -> list[str]:
-    """Return the texts of the questions of one kind that the running case answers with a failure."""
-    current = _CURRENT.get()
-    case = (current and current.inquiry.case) or {}
-    names = (name for name, answer in case.items() if answer == FAILS and name.startswith(f"{kind}/"))
-    return sorted({name.partition("/")[2].rpartition("/")[0] for name in names})
-
-
 def ask_access_failure(location: Location, text: str, node: str | None, callers: object = ()) -> bool:
     """Return whether a command fails to reach a node or file. Once it has worked in a loop, that is a last resort.
 

@@ -45,7 +45,7 @@ _WORD = re.compile(r"""(?:"[^"]*"|'[^']*'|[^\s|&;(){}])+|[|&;({]""")
 
 @lru_cache(maxsize=64)
 def blank_prose(text: str, shell: str) -> str:
-    """Replace comments and the literal words of messages with spaces. Offsets, and the text of a ticket, are kept."""
+    """Replace comments and the literal words of messages with spaces. Offsets, and a pasted text, are kept."""
     if shell not in TOKENS:
         return text
 

@@ -6,11 +6,10 @@ Errors:   `ScenarioError` for bytes that are not text, and for an unsupported fo
 from collections import Counter, defaultdict, deque
 from pathlib import PureWindowsPath
 
-from failsim.files.text import WESTERN_CODE_PAGE, DecodedText, TextError, encode_text, read_text
+from failsim.files.text import WESTERN_CODE_PAGE, TextError, encode_text, read_text
 from failsim.json_types import Frozen
 from failsim.syntax import lazy_re as re
 from failsim.syntax.batch_encoding import BATCH_SUFFIXES, check_line_endings, encode_batch, read_batch
-from failsim.syntax.mail import MailError, extract_mail_text, is_encoded_mail
 from failsim.syntax.unsupported_formats import explain_binary_format, explain_text_format
 from failsim.syntax.yaml_document import ScenarioError
 
@@ -33,7 +32,6 @@ class ProcedureFile(Frozen):
     marked: bool = False
     console: int | None = None
     is_powershell: bool = False
-    is_mail: bool = False
     remarks: tuple[str, ...] = ()
 
     def needs_mark(self, text: str) -> bool:
@@ -73,7 +71,6 @@ def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_C
 
     console = None
     remarks = list[str]()
-    is_mail = False
     try:
         if is_batch and not was_decoded:
             decoded, console, assumption = read_batch(data, code_page)
@@ -83,16 +80,8 @@ def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_C
             decoded = read_text(data, code_page)
         if is_batch:
             check_line_endings(decoded.text)
-
-        is_mail = not (is_batch or is_powershell) and is_encoded_mail(decoded.text, unknown_encoding=decoded.assumed)
-        if is_mail:
-            source = data if decoded.assumed else decoded.text.encode("utf-8", "surrogatepass")
-            decoded = DecodedText(extract_mail_text(source, code_page), "utf-8")
-            remarks.append(f"{file}: decoded from MIME; line numbers refer to the subject and the decoded text")
     except TextError as error:
         raise ScenarioError(file, error.line, error.column, error.problem) from None
-    except MailError as error:
-        raise ScenarioError(file, 1, 1, str(error)) from None
     if problem := explain_text_format(decoded.text):
         raise ScenarioError(file, 1, 1, problem)
 
@@ -100,6 +89,4 @@ def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_C
     parts = (_POWERSHELL_END if is_powershell else _END).split(decoded.text)
     text = "\n".join(parts[::2])
     endings = tuple(parts[1::2])
-    return ProcedureFile(
-        text, endings, decoded.encoding, decoded.marked, console, is_powershell, is_mail, tuple(remarks)
-    )
+    return ProcedureFile(text, endings, decoded.encoding, decoded.marked, console, is_powershell, tuple(remarks))

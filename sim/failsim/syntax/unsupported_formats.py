@@ -6,7 +6,6 @@ Sources:  the signatures in ISO 32000 (PDF), MS-CFB and MS-DOC (.doc), ECMA-376 
 
 from failsim.syntax import lazy_re as re
 
-_AS_TEXT = "save it as plain text (.txt), or copy its steps into a text file"
 _AS_COMMANDS = "write its changes as commands in a .ps1, .cmd or .txt file"
 
 _PDF = re.compile(rb"(?:\A(?:\xef\xbb\xbf)?|[\r\n])\s*%PDF-\d")
@@ -18,8 +17,6 @@ _ZIP = b"PK\x03\x04"
 
 # The first tag of a text, after any comments and declarations such as `<?xml ...?>`
 _ROOT = re.compile(r"(?:\s|<!--.*?-->|<[?!][^>]*>)*+<(?P<tag>[\w:.-]+)", re.DOTALL)
-_HTML = re.compile(r"html|body|div|span|p|pre|code|[ou]l|li|h[1-6]|b|i|em|strong|table|section|article|ac:.*", re.I)
-"""Root elements of a web or wiki page, which is read as a ticket."""
 
 # A text that starts like YAML, after any comments: with `- name: x`, or with `tasks:` alone on a line
 _YAML = re.compile(r"(?:\s|#.*|---|%YAML.*)*+(?:-\s+[a-z_][\w.]*:\s|[a-z_]+:\s*\n)")
@@ -32,26 +29,26 @@ _ANSIBLE = re.compile(
 def explain_binary_format(data: bytes) -> str:
     """Return why a document is refused, or "" if it has no known signature."""
     if _PDF.search(data, 0, _HEAD):
-        return _refused("a PDF document", _AS_TEXT)
+        return _refused("a PDF document", _AS_COMMANDS)
     if data.startswith(_COMPOUND):
         word = "WordDocument".encode("utf-16-le") in data
-        return _refused("a Word document (.doc)" if word else "an Office file (Word, Excel or Outlook)", _AS_TEXT)
+        return _refused("a Word document (.doc)" if word else "an Office file (Word, Excel or Outlook)", _AS_COMMANDS)
     if data.startswith(_ZIP):
         word = b"word/document" in data
-        return _refused("a Word document (.docx)" if word else "a ZIP archive or an Office document", _AS_TEXT)
+        return _refused("a Word document (.docx)" if word else "a ZIP archive or an Office document", _AS_COMMANDS)
     return ""
 
 
 def explain_text_format(text: str) -> str:
-    """Return why a file is refused, or "" if it may be a script or a ticket."""
+    """Return why a file is refused, or "" if it may be a script or commands."""
     if text.lstrip().startswith("{\\rtf"):
-        return _refused("a Word or WordPad document (RTF)", _AS_TEXT)
+        return _refused("a Word or WordPad document (RTF)", _AS_COMMANDS)
     root = _ROOT.match(text)
-    if root is not None and not _HTML.fullmatch(root["tag"]):
+    if root is not None:
         if 'progid="Word.Document"' in root[0] or root["tag"].startswith("w:"):
-            return _refused("a Word XML document", _AS_TEXT)
+            return _refused("a Word XML document", _AS_COMMANDS)
         if "<?xml" in root[0] or f"</{root['tag']}>" in text or text.rstrip().endswith("/>"):
-            return _refused("an XML file", _AS_COMMANDS)
+            return _refused("an XML or HTML file", _AS_COMMANDS)
     if _YAML.match(text) and _ANSIBLE.search(text):
         return _refused("an Ansible playbook", _AS_COMMANDS)
     return ""

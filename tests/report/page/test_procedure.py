@@ -13,9 +13,9 @@ from failsim.scripts.report.page import render_procedure_page
 from tests.library import ROOT
 from tests.report.page.axe import assert_accessible
 from tests.runbook.procedures import PROCEDURES
-from tests.support.tickets import CLUSTER, EDIT
+from tests.support.license_server import CLUSTER, EDIT
 
-LOST = next(each for each in PROCEDURES if each.file == "ticket.txt")
+LOST = next(each for each in PROCEDURES if each.file == "list.txt")
 
 
 def page():
@@ -43,7 +43,7 @@ def test_procedure_page_is_accessible(opened):
 
 @pytest.mark.slow
 def test_unresolved_line_and_its_run_have_no_check_mark(opened):
-    text = f"Subject: while you are patching LIC2\n{EDIT}"
+    text = f"{EDIT} & widget.exe"
     verdict = failsim.run(failsim.runbook("ticket.txt", CLUSTER.load(), text=text))
     shown = opened(render_procedure_page(verdict, text, None, ["one run"]))
     assert shown.locator(".passed").count() == 0

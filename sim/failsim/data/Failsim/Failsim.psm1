@@ -97,7 +97,7 @@ function Test-ClusterChange {
     To correct a script, run 'failsim runbook FILE --fix --out NEW'.
 
     .PARAMETER Path
-    Scripts, tickets, folders or wildcard patterns. Accepts strings and the output of Get-ChildItem from the pipeline.
+    Scripts, command lists, folders or wildcard patterns. Accepts strings and the output of Get-ChildItem from the pipeline.
 
     .PARAMETER Cluster
     Cluster file (YAML), or a folder from 'failsim collector'. Without a cluster, a script never passes.

@@ -417,7 +417,7 @@ def _power_off(world: World, node: str, because: EventIds) -> None:
     for name in world.plan.availability_groups:
         set_engine(world, node, name, runs=True)  # it starts with the computer
     for index, script in world.scripts.items():
-        # A ticket or a pasted list has no issuing computer, because the operator continues on the other nodes.
+        # A pasted list has no issuing computer, because the operator continues on the other nodes.
         script.gone |= world.progress.issuers.get(index) == node
         script.sessions -= {node}
     world.progress.issuers = {

@@ -17,17 +17,14 @@ from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.sequences import has_instance
 
 
-def has_only_known_commands(text: str, *, harmless: bool = False) -> bool:
-    """Return whether a text parses as a script with only known commands, which rules out prose.
-
-    `harmless`: cmdlets that are not simulated but are in the allow-list count as known.
-    """
+def _has_only_known_commands(text: str) -> bool:
+    """Return whether a text parses as a script whose commands are all simulated or known to be harmless."""
     try:
         nodes = list(_walk_body(parse_script(text)))
     except ParseError:
         return False
     functions = {node.name.lower() for node in nodes if isinstance(node, ast.Function)}
-    return all(_is_known(node.name, functions, harmless=harmless) for node in nodes if isinstance(node, ast.Command))
+    return all(_is_known(node.name, functions) for node in nodes if isinstance(node, ast.Command))
 
 
 def _walk_body(node: Node) -> Iterator[Node]:
@@ -39,14 +36,14 @@ def _walk_body(node: Node) -> Iterator[Node]:
 
 def is_self_contained(text: str) -> bool:
     """Return whether a known script sets no state for later lines. Raises CommandError for an unset variable."""
-    if not has_only_known_commands(text, harmless=True):
+    if not _has_only_known_commands(text):
         return False
     require_variables(text, environment=True)
     script = parse_script(text)
     return not (script.body and _only_sets_state(script.body[-1]))
 
 
-@lru_cache  # a ticket asks again in each run
+@lru_cache  # pasted text asks again in each run
 def require_variables(text: str, *, environment: bool = False, earlier: tuple[str, ...] = ()) -> None:
     """Raise CommandError for a variable that typed lines read before they set it. `environment`: also for `$env:NAME`.
 
@@ -121,10 +118,10 @@ _STATE_CMDLETS = (
 )
 
 
-def _is_known(name: Node, functions: set[str], *, harmless: bool) -> bool:
+def _is_known(name: Node, functions: set[str]) -> bool:
     if not isinstance(name, ast.Constant):
         return isinstance(name, ast.ScriptBlock)
     called = ast.constant_name(name)
     known = resolve_alias(called) in CMDLETS or called in functions
-    known = known or (harmless and "-" in called and side_effects.find_rule(called) is not None)
+    known = known or ("-" in called and side_effects.find_rule(called) is not None)
     return known or name_program(called) in PROGRAMS

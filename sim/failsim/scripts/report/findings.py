@@ -56,8 +56,6 @@ class LineFinding(NamedTuple):
         """The fate, or the kind of finding, as people read it. SARIF's id for `not analyzed` stays `not-run`."""
         if self.id in rule_ids.FAILING_WARNINGS:
             return "error"
-        if self.id == rule_ids.UNCHECKED_BACKOUT:
-            return "not checked"
         if self.rule != NOT_RUN:
             return self.rule
         kinds = {NOT_UNDONE: "not undone", NOTHING_CHECKED: "not checked", REJECTED: "may be rejected"}

@@ -13,7 +13,6 @@ from difflib import SequenceMatcher
 from itertools import product
 from typing import NamedTuple
 
-from failsim.files.text import collapse_spaces
 from failsim.history.account import MAYBE_REJECTED, NOTHING_CHECKED, TOO_MANY_CASES, Entry, Location
 from failsim.history.fates import Fate
 from failsim.history.notes import MAX_LISTED
@@ -36,7 +35,6 @@ from failsim.report.write_values import describe_values
 from failsim.scripts.report.acceptance import Acceptance
 from failsim.scripts.report.changes import is_rollback, select_writes
 from failsim.scripts.report.findings import FAILED, NOT_RUN, TOLERATED, WARNING, LineFinding
-from failsim.scripts.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
 from failsim.scripts.report.result_lines import summarize_procedure
 from failsim.scripts.report.runbook_result import strip_advice
 from failsim.scripts.report.uncertainty import describe_trigger, name_rollback
@@ -67,7 +65,6 @@ def render_procedure_page(
     text: str,
     corrected: str | None,
     rests_on: Iterable[str],
-    talk: IgnoredText = NO_IGNORED_TEXT,
     *,
     proved: Result = True,
     conditions: Sequence[OwnerCondition] = (),
@@ -96,7 +93,7 @@ def render_procedure_page(
         parts.append(f'<section class="panel"><h2>Recommendation</h2><p>{_text(recommended)}</p></section>\n')
     parts.append(
         f'<section class="panel"><div class="panel-head"><h2>Line by line</h2></div>\n{_render_hash_note(sha256)}'
-        f'<table class="procedure"><tbody>\n{"".join(_render_lines(lines, marks, talk))}</tbody></table></section>\n'
+        f'<table class="procedure"><tbody>\n{"".join(_render_lines(lines, marks))}</tbody></table></section>\n'
     )
 
     result, summary = acceptance.conclude(
@@ -124,9 +121,6 @@ def render_procedure_page(
 
     rests_on = [*rests_on, *account.format_assumptions(verdict.assumptions)]
     rests_on += [entry.describe_doubt() for entry in verdict.uncertainty.unresolved if not entry.location.line]
-    if talk:
-        where = f"{inflect(len(talk), 'line', 'lines')} {', '.join(map(str, talk))}"
-        rests_on.append(f"Text on {where} was ignored as commentary. Check that it does not describe an action.")
     items = "".join(f"<li>{_text(assumption)}</li>" for assumption in rests_on)
     notes = render_notes(Summary().with_notes(verdict.scenario_notes))
     parts.append(
@@ -300,16 +294,12 @@ def _describe_reason(entry: Entry) -> str:
     return entry.why + (f"; {describe_hint([entry])}" if entry.remedy else "")
 
 
-def _render_lines(lines: Sequence[str], marks: dict[int, _Mark], talk: IgnoredText) -> Iterator[str]:
+def _render_lines(lines: Sequence[str], marks: dict[int, _Mark]) -> Iterator[str]:
     for number, line in enumerate(lines, 1):
         kind, fate, notes = marks.get(number, _Mark())
         if len(notes) > MAX_LISTED:
             notes = (*notes[:MAX_LISTED], f"and {len(notes) - MAX_LISTED:,} more")
         note = "".join(f'<span class="note">{_text(text)}</span>' for text in notes)
-        if number in talk and (fate or talk[number] != collapse_spaces(line)):
-            note += f'<span class="note">Ignored as commentary: {_text(talk[number])}</span>'
-        elif number in talk:
-            fate = "commentary"
         yield (
             f'<tr><td class="tally">{number}</td><td><code>{_text(line) or "&nbsp;"}</code>{note}</td>'
             f'<td class="{f"outcome {kind}".strip()}">{fate}</td></tr>\n'

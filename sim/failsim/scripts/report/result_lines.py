@@ -20,7 +20,6 @@ from failsim.judge.conditions import OwnerCondition
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.uncertainty import Rollback
 from failsim.judge.result import combine_results
-from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
 from failsim.report import account
@@ -228,12 +227,8 @@ def _describe_failures(verdict: Verdict) -> Iterator[str]:
 
 
 def _count_not_reached(entries: Iterable[Entry]) -> Iterator[str]:
-    listed = list(entries)
-    skipped = [entry for entry in listed if entry_rule_id(entry) != UNCHECKED_BACKOUT]
-    if count := count_lines(skipped):
+    if count := count_lines(entries):
         yield f"{format_count(count, 'line')} did not run"
-    if skipped != listed:
-        yield "the backout is not fully checked"
 
 
 def _describe_owners(lead_in: str, conditions: Iterable[OwnerCondition]) -> str:

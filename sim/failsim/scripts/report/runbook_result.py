@@ -37,7 +37,6 @@ from failsim.judge.failures.uncertainty import Uncertainty
 from failsim.judge.fixes.advice import Advice
 from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind, suggest_tolerance
 from failsim.judge.result import combine_results
-from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_disturbance, describe_example, format_count, format_line_ranges, inflect
 from failsim.report import account
@@ -51,7 +50,6 @@ from failsim.scripts.report.acceptance import WARNINGS, Acceptance
 from failsim.scripts.report.checked_timings import CheckedTimings
 from failsim.scripts.report.finding_rows import FindingPrinter, FindingRow, list_failing_rows, list_surviving_rows
 from failsim.scripts.report.findings import NOT_REACHED
-from failsim.scripts.report.ignored_sentences import IgnoredText, show_ignored
 from failsim.scripts.report.pair_summary import PairSummary
 from failsim.scripts.report.reasons import drop_settled_doubts
 from failsim.scripts.report.result_lines import summarize_check
@@ -102,7 +100,7 @@ class RunbookContext:
 
     `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
     `pace`: the time between lines, in words; empty for a script that runs without pauses.
-    `script_node`: where a script runs; None for a ticket. `crashed_node`: the node that loses power afterward.
+    `script_node`: where a script runs; None for pasted commands. `crashed_node`: the node that loses power afterward.
     `where`: where it runs, in words, unless that is one node. `hint`: an option that it probably needs.
     `slow_lines`: advice for the lines that made an incomplete check slow.
     `timings`: the sentences on what `--check` has varied. `outage`: the line on the outages that the procedure causes.
@@ -111,7 +109,6 @@ class RunbookContext:
     """
 
     file: str
-    talk: IgnoredText = field(default_factory=dict)
     conditions: Sequence[OwnerCondition] = ()
     recommended: str = ""
     pace: str = ""
@@ -165,7 +162,7 @@ def show_result(
         """Only a draft tells the length, because paragraphs wrap."""
         draft = StringIO()
         findings = show(terminal.console(draft, width=out.width), limit)
-        return draft.getvalue().count("\n") - findings - len(context.talk) <= MAX_EXPLAINED
+        return draft.getvalue().count("\n") - findings <= MAX_EXPLAINED
 
     is_brief = result.run is not None and not context.verbose
     # A brief result gets the highest limit that fits. The first of `_LIMITS`, None, is no limit.
@@ -212,7 +209,6 @@ def _show(
     # What to do about them.
     _show_search_hints(checks, context.slow_lines, out)
     _show_window_advice([window for check in disturbed.values() for window in check.windows], out)
-    show_ignored(context.talk, out)
     terminal.show_conditions(
         context.conditions, out, passed=result.run is not None or all(check.passed for check in checks)
     )
@@ -434,9 +430,7 @@ def _show_account(
     remaining = {warning.location for warning in acceptance.warnings if warning.rule == NOT_REACHED}
     remaining -= {entry.location for entry in commands if _KINDS.get(entry.code) == "not checked"}
     unreached = [entry for entry in not_reached if entry.location in remaining or not entry.location.line]
-    of_backout = [entry for entry in unreached if entry_rule_id(entry) == UNCHECKED_BACKOUT]
-    listing.entries("not reached", (entry for entry in unreached if entry not in of_backout))
-    listing.entries("not checked", of_backout)
+    listing.entries("not reached", unreached)
     listing.changes(finding_rows.list_warning_rows(acceptance.warnings))
     listing.changes(finding_rows.list_suppressed_rows(acceptance.suppressed))
 

@@ -5,8 +5,8 @@ returns while the script sleeps, or after it has ended. A change made in between
 
 Assumed:  the node leaves gracefully and is away for `node_boot` if the scenario sets it, else for two minutes.
           A script that does not wait for the node can rely on it only after sleeping for the longest such time.
-          Someone who follows a ticket, or types the next step of a scenario, waits until the node is back.
-          To start a node that the ticket has shut down, they switch it on.
+          Someone who pastes commands, or types the next step of a scenario, waits until the node is back.
+          To start a node that they have shut down, they switch it on.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from failsim.scenario.script_protocol import Answer, Execute, Note, Pause, Query
 from failsim.syntax.reason import Reason
 
 MAX_MANUAL_WAIT = 60 * SECOND
-"""The longest delay of a shutdown that someone who follows a ticket waits for."""
+"""The longest delay of a shutdown that someone who pastes commands waits for."""
 
 _REMEDY = "wait for the node first, for example with 'Restart-Computer -Wait'"
 

@@ -1,1 +1,1 @@
-"""Everything that `failsim runbook` computes for one script or ticket, without printing."""
+"""Everything that `failsim runbook` computes for one procedure, without printing."""

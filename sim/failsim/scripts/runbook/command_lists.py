@@ -3,6 +3,8 @@
 Invariant: a script that does not parse, or that runs other code, is no plain list.
 """
 
+from failsim.commands.cluster_names import collect_cluster_names
+from failsim.scenario.model import Scenario
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.syntax.code_text import blank_prose, split_commands
 from failsim.syntax.errors import ParseError
@@ -15,11 +17,21 @@ _SCRIPT_SUFFIXES = (".ps1", ".psm1", ".psd1", ".cmd", ".bat")
 _ERROR_VARIABLES = ("?", "error", "lastexitcode", "erroractionpreference", "psdefaultparametervalues")
 
 
-def is_command_list(text: str, shell: str) -> bool:
-    if shell == "commands":
-        from failsim.scripts.pasted import split_into_blocks  # noqa: PLC0415 - a script file does not need it
+def has_only_command_lists(scenario: Scenario) -> bool:
+    """Whether each script is a plain list, or each of its blocks if it is pasted."""
+    parts: list[tuple[str, str]] = []
+    for script in scenario.scripts:
+        if script.is_manual:
+            from failsim.scripts.pasted.blocks import split_into_blocks  # noqa: PLC0415 - a file does not need it
 
-        return all(is_command_list(block.text, block.shell) for block in split_into_blocks(text))
+            pasted = split_into_blocks(script.text, collect_cluster_names(scenario.cluster))
+            parts += ((block.text, block.shell) for block in pasted.blocks)
+        else:
+            parts.append((script.text, script.shell))
+    return all(is_command_list(text, shell) for text, shell in parts)
+
+
+def is_command_list(text: str, shell: str) -> bool:
     if shell == "powershell":
         from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415 - a batch file does not need it
 

@@ -30,7 +30,7 @@ case's writes or ends in a state that the other passes through. A rollback that 
 from collections.abc import Callable, Container, Iterator, Mapping, Set
 from functools import cached_property
 
-from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, Entry, may_write_registry
+from failsim.history.account import MAYBE_REJECTED, Entry, may_write_registry
 from failsim.history.fates import Fate
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, LATE_EVENTS, NODE_EVENTS, Question, QuestionKind
@@ -222,7 +222,7 @@ def _list_steps(case: CheckedCase) -> set[object]:
                 steps.add((monitor.statements[number], command.text))
                 # It is no new step if a failure leaves it unresolved, like an import after a failed export.
                 steps.add((monitor.locations[number].statement, command.text))
-    unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED, UNCLEAR_SENTENCE))
+    unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED))
     return steps | {entry.command for entry in unknown}
 
 

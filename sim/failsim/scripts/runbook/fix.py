@@ -33,7 +33,7 @@ from failsim.driver.core.scripting.tracing import RequestFilter, fail_request
 from failsim.explore.repair.outdated_copies import list_outdating_lines, with_outdated_copies
 from failsim.explore.repair.trial import Baseline, Trial, place
 from failsim.explore.runs.deadline import require_time
-from failsim.history.account import UNCLEAR_SENTENCE, WRONG_KEY
+from failsim.history.account import WRONG_KEY
 from failsim.history.events import Change, ResourceCreated
 from failsim.history.fates import Cause, Fate
 from failsim.history.notes import MAX_LISTED
@@ -703,7 +703,7 @@ class _Search:
             or effect.kind is EffectKind.CHECKPOINT
             or effect.text.startswith("exit code")
         )
-        return TracedRun(text, verdict, tuple(effects), self.shell != "prose", list_outdating_lines(verdict))
+        return TracedRun(text, verdict, tuple(effects), self.shell != "commands", list_outdating_lines(verdict))
 
     # --- Each of these returns why the changes are unsafe, or an empty text.
 
@@ -987,19 +987,19 @@ def _loses_passive_edit(run: TracedRun) -> bool:
 
 
 def _count_problems(run: TracedRun) -> Counter[str]:
-    """The commands that fail or cannot be analyzed, apart from checkpoint commands that fail and commentary."""
+    """The commands that fail or cannot be analyzed, apart from checkpoint commands that fail."""
     monitor = run.verdict.monitor
     refused = Counter(monitor.commands[number].text for number in monitor.refused)
     for effect in run.effects:
         if effect.kind is EffectKind.CHECKPOINT:
             del refused[effect.text]
-    return refused + Counter(entry.text for entry in run.verdict.unresolved if entry.code != UNCLEAR_SENTENCE)
+    return refused + Counter(entry.text for entry in run.verdict.unresolved)
 
 
 def _detect_shell(text: str, scenario: Scenario) -> str:
     """PowerShell with pasted prompts or batch comments is no script as written, so it is edited like a list."""
     shell = get_procedure_shell(scenario)
-    return "prose" if shell == "powershell" and not is_powershell_script(text) else shell
+    return "commands" if shell == "powershell" and not is_powershell_script(text) else shell
 
 
 def _replace_script(scenario: Scenario, old: str, new: str) -> Scenario | None:

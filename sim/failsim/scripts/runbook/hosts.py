@@ -41,7 +41,7 @@ _FOR_EACH_NODE = re.compile_nocase(
 
 
 def find_script(scenario: Scenario) -> Script | None:
-    """The script that a procedure runs; None for a ticket or a list of commands."""
+    """The script that a procedure runs; None for a list of commands."""
     first = scenario.steps[0]
     return first.act if isinstance(first.act, Script) and not first.act.is_manual and not first.place.line else None
 

@@ -78,7 +78,7 @@ class _Trial(NamedTuple):
     lookups: Sequence[Lookup] = ()
     issued: Sequence[IssuedRequest] = ()
     verdict: Verdict | None = None
-    is_ticket: bool = False
+    is_pasted: bool = False
 
     @property
     def unresolved(self) -> Sequence[Entry]:
@@ -140,7 +140,7 @@ class _Inference:
 
         # Each stage has clues, and says whether they are weak. The first stage that changes the cluster wins.
         stages: list[tuple[Iterable[Clue], bool]] = [
-            (infer_text.ticket_clues(self.text) if trial.is_ticket else (), False),
+            (infer_text.pasted_clues(self.text) if trial.is_pasted else (), False),
             ((clue for clue in seen if clue.kind in _NAMES), False),
             (infer_text.literal_instance_clues(arguments), True),
             (infer_clues.variable_clues(trial.lookups), True),
@@ -223,10 +223,9 @@ class _Inference:
         typed = [
             IssuedRequest(command.request, act.node) for act in acts if isinstance(act, Do) for command in act.commands
         ]
-        # Loading also tries sentences as commands.
         lookups = [*(loading if typed else ()), *running, *_arguments(trace)]
-        is_ticket = any(isinstance(act, Script) and act.shell == "prose" for act in acts)
-        return _Trial(clues, guess, cluster, lookups, [*typed, *_requests(trace)], result.verdict(), is_ticket)
+        is_pasted = any(isinstance(act, Script) and act.is_manual for act in acts)
+        return _Trial(clues, guess, cluster, lookups, [*typed, *_requests(trace)], result.verdict(), is_pasted)
 
 
 def _load(guess: Guess) -> Scenario:

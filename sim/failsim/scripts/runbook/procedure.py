@@ -1,4 +1,4 @@
-"""A script or ticket with its cluster and options, and the steps of checking and fixing it.
+"""A script or pasted text with its cluster and options, and the steps of checking and fixing it.
 
 Its arguments are plain and picklable, so it can run in a test or in a worker process. It raises `ScenarioError` for an
 invalid procedure, `InputError` for an invalid option, and `RunError`.
@@ -53,7 +53,7 @@ from failsim.scripts.runbook.hosts import (
     resolve_host,
 )
 from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
-from failsim.scripts.runbook.loading.load import find_header_node, taken_for_talk
+from failsim.scripts.runbook.loading.load import find_header_node
 from failsim.scripts.runbook.masked_values import note_masked_values
 from failsim.scripts.runbook.options import ProcedureOptions
 from failsim.scripts.runbook.owner_conditions import list_conditions
@@ -93,7 +93,7 @@ Search = Callable[..., Check]
 
 
 class Procedure:
-    """A script or ticket with its cluster and options. It builds and checks the scenarios of any version of the text.
+    """A procedure with its cluster and options. It builds and checks the scenarios of any version of the text.
 
     Without `cluster`, one is guessed from the text. `text` replaces the content of `file`.
     Each version is masked where it enters, and only the text of a `Correction` gets its secrets back.
@@ -555,7 +555,6 @@ class Procedure:
             where=where,
             hint=EACH_NODE_HINT if needs_hint else "",
             file=self.file,
-            talk=taken_for_talk(scenario),
             script_node=node,
             crashed_node=failing_node,
             is_failover_manual=any(map(initial_cluster(scenario.cluster).is_pinned, scenario.cluster.manual_groups)),

@@ -1,4 +1,4 @@
-"""The result of checking one script or ticket, in every form that `failsim runbook` can output."""
+"""The result of checking one procedure, in every form that `failsim runbook` can output."""
 
 from __future__ import annotations
 
@@ -36,7 +36,6 @@ from failsim.scripts.report.findings import (
     merge_findings,
     notes,
 )
-from failsim.scripts.report.ignored_sentences import IgnoredText, drop_unresolved, ignored_as_json
 from failsim.scripts.report.pair_summary import PairSummary
 from failsim.scripts.report.runbook_result import (
     CALM_START,
@@ -178,11 +177,6 @@ class ProcedureResult:
         warnings = tuple(finding for finding in self.findings() if finding.rule in WARNINGS)
         return Acceptance(self.accepted, warnings, self.strict, count_tolerated(self.windows.values()))
 
-    @property
-    def commentary(self) -> IgnoredText:
-        """The sentences of a ticket that were ignored."""
-        return drop_unresolved(self.context.talk, self.outcome.unresolved)
-
     def with_fix(self, fix: Correction | None, recommended: str) -> ProcedureResult:
         # The hint suggests running the script on each node, so drop it if the recommendation already says that.
         hint = "" if "every node, with its name" in recommended or "--each-node" in recommended else self.context.hint
@@ -281,7 +275,7 @@ class ProcedureResult:
         document.pop("all_warnings", None)  # a procedure has its own rules for warnings
         if self.context.where:
             document["runs"] = self.context.where
-        document |= ignored_as_json(self.commentary) | notes_to_json(self.context.notes)
+        document |= notes_to_json(self.context.notes)
         if self.context.conditions:
             document["owner_conditions"] = [condition.to_json() for condition in self.context.conditions]
 
@@ -322,9 +316,7 @@ class ProcedureResult:
     def _to_report(
         self, *, timeline: bool = False, verbose: bool = False
     ) -> tuple[CheckedTimings, dict[str, CheckedTimings], Verdict, RunbookContext]:
-        context = replace(
-            self.context, talk=self.commentary, acceptance=self.acceptance, timeline=timeline, verbose=verbose
-        )
+        context = replace(self.context, acceptance=self.acceptance, timeline=timeline, verbose=verbose)
         disturbed = {name: self._to_timings(check, name) for name, check in self.disturbed.items()}
         return self._to_timings(self.outcome, ""), disturbed, self.verdict, context
 
@@ -343,7 +335,6 @@ class ProcedureResult:
             SecretMasker().mask_text(text, get_shell(self.context.file)) or self.text,
             (fix.masked_text or fix.text) if fix is not None and fix.summary and fix.keeps_everything else None,
             self.list_scope(),
-            drop_unresolved(self.context.talk, self.verdict.unresolved),
             proved=combine_results(*(check.passed for check in self.checks)),
             conditions=self.context.conditions,
             recommended=self.context.recommended,

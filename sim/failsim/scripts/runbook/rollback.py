@@ -11,38 +11,23 @@ That is *unfinished work*, and no failure, only if another case completes that v
 
 One run cannot tell, so the judge excuses every such value. If the rule does not confirm that, the case runs again with
 the answer `finished/NODE:VALUE`. Its verdict, timings and replay token then all show the failure.
-
-A ticket names its rollback, which is called its backout, so all writes of that part count, whatever they set. A case
-that runs it says nothing about the change, and it cannot make the result inconclusive (`separate_backouts`).
 """
 
-from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import dropwhile
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
-from failsim.history import events
 from failsim.history.account import (
-    IDLE_BACKOUT,
-    IN_BACKOUT,
     STOPPED,
-    UNCHECKED_BACKOUT,
-    Entries,
-    Entry,
     Location,
     Statement,
-    Status,
-    merge_sites,
 )
 from failsim.history.fates import LOSSES, Fate
 from failsim.history.notes import summarize_names
 from failsim.history.questions import TRUE
 from failsim.judge.failures.expectations import name_finished_answer
-from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.failures.uncertainty import Rollback, UnfinishedWork
 from failsim.judge.fates.original_data import get_original, writes_original
 from failsim.judge.result import Result
@@ -50,12 +35,10 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Value, physical
 from failsim.registry.placeholders import contains_unknown
-from failsim.report.last_line import locate_entries
-from failsim.scripts.runbook.account import list_unknown
 from failsim.scripts.runbook.case import Action, CheckedCase, to_action
 from failsim.scripts.runbook.conditions import describe_when
 from failsim.scripts.runbook.search import Searched
-from failsim.syntax.sequences import distinct, group_pairs, select_keys, without_key, without_keys
+from failsim.syntax.sequences import distinct, group_pairs, without_key, without_keys
 
 
 class _Edit(NamedTuple):
@@ -80,8 +63,7 @@ def find_rollback_sites(cases: Sequence[CheckedCase]) -> dict[Statement, list[Ch
         since_change = list(dropwhile(lambda edit: edit.restores, case_edits))
         candidates += [edit for edit in since_change if edit.restores and edit.site != since_change[0].site]
 
-    backouts = ((edit.site, case) for case in edits for edit in edits[case] if IN_BACKOUT in edit.action.subject)
-    sites = group_pairs(distinct(backouts))
+    sites: dict[Statement, list[CheckedCase]] = {}
     for candidate in {edit.action: edit for edit in candidates}.values():
         running = [case for case in cases if any(edit.site == candidate.site for edit in edits[case])]
         elsewhere = (edit for case in cases if case not in running for edit in edits[case])
@@ -204,68 +186,6 @@ def _decide(failing: Mapping[Action, bool]) -> Result:
     if any(failing.values()):
         return False
     return None if failing else True
-
-
-# --- the backout of a ticket ---
-
-
-def separate_backouts(searched: Searched) -> Searched:
-    """Return the search without the failures that a case with a backout does not prove, and the cases that prove none.
-
-    A backout ends at the first step that cannot be analyzed. That step might have saved its earlier writes, so only a
-    write that the cluster has already reverted by then is a loss.
-    """
-    cases = []
-    for case in searched.cases:
-        if _runs_backout(case):
-            failures = case.failure_by_subject
-            proven = {
-                subject
-                for subject, line in failures.items()
-                if IN_BACKOUT in subject or get_failure(line).subject is not Subject.WRITES
-            }
-            if _list_obstacles(case, searched):
-                proven &= {subject for verdict in case.verdicts for subject in _list_reverted(verdict)}
-                if not proven:
-                    continue
-            case.failure_by_subject = select_keys(failures, proven)
-            vars(case).pop("actions", None)  # it is cached, and depends on the failures
-        cases.append(case)
-    return searched._replace(cases=cases)
-
-
-def account_for_backouts(entries: Iterable[Entry], searched: Searched) -> Entries:
-    """Return the account of all cases, in which a step of a backout that is not analyzed is only a warning."""
-    running = list(filter(_runs_backout, searched.tried))
-    obstacles = [entry for case in running for entry in _list_obstacles(case, searched)]
-    unchecked = [replace(entry, status=Status.NOT_REACHED, code=UNCHECKED_BACKOUT) for entry in obstacles]
-    unchecked += (entry for case in running for entry in case.outcome.not_reached if entry.code == UNCHECKED_BACKOUT)
-
-    def has_run(entry: Entry) -> bool:
-        return entry.code == IDLE_BACKOUT and any(entry not in case.outcome.not_reached for case in running)
-
-    kept = [entry for entry in entries if entry not in obstacles and not has_run(entry)]
-    listed = locate_entries(kept, UNCHECKED_BACKOUT)
-    return *kept, *{entry.location: entry for entry in reversed(unchecked) if entry.location not in listed}.values()
-
-
-def _runs_backout(case: CheckedCase) -> bool:
-    return any(mark == IN_BACKOUT for verdict in case.verdicts for _, mark in verdict.monitor.facts.handlers)
-
-
-def _list_obstacles(case: CheckedCase, searched: Searched) -> Entries:
-    """The unresolved commands of a case with a backout, apart from those that the change has anyway."""
-    usual = {entry for other in searched.cases if not _runs_backout(other) for entry in other.unresolved}
-    return merge_sites(entry for entry in list_unknown(case) if entry not in usual)
-
-
-def _list_reverted(verdict: Verdict) -> Iterator[str]:
-    """The subjects of the writes that the cluster reverts before the failover that follows the procedure."""
-    failover = max((event.at for event in verdict.history if isinstance(event, events.Fault)), default=None)
-    for write in verdict.writes:
-        undone = verdict.monitor.records[write.id].undone
-        if undone is not None and (failover is None or undone.at < failover):
-            yield to_action(verdict, write).subject
 
 
 # --- unfinished work ---

@@ -35,14 +35,12 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.runbook import account, conditions
 from failsim.scripts.runbook.case import Action, CheckedCase, find_failing
 from failsim.scripts.runbook.rollback import (
-    account_for_backouts,
     fail_finished_work,
     find_failing_rollbacks,
     find_rollback_sites,
     is_only_rolled_back,
     judge_rollback,
     list_unfinished_work,
-    separate_backouts,
 )
 from failsim.scripts.runbook.search import RunSettings, Searched
 from failsim.syntax.sequences import distinct
@@ -63,7 +61,7 @@ class Decision:
     revised: Mapping[Entry, Entry | None] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self.searched = separate_backouts(fail_finished_work(self.searched))
+        self.searched = fail_finished_work(self.searched)
 
     @cached_property
     def scenario(self) -> Scenario:
@@ -160,7 +158,7 @@ class Decision:
             count=sum(map(conditions.has_default_holders, self.cases)),
             complete=not self.searched.left,
             answers=dict(main.answers),
-            account=(*account_for_backouts(filter(None, revised), self.searched), *notes),
+            account=(*filter(None, revised), *notes),
             more_failures=tuple(
                 line for subject, line in other_failures.items() if subject not in main.failure_by_subject
             ),

@@ -37,7 +37,7 @@ from failsim.scenario.cases import FAILOVER, OWNER, get_failing_node, to_holder_
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook import failures
 from failsim.scripts.runbook.case import CheckedCase, find_failing
-from failsim.scripts.runbook.command_lists import is_command_list
+from failsim.scripts.runbook.command_lists import has_only_command_lists
 from failsim.scripts.runbook.failover import confirm_failing_node, list_written_resources
 from failsim.scripts.runbook.reduction import Reduction, Turn, Visit
 
@@ -164,7 +164,7 @@ class CaseSearch:
     def __init__(self, scenario: Scenario, settings: RunSettings) -> None:
         self.scenario = scenario
         self.settings = settings
-        self._needs_trials = not all(is_command_list(script.text, script.shell) for script in scenario.scripts)
+        self._needs_trials = not has_only_command_lists(scenario)
         self.race_free_paths: dict[object, bool] = {}  # see `timings.list_race_free`
         self._existing: dict[str, str] = {}
         self._built: dict[frozenset[tuple[str, str]], Scenario] = {}

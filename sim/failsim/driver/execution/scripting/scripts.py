@@ -1,7 +1,7 @@
 """Script execution: resume a script's interpreter, handle its request, and pass the result back.
 
 Each request is a separate operation, so no operation accumulates answers: a script's state is all in its interpreter.
-A script waits while its node is frozen, and dies if the node turns off. A ticket or a pasted list does neither.
+A script waits while its node is frozen, and dies if the node turns off. A pasted list does neither.
 
 Assumed:  `COMMAND_GAP` passes between two commands of a script.
 """
@@ -128,7 +128,7 @@ def _get_script(world: World, index: int) -> Script:
 def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     act = _get_script(world, effect.index)
     registry = world.machines[act.node].registry.root
-    _check_direct_reads(world, KeyPath(()) if act.shell == "prose" else PRODUCT_KEY)
+    _check_direct_reads(world, PRODUCT_KEY)
     machine = loader.load_script(
         act.shell,
         act.text,
@@ -158,7 +158,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     world.scripts[effect.index] = RunningScript(
         machine, act.node, inquiry, open_start=open_start, added_run_time=added_run_time, is_late=is_late
     )
-    # A person who follows a ticket or a list runs each command on its own node.
+    # A person who follows a list runs each command on its own node.
     if not act.is_manual or act.node not in world.cluster.nodes:
         world.progress.issuers[effect.index] = act.node if world.has_power(act.node) else None
     paths = (path.split("\\") for path in act.has_read)

@@ -32,7 +32,7 @@ def _is_tracked(world: World, index: int) -> bool:
 
 
 def _is_typed(world: World, index: int) -> bool:
-    """Whether a person types the step's commands, as for a ticket or a list of commands.
+    """Whether a person types the step's commands, as for a list of commands.
 
     The step that runs a script file has no line number. A script step that has one is an item of a list of commands.
     """

@@ -61,7 +61,7 @@ def start_job(shell: PSState, stage: PipelineStage, *, listed: bool = True) -> A
     job = PSObject(JOB, (("Name", name), ("Id", job_id), ("State", "Completed"), ("*output", output)), name)
     job.put("*listed", listed)
     job.put("*errors", Array())
-    # A ticket's commands are typed in a console, which stays open. WinRM ends a session's processes with the session.
+    # Pasted commands are typed in a console, which stays open. WinRM ends a session's processes with the session.
     if (listed and not shell.surroundings.several) or (
         shell.node and (listed or stage.command_name == "Start-Process")
     ):

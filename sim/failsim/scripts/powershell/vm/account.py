@@ -111,7 +111,7 @@ class _ReportBuilder:
             return None
         body = evidence.source.inventory.points[number].owner
         if body is None:
-            return None  # an earlier part of a ticket, which has its own report
+            return None  # an earlier pasted block, which has its own report
         return _NO_EVIDENCE if evidence.executed >> body & 1 else self._explain_body(evidence, body, seen)
 
     def _explain_body(self, evidence: SourceCoverage, body: int, seen: frozenset[str]) -> Finding | None:
@@ -119,7 +119,7 @@ class _ReportBuilder:
         point = evidence.source.inventory.points[body]
         assert point.kind == BODY
         if not evidence.executed & 1:  # point 0 is the body of the script itself
-            return None  # an earlier part of a ticket, which has its own report
+            return None  # an earlier pasted block, which has its own report
 
         if not point.name and evidence.created >> body & 1:
             return _NEVER_RUN
@@ -160,7 +160,7 @@ class _ReportBuilder:
             return _NEVER_RUN
         surroundings = self.shell.surroundings
         if surroundings.several:
-            return None  # a later part of the ticket may call it, and then accounts for it
+            return None  # a later pasted block may call it, and then accounts for it
         ran_no_change = not any(file.covered & changing for file, changing in zip(self.all, self.changing, strict=True))
         if ran_no_change and evidence is self.all[0] and not surroundings.inputs.call:
             return Finding(Status.UNRESOLVED, ONLY_FUNCTIONS)

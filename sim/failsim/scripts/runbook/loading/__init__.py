@@ -1,1 +1,1 @@
-"""Builds a scenario from a script or ticket, and guesses a cluster for it if there is none."""
+"""Builds a scenario from a procedure, and guesses a cluster for it if there is none."""

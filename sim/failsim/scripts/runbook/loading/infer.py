@@ -317,7 +317,7 @@ def _program_key(key: KeyPath, programs: Sequence[str]) -> KeyPath | None:
     vendor_index = 2 if key.folded[1:2] == ("WOW6432NODE",) else 1
     if key.folded[:1] != ("SOFTWARE",) or len(key) <= vendor_index:
         return None
-    top = KeyPath(name.rstrip(":,") or name for name in key.names[: vendor_index + 2])  # a ticket's punctuation
+    top = KeyPath(key.names[: vendor_index + 2])
     is_product = (
         key.folded[vendor_index] == "MICROSOFT" and len(top) == vendor_index + 2 and not _NOT_A_PRODUCT.search(top.name)
     )

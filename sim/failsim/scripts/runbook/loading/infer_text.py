@@ -1,6 +1,6 @@
 """Finds clues about the cluster in a procedure's text, for a check without a cluster file.
 
-Most clues come from a run of the procedure (`infer_clues`). A run cannot show the names in a ticket's sentences, in a
+Most clues come from a run of the procedure (`infer_clues`). A run cannot show the names in a heading, in a
 comment or in a comparison, so the patterns here look for those. A wrong match only gives a wrong guess, and the
 result says what was guessed.
 """
@@ -56,18 +56,10 @@ _SERVER_CHECK = re.compile_nocase(
     r"(?:\s+AS\s+\w+(?:\(\w+\))?)?[\s)]*(?P<operator><>|!=|=|(?:NOT\s+)?IN\s*\()\s*N?'(?P<name>[\w\\$-]+)'"
 )
 
-# "the instance PROD"
-_INSTANCE_IN_SENTENCE = re.compile(r"\b[Ii]nstance:? (?!SQL\b|ID\b)([A-Z][A-Z0-9_]+)\b(?!\\)")
-
-# `SQLVNN\PROD`, but not a registry key or an account such as `NT\SYSTEM`
-_SERVER_AND_INSTANCE = re.compile(r"(?<![\w\\:.%$-])(?!HK|NT\b)[A-Z][A-Z0-9-]+\\[A-Z][A-Z0-9_]+(?![\w\\])")
-
 # --- nodes: each pattern comes with the kind of its clue, and its first group is the name ---
 
 # A word that looks like a computer's name: `SQL02`, `node1`
 _HOST = r"((?-i:[A-Z][A-Z0-9-]*(?:\d[A-Z]?|-[A-D])|[A-Z]{2,}-?NODE-?[A-Z]|[A-Za-z][a-z-]{2,}\d\d?))(?![\w\\-])"
-_MACHINE = r"(?:\s+(?:cluster\s+)?(?:node|server|host|replica))"
-_ROLE_WORDS = {Kind.OWNER: "(?:active|owner|owning|primary)", Kind.PASSIVE: "(?:passive|standby|secondary|inactive)"}
 
 # "# Run this on SQL01", `$env:COMPUTERNAME -eq 'SQL01'`
 _NODES_IN_SCRIPTS = (
@@ -75,45 +67,8 @@ _NODES_IN_SCRIPTS = (
     (Kind.NODE, r"""COMPUTERNAME%?["']?\s*(?:-i?eq|-i?ne|==|equ|neq)\s*["']([\w-]+)["']"""),
 )
 
-_NODES_IN_TICKETS = (
-    *(
-        (kind, pattern)
-        for kind, word in _ROLE_WORDS.items()
-        for pattern in (
-            # "The active node is SQL01"
-            rf"\b{word}{_MACHINE}?(?:\s+is|:|,)?\s+\(?(?:currently\s+)?{_HOST}",
-            # "SQL02 (passive)", "SQL01 is the owner"
-            rf"\b{_HOST}(?:\s+is|\s*\(|,)\s*(?:currently\s+)?(?:the\s+)?{word}\b(?!{_MACHINE}?:? +{_HOST})",
-        )
-    ),
-    # "SQL01 owns"
-    (Kind.OWNER, rf"\b{_HOST}\s+(?:currently\s+)?(?:owns|hosts)\b"),
-    # "on SQL01", "log on to node SQL01"
-    (Kind.NODE, rf"\b(?:(?:on|onto|nodes?|(?:log\s?(?:on|in)|connect|rdp|over|back)\s+to):?\s+)+{_HOST}"),
-    # "move the role to SQL02"
-    (Kind.NODE, rf"\b(?:move|fail)\w*\s[^.\n]{{0,60}}?\bto\s+{_HOST}"),
-    # The second name in "on both SQL01 and SQL02"
-    (Kind.NODE, rf"\b(?:on|nodes):?\s+(?:both\s+)?\S+\d(?:,|\s+and)\s+{_HOST}"),
-    # "fail over to BIRCH": a name without a number
-    (Kind.NODE, r"\b(?:move|fail)\w*\s[^.\n]{0,60}?\bto\s+((?-i:[A-Z][A-Z-]{2,}))\b"),
-    # A remote session, and its prompt `[SQL02]: PS`
-    (Kind.NODE, r"\bEnter-PSSession\s+(?:-ComputerName\s+)?(\w[\w.-]*)"),
-    (Kind.NODE, r"^\W*\[([\w.-]+)\]:\s*PS\b"),
-)
-
-# --- roles and resources ---
-
-_QUOTED = r"""["'`](?P<name>\w[\w ()-]{1,40})["'`]"""
-_NOUN = r"(?P<noun>role|group|resource|service)\b(?!\s+account)"
-_VERB = r"\b(?:take|bring|stop|start|restart|move|fail over|right-click(?: on)?|select)\s+(?:the\s+)?"
-_NOT_A_NAME = "the|this|that|an?|each|its?|cluster|clustered|and|or|on|of|to|in|all|both|whole|same|stop|start|move"
-_WORD = rf"(?!(?:{_NOT_A_NAME})\b)\w[\w-]+"
-_OBJECT_NAMES = (
-    rf"{_QUOTED}\s+{_NOUN}",  # the "Fax Queue" resource
-    rf"\b{_NOUN}\s+{_QUOTED}",  # the role 'Ledger'
-    rf"{_VERB}(?P<name>{_WORD}(?: {_WORD}){{0,2}}?) {_NOUN}",  # stop the Ledger role
-    rf"{_VERB}{_QUOTED}\s+(?P<noun>)(?:off|on)line",  # take "Fax Queue" offline
-)
+_NODE_HEADINGS = ((Kind.NODE, rf"^(?:\W*\d+[.):])?(?:\W|rem\b)*on\s+{_HOST}\s*(?::|$)"),)
+"""`On SQL01:`, also after a list number or in a comment."""
 
 # `$_.ResourceType -eq 'Generic Service'`; the groups are the operator and the type
 _TYPE_TEST = re.compile_nocase(
@@ -160,27 +115,9 @@ def literal_instance_clues(text: str) -> Iterator[Clue]:
     return _sql_clues(_COMMENTS.sub("", text))
 
 
-def ticket_clues(text: str) -> Iterator[Clue]:
-    """Yield the names in a ticket, whose sentences cannot be parsed without them."""
-    yield from _node_clues(_NODES_IN_TICKETS, text)
-    if _MENTIONS_SQL.search(text):
-        yield from _sql_clues(text)
-        yield from (clue for name in _INSTANCE_IN_SENTENCE.findall(text) for clue in instance_clues(name))
-        for match in _SERVER_AND_INSTANCE.finditer(text):
-            # Only the words before it tell a server's name from an account such as `CONTOSO\ANN`.
-            if re.search_nocase(r"(?:connect\w* to|instance:?|on)\s+\Z", text[: match.start()][-20:]):
-                yield from server_clues(match[0])
-
-    # The names of SQL Server's own objects are dealt with above.
-    rest = _SQL_NAME.sub("", text)
-    for pattern in _OBJECT_NAMES:
-        for match in re.finditer(pattern, rest, re.IGNORECASE):
-            name, noun = match["name"], match["noun"]
-            if re.match_nocase(r"SQL\b|Agent\Z", name):
-                continue
-            if noun.istitle() and match[0].endswith(noun):  # in "stop the Fax Service", the noun is part of the name
-                name += f" {noun}"
-            yield from object_clues(Kind.GROUP if noun.lower() in ("role", "group") else Kind.RESOURCE, name)
+def pasted_clues(text: str) -> Iterator[Clue]:
+    """Yield the nodes in the headings of pasted commands, which are not recognized without them."""
+    return _node_clues(_NODE_HEADINGS, text)
 
 
 def _sql_clues(text: str) -> Iterator[Clue]:

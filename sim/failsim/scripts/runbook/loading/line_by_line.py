@@ -6,7 +6,7 @@ from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import FileKind
 
 RUNBOOK_FILE = FileKind(
-    "a procedure is a text file that contains a script or ticket", (".txt", ".cmd", ".bat", ".ps1", ".psm1", ".sql")
+    "a procedure is a text file that contains a script or commands", (".txt", ".cmd", ".bat", ".ps1", ".psm1", ".sql")
 )
 
 NO_INPUTS = Inputs()

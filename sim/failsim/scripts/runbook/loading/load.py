@@ -1,4 +1,4 @@
-"""Procedure loader: chooses the shell for a script, a ticket or pasted commands, from its name and text alone.
+"""Procedure loader: chooses the shell for a script or pasted commands, from its name and text alone.
 
 Errors:   `ScenarioError`, with the script's own line and column.
 """
@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from failsim.cluster.profile import Span, longest, shortest
 from failsim.commands.arguments import CommandError, find_name
 from failsim.commands.cluster_names import collect_cluster_names
-from failsim.commands.transcript import decode_transcript
+from failsim.commands.transcript import decode_transcript, to_batch_syntax
 from failsim.history.account import Entry
 from failsim.history.names import NodeNames
 from failsim.registry import KeyTree
@@ -23,12 +23,12 @@ from failsim.scenario.loading.source import RunbookSource
 from failsim.scenario.model import At, Scenario, Script, Step
 from failsim.scenario.script_protocol import Inputs, join_text_and_inputs
 from failsim.scenario.times import format_time
-from failsim.scripts.detect import ProcedureForm, detect, shell_for_pasted_script
+from failsim.scripts.detect import shell_for_file
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.input_validation import check_inputs_for_shell, inputs_to_step_keys
 from failsim.scripts.launch import start_script
 from failsim.scripts.markers import ANY_SHELL, find_suppressions, without_suppressions
-from failsim.scripts.pasted import split_into_blocks
+from failsim.scripts.pasted.blocks import split_into_blocks
 from failsim.scripts.runbook.loading.line_by_line import NO_INPUTS
 from failsim.scripts.runbook.loading.scenario_builder import StepWithKeys, build_scenario, written_span
 from failsim.syntax import lazy_re as re
@@ -67,44 +67,31 @@ def load_procedure(
     inputs: Inputs = NO_INPUTS,
     each_node: bool = False,
 ) -> ScriptProcedure:
-    """Load a procedure.
-
-    Raises ScenarioError, or InputError for inputs that this kind of text cannot take.
-    """
+    """Raises ScenarioError, or InputError for inputs that this kind of text cannot take."""
     text = decode_transcript(data, file, cluster.code_page)
-    first_node = cluster.cluster.nodes[0]
     if not text.strip():
         raise ScenarioError(
             file, 1, 1, "the file is empty; check that it was saved and not overwritten by a '>' redirect"
         )
 
-    environment = ScriptEnvironment(
-        collect_cluster_names(cluster.cluster), on or first_node, {}, cluster.machines[first_node], inputs=inputs
-    )
-    detected = detect(text, file, environment)
     load_script = partial(ScriptProcedure, file=file, cluster=cluster, on=on, inputs=inputs, each_node=each_node)
-    if detected.is_file:
-        return load_script(text, shell=detected.form, pace=pace)
+    if shell := shell_for_file(text, file):
+        return load_script(text, shell=shell, pace=pace)
 
     # Any other text is typed by a person, line by line. `with_suppressions` reads its suppressions later.
-    if (bare := without_suppressions(text)) != text:
-        text = bare
-        detected = detect(bare, file, environment)
+    text = without_suppressions(text)
     if re.search(r"^scenario:\s", text, re.MULTILINE):
-        raise ScenarioError(
-            file, 1, 1, "this file is a scenario, not a script or ticket; use 'failsim run' for scenarios"
-        )
+        raise ScenarioError(file, 1, 1, "this file is a scenario, not a script; use 'failsim run' for scenarios")
 
     typed_pace = DEFAULT_DELAY if pace is None else pace
-    if detected.form is ProcedureForm.TICKET:
-        return load_script(text, shell=detected.form, pace=typed_pace)
-
-    blocks = split_into_blocks(text)
-    if detected.form is ProcedureForm.COMMANDS or len(blocks) > 1:
-        procedure = load_script(text, shell=ProcedureForm.COMMANDS, pace=typed_pace)
-    else:  # a whole script, which only lacks its file name
-        procedure = load_script(blocks[0].text, shell=blocks[0].shell, pace=typed_pace)
-    _require_variables([block.text for block in blocks if block.shell == "powershell"], file)
+    pasted = split_into_blocks(text, collect_cluster_names(cluster.cluster))
+    if pasted.is_whole:
+        code = to_batch_syntax(text) if pasted.logic == "cmd" else text
+        procedure = load_script(code, shell=pasted.blocks[0].shell, pace=typed_pace)
+    else:
+        procedure = load_script(text, shell="commands", pace=typed_pace)
+    if not pasted.unresolved:  # otherwise, one of those lines may set a variable
+        _require_variables([block.text for block in pasted.blocks if block.shell == "powershell"], file)
     return procedure
 
 
@@ -136,20 +123,8 @@ def with_suppressions(scenario: Scenario, text: str, file: str) -> Scenario:
 
 
 def get_procedure_shell(scenario: Scenario) -> str:
-    """Return the shell of a procedure: `cmd`, `powershell`, or `prose` for steps that a person follows."""
-    return scenario.scripts[0].shell if scenario.scripted and not scenario.scripts[0].is_manual else "prose"
-
-
-def taken_for_talk(scenario: Scenario) -> dict[int, str]:
-    """Return the sentences that were ignored as commentary, by line number."""
-    script = scenario.steps[0].act
-    if not isinstance(script, Script) or script.shell != "prose":
-        return {}
-    from failsim.scripts.tickets.declared_programs import collect_programs  # noqa: PLC0415 - only where a text is read
-    from failsim.scripts.tickets.reader import find_commentary  # noqa: PLC0415
-
-    names = collect_cluster_names(scenario.cluster)
-    return find_commentary(script.text, names, _registry(scenario, script.node), collect_programs(script.inputs))
+    """Return the shell of a procedure: `cmd`, `powershell`, or `commands` for lines that a person enters."""
+    return scenario.scripts[0].shell if scenario.scripted and not scenario.scripts[0].is_manual else "commands"
 
 
 def _registry(cluster: Scenario, computer: str) -> KeyTree:
@@ -182,7 +157,9 @@ class ScriptProcedure:
         node = on or find_header_node(text, names.nodes) or names.list_hosts(text, is_sql=shell == "tsql")[0]
         self._hosts = cluster.cluster.nodes if each_node else (node,)
         # A file that only a comment of a list names is not needed, and would prevent an export as a scenario.
-        code = "\n".join(block.text for block in split_into_blocks(text)) if shell == ProcedureForm.COMMANDS else text
+        code = text
+        if shell == "commands":
+            code = "\n".join(block.text for block in split_into_blocks(text, names).blocks)
         files = self._source.named_in(join_text_and_inputs(code, inputs))
         for name, content in files.items():
             with suppress(ScenarioError):  # the run reports the error if it imports the file
@@ -199,9 +176,8 @@ class ScriptProcedure:
         """Raise ScenarioError for a mistake in a plain list of commands. The arguments describe its default run."""
         script = self._script
         plan = self.cluster.cluster
-        # In a script, a name may be computed. With these options, a line may mean more than it says.
-        is_plain = script.shell == ProcedureForm.COMMANDS and not shell_for_pasted_script(script.text)
-        if is_plain and len(self._hosts) == 1 and script.node in plan.nodes and not script.inputs.writes:
+        has_options = len(self._hosts) > 1 or script.node not in plan.nodes or script.inputs.writes
+        if script.shell == "commands" and not has_options:  # with them, a line may mean more than it says
             from failsim.scripts.runbook.loading.typing_errors import check_for_typing_errors  # noqa: PLC0415 - slow
 
             check_for_typing_errors(script.text, self._source, plan, unresolved, has_commands=has_commands)
@@ -217,7 +193,7 @@ class ScriptProcedure:
             for host in self._hosts
         ]
         detail = ""
-        if script.shell == ProcedureForm.COMMANDS:  # the first line takes time to type too
+        if script.shell == "commands":  # the first line takes time to type too
             step, written = steps[0]
             steps[0] = replace(step, when=At(after)), {"at": written_span(after), **written}
             times = shortest(after), longest(after)

@@ -1,4 +1,4 @@
-"""Builds the scenario for a procedure: a script, pasted commands or a ticket."""
+"""Builds the scenario for a procedure: a script or pasted commands."""
 
 from collections.abc import Sequence
 from functools import lru_cache

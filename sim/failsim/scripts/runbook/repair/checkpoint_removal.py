@@ -30,6 +30,7 @@ from failsim.scripts.runbook.repair.checkpoint_routine import (
 )
 from failsim.scripts.runbook.repair.copied_values import MAKES_BACKUP, WritesByLine, imports_deletion, list_copied
 from failsim.scripts.runbook.repair.dry_runs import find_switch
+from failsim.scripts.runbook.repair.outline import enclosing_items
 from failsim.scripts.runbook.repair.protected_statements import (
     EDITS,
     WRITES_FILE,
@@ -46,7 +47,6 @@ from failsim.scripts.runbook.repair.script_tree import (
     list_assigned,
     split_words,
 )
-from failsim.scripts.tickets.document.outline import enclosing_items
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell import nodes as ast

@@ -200,7 +200,7 @@ def list_effects(records: Sequence[TraceRecord]) -> Iterator[TracedEffect]:
                 yield from (replace(effect, remote=remote) for effect in effects)
             case Query(command=command, node=node) if not _CHANGING.match(running):
                 effects = _list_command_effects(command, record, node)
-                # Without a command, failsim itself looks up an owner or a state that a ticket mentions.
+                # Without a command, failsim itself looks up an owner or a state that pasted output shows.
                 effects = (effect for effect in effects if effect.kind is EffectKind.READ or running.startswith("get-"))
                 yield from (replace(effect, is_test=running == "test-path") for effect in effects)
             case Pause(length=length):

@@ -55,7 +55,7 @@ from failsim.syntax.sequences import distinct, select_instances
 NEAR = 12
 """How many lines above an edit may name its node."""
 
-EDITABLE = ("powershell", "cmd", "prose")
+EDITABLE = ("powershell", "cmd", "commands")
 """The shells whose text can be rewritten."""
 
 UNSETTLED = "the checkpoint can be removed during the edit only if the cluster file says which resource holds it"
@@ -274,14 +274,13 @@ class FixCandidates:
             for stop in self._list_stops_before(group):
                 # The other edits between the stop and these lines move too, because edits must keep their order.
                 edits = [*lines, *(line for line in sorted(self.barriers.edits) if stop < line < max(lines))]
-                clicks = self.barriers.find_clicks(stop, max(lines))
                 # An edit that leaves the steps after "On NODE1:" must name that node itself.
                 editor = procedure
                 if node := procedure.find_passed_node(edits, stop, self.nodes):
                     editor = ProcedureEditor(
                         procedure.replace_lines(self._send_to_nodes(edits, (node,)) or {}), self.shell
                     )
-                move = editor.move_above([*edits, *clicks], stop)
+                move = editor.move_above(edits, stop)
                 if move is not None:
                     barrier = self.barriers.to_move(move.moved, move.passed)
                     yield FixCandidate(move.text, "move {lines} above {other}", move.moved, (stop,), barrier)
@@ -328,7 +327,7 @@ class FixCandidates:
         self, lines: Sequence[int], nodes: Sequence[str], *, keep: bool = False
     ) -> dict[int, str] | None:
         """The replacements that make these lines run on these nodes; None if one of them cannot."""
-        remote = {effect.line_index for effect in self.run.effects if effect.remote and not self.procedure.prose}
+        remote = {effect.line_index for effect in self.run.effects if effect.remote and not self.procedure.is_pasted}
         tree = self.procedure.tree
         replacements = {}
         for line in lines:
@@ -376,11 +375,9 @@ class FixCandidates:
         lines = self.lines
         last = group[-1]
         near = range(max(0, last - NEAR), last + 1)
-        # An edit that a ticket reports as done cannot be sent elsewhere. It can only be repeated there.
-        is_done = self.procedure.prose and any(retarget.is_past_action(lines[number]) for number in near)
         if session := retarget.find_session_lines(lines, last):
             yield from self._rename_session(session)
-        elif not is_done:
+        else:
             yield from self._rename_nearby(near, group)
 
         for number, line in enumerate(lines[: last + 1]):
@@ -389,7 +386,7 @@ class FixCandidates:
                 yield self._make_renaming({number: listed}, "include every node on {lines}")
 
         # `keep`: the edit also stays on its old node.
-        for nodes, keep in product(self._list_destinations(group), (True,) if is_done else (False, True)):
+        for nodes, keep in product(self._list_destinations(group), (False, True)):
             if replacements := self._send_to_nodes(group, nodes, keep=keep):
                 verb = "also run" if keep else "run"
                 summary = f"{verb} {{lines}} on {join_with_and(nodes)}"
@@ -413,19 +410,15 @@ class FixCandidates:
         """Each of the `near` lines that may choose the node of the edits, with another node. The last comes first."""
         lines = self.lines
         nodes = self.nodes
-        is_ticket = self.procedure.prose
         stops = {effect.line_index for effect in self.run.effects if effect.kind in (EffectKind.STOP, EffectKind.MOVE)}
         for number in reversed(near):
             line = lines[number]
-            is_inert = (not is_ticket and is_comment(line)) or retarget.is_command_output(lines, number)
+            is_inert = (not self.procedure.is_pasted and is_comment(line)) or retarget.is_command_output(lines, number)
             if number not in group and (is_inert or number in stops):
                 continue
             for variant in retarget.substitute_node(line, nodes):
                 summary = f"change the node on {{lines}} to {retarget.find_first_named_node(variant, nodes)}"
                 yield self._make_renaming({number: variant}, summary)
-            is_unnamed = is_ticket and not retarget.find_first_named_node(line, nodes)
-            if is_unnamed and (active := retarget.use_active_node(line)):
-                yield self._make_renaming({number: active}, "use the active node on {lines}")
 
     def _is_on_owner(self, group: Sequence[int]) -> bool:
         """Whether these lines already edit checkpointed keys on the owner node, and no role moves."""
@@ -525,7 +518,7 @@ class FixCandidates:
                 if text is not None:
                     summary = "add the checkpoint again after {lines}"
                     barrier = _explain_machine_wide([span.key])
-                    is_script = not self.procedure.prose
+                    is_script = not self.procedure.is_pasted
                     yield FixCandidate(text, summary, group, barrier=barrier, is_untested=is_script)
 
     def _group_adjacent(self, lost_lines: Sequence[int]) -> Iterator[tuple[int, ...]]:
@@ -560,7 +553,7 @@ class FixCandidates:
             return
         if not (copied or self.uncopied.isdisjoint(group)):
             return
-        if not (copied or self.procedure.prose) and self._follows_lost_edit(group):
+        if not (copied or self.procedure.is_pasted) and self._follows_lost_edit(group):
             return
 
         lost = self._list_lost_on(group)
@@ -605,7 +598,7 @@ class FixCandidates:
     def _explain_other_file(self, group: Sequence[int]) -> str:
         """Why no routine can enclose these lines: another script makes their edits, and may have a dry run."""
         files = [write.location.file for write in self._list_lost_on(group) if write.location and write.location.file]
-        is_script = files and not self.procedure.prose
+        is_script = files and not self.procedure.is_pasted
         return f"the edit is in {files[0]}, which may skip it in a dry run" if is_script else ""
 
     def _follows_lost_edit(self, group: Sequence[int]) -> bool:
@@ -676,9 +669,9 @@ class FixCandidates:
         return not self._is_on_owner(group) and any(writes_node_data(edit, self.barriers, key) for edit in edits)
 
     def _is_typed(self, group: Sequence[int]) -> bool:
-        """Whether a person types these lines, in a ticket or a remote session, where they can call no routine."""
+        """Whether a person types these lines, as pasted text or in a remote session, where they can call no routine."""
         tree = self.procedure.tree
-        return self.procedure.prose or any(map(tree.is_in_session, tree.on_line(group[0])))
+        return self.procedure.is_pasted or any(map(tree.is_in_session, tree.on_line(group[0])))
 
     def _enclose(self, group: Sequence[int], resource: str, removal: Removal) -> Iterator[Enclosed]:
         """The texts that remove a checkpoint around these lines. That of a renamed key may get the new name."""
@@ -690,7 +683,7 @@ class FixCandidates:
             for each in removal, removal._replace(per_round=True):
                 if enclosed := enclose(self.barriers, group, each):
                     yield enclosed
-        elif not (procedure.prose or has_no_dry_run(self.barriers, group)):
+        elif not (procedure.is_pasted or has_no_dry_run(self.barriers, group)):
             yield Enclosed("", barrier=HAS_DRY_RUN)
         elif not (removal.copied or removal.per_edit):
             lost = [write.event for write in self._list_lost_on(group)]
@@ -699,7 +692,7 @@ class FixCandidates:
             for keys in ([key], renamed, [key, *renamed]) if renamed else ([key],):
                 adds = (tool.add(resource, new) for new in keys)
                 if text := procedure.insert_around(group, tool.remove(resource, key), *adds):
-                    yield Enclosed(text, is_untested=not procedure.prose)
+                    yield Enclosed(text, is_untested=not procedure.is_pasted)
 
 
 def _explain_machine_wide(keys: Sequence[KeyPath]) -> str:

@@ -65,7 +65,6 @@ _NODE_DATA = re.compile_nocase(
     r"|\bfor\s+/f\b.*\(\s*['`](?!cluster)|\(hostname"  # a program's output: for /f %%a in ('ipconfig')
     r"|(?:Test-Path|\bexist)\W+(?:-\w+\W+)?[a-z]:"  # if exist D:\Logs
     r"|\bGet-Content\b(?!.*(?:PSScriptRoot|\.\\|\\\\))"  # Get-Content C:\id.txt
-    r"|\b(?:its|their)\s+own\b|\b(?:node|server)'s\b"  # in a ticket: "the node's address"
     r"|New-?Guid"
 )
 """A query whose answer depends on the computer. A file beside the script or on a share does not."""
@@ -94,15 +93,13 @@ _LEAVES_NODE_ALONE = re.compile_nocase(
 )
 """A command, with its arguments, that only reads, prompts or logs."""
 
-_FILES = re.compile_nocase(r"(?!\s*(?:#|::|@?rem\b)).*\b(?:(?:x|robo)?copy|install|mkdir|create\b.*\bfolder)\b")
-"""A line, other than a comment, that puts files on a computer, such as `xcopy` or "Create the folder"."""
+_FILES = re.compile_nocase(r"(?!\s*(?:#|::|@?rem\b)).*\b(?:(?:x|robo)?copy|install|mkdir)\b")
+"""A line, other than a comment, that puts files on a computer, such as `xcopy`."""
 
 _OF_REPLICA = re.compile_nocase(r"IpAddress|Certificate|SQLArg|Default(?:Data|Log)|Directory|ErrorLogFile")
 """The name of a SQL Server setting that commonly differs between replicas."""
 
-# A backup of a key, as a command (`reg export`) and as a ticket's step ("back up the key")
 _BACKUP = re.compile_nocase(r"\breg(?:\.exe)?\s+(?:export|save|copy)\b|\bregedit\S*\s+/e\b")
-_BACKUP_STEP = re.compile_nocase(r"\b(?:export|back\s?up)\b.*\b(?:key|registry|values?|HKLM|it)\b|\bregistry backup")
 
 
 def find_node_dependency(old: TracedRun, new: TracedRun, shell: str, follows_owner: bool = False) -> str:
@@ -245,7 +242,7 @@ def _find_related_step(edit: TracedEffect, destination: str, barriers: FixBarrie
     # Steps are compared by their first word, which is the name of the command.
     lines = [step.line_index for step in here if step.text.split()[0] not in {other.text.split()[0] for other in there}]
 
-    for at, text in enumerate(barriers.code):  # a ticket's step, or a copy to the node's share
+    for at, text in enumerate(barriers.code):  # a copy to the node's share
         named = set(re.findall(r"[\w-]+", text.lower())) & {edit.node, destination}
         if at not in barriers.edits and named == {edit.node} and _FILES.match(text):
             lines.append(at)
@@ -330,10 +327,9 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers, *,
             if overlaps and not (read.is_test and isinstance(edit.what, SetValue)):
                 lines.append(read.line_index)
 
-    # A backup that the simulation does not follow, such as a ticket's "export the key", shows only in the text.
+    # A backup that the simulation does not follow shows only in the text.
     traced = {effect.line_index for effect in run.effects if effect.target}
-    pattern = _BACKUP_STEP if barriers.procedure.prose else _BACKUP
-    lines += [at for at, text in enumerate(barriers.code[: edit.line]) if at not in traced and pattern.search(text)]
+    lines += [at for at, text in enumerate(barriers.code[: edit.line]) if at not in traced and _BACKUP.search(text)]
     return _quote(barriers.lines, lines, "would still read the original node's registry, which may differ")
 
 

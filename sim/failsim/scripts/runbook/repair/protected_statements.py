@@ -6,35 +6,29 @@ command that `harmless_code` does not recognize.
 
 `FixBarriers` has a check for each kind of change: `to_move`, `to_rename` and `to_reorder`. For a script, they build on
 `_commands`, the lowercase names of the commands on each line, and `_runs_only`, which compares those with an
-allow-list. A ticket has no such names, so its checks look for precautions and for steps without a known effect.
+allow-list. Pasted text mixes shells, so its checks look for precautions and for list items without a known effect.
 """
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
-from itertools import pairwise, takewhile
+from itertools import pairwise
 
 from failsim.commands import certutil_exe
 from failsim.commands.transcript import SESSION, SESSION_END
 from failsim.scripts.batch import parser as batch
 from failsim.scripts.batch.command_sites import classify_site, index_sites
+from failsim.scripts.pasted.markup import HEADING, LIST_MARKER, blank_markup
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.scripts.runbook.repair.batch_exits import Ending, get_ending, get_exit_code
 from failsim.scripts.runbook.repair.checkpoint_routine import find_inserted_lines
 from failsim.scripts.runbook.repair.equivalence import COMPUTING, TracedRun, is_cluster_change
 from failsim.scripts.runbook.repair.harmless_code import is_harmless_node, is_harmless_program
+from failsim.scripts.runbook.repair.outline import OutlineItem, enclosing_items
 from failsim.scripts.runbook.repair.retarget import find_first_named_node
 from failsim.scripts.runbook.repair.rewrite import ProcedureEditor
 from failsim.scripts.runbook.repair.script_tree import ScriptTree, get_name, list_assigned
-from failsim.scripts.tickets.document.outline import (
-    NUMBER,
-    OutlineItem,
-    enclosing_items,
-    has_step_marker,
-    strip_step_marker,
-)
 from failsim.sql_server import tools
-from failsim.sql_server.display_names import SqlTool
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose, has_verb
 from failsim.syntax.graphs import find_all_reachable
@@ -70,16 +64,8 @@ _SCRIPT_FILE = re.compile_nocase(r"\.(?:ps1|cmd|bat|vbs)\b")
 _CHANGES_ITEM = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg|\.setvalue")
 _ERROR_EXIT = re.compile_nocase(r"\bexit\s+(?:/b\s+)?-?[1-9]|(?:\bif\s+errorlevel\s+1|\|\|)\s*exit\b")
 
-_PRECAUTION = re.compile(
-    r"\b(?:if|unless|only|confirm\w*|approv\w*|ask|check\w*(?<!checkpoint)|verif\w*|make\s+sure|ensure|go-ahead|abort"
-    r"|back\s?up(?!\w)|export|snapshot|screenshot|write\s+down|(?:x|robo)?copy|copie[sd]|read-host|choice|pause\s*$"
-    r"|throw|goto|wait\s+(?:for|until)\b(?!.*\b(?:offline|stopped|down|moved|online|drained|empty)\b))",
-    re.IGNORECASE | re.MULTILINE,
-)
-"""A guard, confirmation, backup or copy in a ticket.
-
-"Wait for the DBA" is one. "Wait until it is offline" is not, because it only belongs to the stop that the edit passes.
-"""
+_PRECAUTION = re.compile_nocase(r"\b(?:if|export|save|backup|(?:x|robo)?copy|read-host|choice|pause\s*$|throw|goto)\b")
+"""A guard, confirmation, backup or copy in pasted commands."""
 
 _READS_STATE = re.compile(
     r"\bif\s+(?:/i\s+)?(?:not\s+)?exist\b|\bfor\s+/[fdr]\b"
@@ -98,8 +84,7 @@ _STATUS = re.compile_nocase(r"\berrorlevel\b|\$\?|\$(?:global:)?LASTEXITCODE\b")
 _SETS_STATUS = re.compile(r"\b(?:reg|regedit|certutil|cluster|net|sc)(?:\.exe)?\s|\b\w+-(?:Item|Cluster|Service)", re.I)
 _COMMENT = re.compile_nocase(r"\s*(?:#|::|@?rem\b)")
 
-# A ticket's step that is expected to have no effect: "Wait a minute", "Nothing to do here"
-_WAITS = re.compile_nocase(r"\bwait\b|\bnothing\b")
+_WAITS = re.compile_nocase(r"\s*wait\b")
 
 _ASSIGNS = re.compile(
     r"\$(?:\w+:)?(\w+)(?:[.\[][^\s=]*)?\s*(?:[-+*/]?=|\+\+|--)|\bset\s+(?:/a\s+)?\"?(\w+)[^\s=]*\s*[-+*/]?=", re.I
@@ -128,10 +113,8 @@ The first alternative is any method. The lookbehinds leave out the two item cmdl
 """
 
 _OPENS_OR_CLOSES = re.compile_nocase(r"\b(?:(?:New|Enter|Remove)-PSSession|etsn)\b|\.(?:Close|Dispose)\(")
-_LEADING_STEP = re.compile_nocase(r"(\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?)(\d+)")
-"""A step number at the start of a line, such as `rem Step 3` or `# Phase 2`. The groups are those of `NUMBER`."""
-# A row of a Markdown table
-_ROW = re.compile(r"\s*\|.*\|\s*\Z")
+_LEADING_STEP = re.compile_nocase(r"\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?(?P<number>\d+)")
+"""A step number at the start of a line, such as `rem Step 3` or `# Phase 2`."""
 
 
 def quote_line(text: str) -> str:
@@ -171,7 +154,7 @@ class FixBarriers:
         # Collect the lines that prevent the correction. The reason quotes the first of them.
         unresolved = {entry.location.main_line - 1 for entry in self.run.verdict.unresolved}
         blocking = [line for line in passed if line in unresolved]
-        if self.procedure.prose:
+        if self.procedure.is_pasted:
             blocking += self._precautions(passed)
         else:
             blocking += [line for line in passed if not self._runs_only(line, may_pass)]
@@ -197,7 +180,7 @@ class FixBarriers:
 
         `follow` False: the lines run on another node, but the variables that they set stay as they are.
         """
-        if self.procedure.prose:
+        if self.procedure.is_pasted:
             affected = [line for start in changed for line in self._untraced_below(start)]
         else:
             not_reached = {entry.location.main_line - 1 for entry in self.run.verdict.not_reached}
@@ -364,32 +347,18 @@ class FixBarriers:
         """Whether a line may leave the routine or the file."""
         return any(name in (*_JUMPS, "end", "label") for name in self._commands[line])
 
-    # --- tickets
+    # --- pasted commands
 
     @cached_property
     def _traced(self) -> set[int]:
         return {effect.line_index for effect in self.run.effects}
 
     def _is_unknown_step(self, line: int) -> bool:
-        """Whether a step begins here in which failsim has seen no effect, such as "Storage switches the LUN"."""
-        parts = enclosing_items(self.procedure.root, line)
-        step = next((part for part in parts if part.first == line), None)
-        if step is None or not has_step_marker(self.lines[line]) or _WAITS.search(self.lines[line]):
-            return False
-        return self._traced.isdisjoint(range(step.first, step.after))
-
-    def _is_click(self, line: int) -> bool:
-        """Whether a line only leads to, or confirms, a change in Configuration Manager."""
-        if not any(effect.text.startswith(SqlTool.MANAGER) for effect in self.run.effects) or line in self._traced:
-            return False
-        from failsim.scripts.tickets.sql.sql_words import is_dialog_step  # noqa: PLC0415 - only for a ticket
-
-        return is_dialog_step(strip_step_marker(self.lines[line]))
-
-    def find_clicks(self, after: int, last: int) -> list[int]:
-        """The clicks that must move with the edits between two lines, including those that follow the last edit."""
-        below = (line for line in range(last + 1, len(self.lines)) if self.lines[line].strip())
-        return [*filter(self._is_click, range(after + 1, last)), *takewhile(self._is_click, below)]
+        """Whether a list item has no known effect, such as "3. // Storage switches the LUN"."""
+        text = blank_markup(self.lines[line]).strip()
+        is_step = text and LIST_MARKER.match(self.lines[line]) and not (_WAITS.match(text) or HEADING.fullmatch(text))
+        step = next((part for part in enclosing_items(self.procedure.root, line) if part.first == line), None)
+        return bool(is_step) and self._traced.isdisjoint(range(line, step.after if step else line + 1))
 
     def _precautions(self, passed: Collection[int]) -> list[int]:
         return [line for line in passed if _PRECAUTION.search(self.lines[line]) or self._is_unknown_step(line)]
@@ -399,7 +368,7 @@ class FixBarriers:
         for line in range(start + 1, len(self.lines)):
             if find_first_named_node(self.lines[line], self.nodes):
                 return
-            if self._is_unknown_step(line) and not self._is_click(line):
+            if self._is_unknown_step(line):
                 yield line
 
     # --- scripts
@@ -596,23 +565,15 @@ def _name_program(name: str, text: str) -> str:
 
 
 def find_layout_problem(old: Sequence[str], new: Sequence[str]) -> str:
-    """Why a changed text is no longer fit to follow: a table is cut, or steps are out of order."""
-    if _count_tables(new) != _count_tables(old):
-        return "the fix would split a table"
-    for pattern in (_LEADING_STEP, NUMBER):
+    """Why a changed text is no longer fit to follow: its steps are out of order."""
+    for pattern in (_LEADING_STEP, LIST_MARKER):
         if _count_descents(new, pattern) > _count_descents(old, pattern):
             return "the fix would put the numbered steps out of order"
     return ""
 
 
-def _count_tables(lines: Sequence[str]) -> int:
-    """The number of Markdown tables."""
-    rows = (bool(_ROW.match(line)) for line in ("", *lines))
-    return sum(is_row and not above for above, is_row in pairwise(rows))
-
-
 def _count_descents(lines: Sequence[str], pattern: re.Pattern[str]) -> int:
     """How often a step has a lower number than the one before it."""
-    marks = (match[2] for match in map(pattern.match, lines) if match)
+    marks = (match["number"] or "" for match in map(pattern.match, lines) if match)
     numbers = map(int, filter(str.isdecimal, marks))
     return sum(previous > number for previous, number in pairwise(numbers))

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from failsim.commands.hints import PROMPT
 from failsim.files.text import measure_indent
+from failsim.scripts.pasted.markup import HEADING, NODE_COMMENT
 from failsim.sql_server import tools
 from failsim.syntax import lazy_re as re
 
@@ -13,11 +14,6 @@ r"""The start of a registry key argument: `HKLM\`, `\\NODE1\HKLM\`, `%KEY%` or `
 _REG = re.compile_nocase(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s")
 _CONDITION = re.compile_nocase(r"\s*@?(?:if|for|foreach)\b")
 REMOTING_COMMAND = re.compile_nocase(r"\b(?:Invoke-Command|icm|New-PSSession)\b")
-
-# "already", "has been set", "have changed"
-_DONE = re.compile_nocase(
-    r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b"
-)
 
 
 def retarget_reg(line: str, nodes: Sequence[str]) -> str | None:
@@ -31,7 +27,7 @@ def retarget_reg(line: str, nodes: Sequence[str]) -> str | None:
     before = line[: key.start()]
     after = line[key.end() :]
     lines = [rf"{before}\\{node}\{key[1]}{after}" for node in nodes]
-    if program.start() > start and "|" not in line and not _CONDITION.match(line):  # do not repeat the step's prose
+    if program.start() > start and "|" not in line and not _CONDITION.match(line):  # do not repeat a list number
         lines[1:] = [" " * program.start() + copy[program.start() :] for copy in lines[1:]]
     return "\n".join(lines)
 
@@ -62,14 +58,9 @@ def find_session_lines(lines: Sequence[str], number: int) -> list[int]:
 
 
 def find_instructed_node(line: str, nodes: Sequence[str]) -> str | None:
-    """Return the node that a sentence selects for the following steps: `On NODE1:`, `Log on to NODE1`."""
-    match = re.match_nocase(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line)
-    return None if match is None else match[1]
-
-
-def is_past_action(line: str) -> bool:
-    """Return whether a line describes a past action, which a fix cannot change."""
-    return _DONE.search(line) is not None
+    """Return the node that a heading or comment selects for the following commands: `On NODE1:`."""
+    heading = HEADING.match(line.strip()) or NODE_COMMENT.match(line.strip())
+    return None if heading is None else find_first_named_node(heading["node"], nodes)
 
 
 def is_command_output(lines: Sequence[str], number: int) -> bool:
@@ -88,26 +79,6 @@ def substitute_node(line: str, nodes: Sequence[str]) -> Iterator[str]:
         yield from (target.sub(node, line) for node in nodes if node.lower() not in named)
 
 
-# "the passive " in "the passive node", "a standby " in "a standby server"
-_PASSIVE = re.compile_nocase(
-    r"\b(?:(?:the|an?)\s+)?(?:passive|stand-?by|inactive|non-(?:active|own\w+)|secondary|other)\s+"
-    r"(?=(?:cluster\s+)?(?:node|server|machine|host)\b)"
-)
-
-
-ACTIVE_NODE = re.compile_nocase(r"\b(?:active|owner|owning)\s+(?:cluster\s+)?(?:node|server|machine|host)\b")
-"""Words that choose a node by its role: "the active node", "the owning cluster node"."""
-
-
-def use_active_node(line: str) -> str | None:
-    """Send a ticket's step from "the passive node" to the active one; None if it does not mention just that."""
-    mentions = _PASSIVE.findall(line)
-    if len(mentions) != 1 or re.search_nocase(r"\b(?:active|owner)\b", _PASSIVE.sub("", line)):
-        return None
-    (mention,) = mentions
-    return _PASSIVE.sub("The active " if mention[0].isupper() else "the active ", line)
-
-
 def use_network_name(line: str, nodes: Sequence[str], name: str) -> str | None:
     """Send a line that addresses one node, or the local computer, to a network name; None if it does neither."""
     any_node = re.compile_nocase(rf"(?<![\w$-]){_one_of(nodes)}(?![\w-])")
@@ -123,14 +94,8 @@ _FILTERED = re.compile_nocase(r"(?<=\)\.Name)\s+-[ci]?(?:ne|notin|notlike|notmat
 def include_all_nodes(line: str, nodes: Sequence[str]) -> str | None:
     """Extend a line's node list, or remove its exclusion, to cover all nodes; return None if neither applies."""
     name = _one_of(nodes)
-    # ", except NODE1", "(other than NODE1 and NODE2)"
-    excepted = re.compile_nocase(
-        rf",?\s*\(?\b(?:except|excluding|apart\s+from|other\s+than|but\s+not)\s+(?:for\s+|on\s+)?"
-        rf"{name}(?:(?:\s*,\s*|\s+and\s+|\s+or\s+){name})*\)?(?![\w-])"
-    )
-    for pattern in (excepted, _FILTERED):
-        if pattern.search(line):
-            return pattern.sub("", line)
+    if _FILTERED.search(line):
+        return _FILTERED.sub("", line)
 
     # Two or more names, such as `'NODE1', 'NODE2'` or `NODE1 NODE2`.
     node_list = re.search_nocase(rf"(?<![\w-])(['\"]?){name}\1(?:(\s*,\s*|\s+)\1{name}\1)+(?![\w-])", line)

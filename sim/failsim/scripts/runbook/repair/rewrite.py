@@ -1,16 +1,16 @@
 """Structure-aware editing of a procedure's text: moves statements and inserts commands.
 
 A move happens within the smallest block that contains both positions, so a command never enters or leaves a loop,
-condition or code block on its own. Step numbers and times stay in order, and references to steps are updated.
+condition or code block on its own. List numbers stay in order.
 
-A *part* is a statement or a ticket's step, with all that is nested in it. A *block* is a sequence of parts at one
+A *part* is a statement or a code block, with all that is nested in it. A *block* is a sequence of parts at one
 level, and a *place* is a part's index in its block. A *gap* is the blank lines between two parts.
 
-For example, `move_above([1], 0)` turns "1. Stop the role", "2. reg add ..." into "1. reg add ...", "2. Stop the role".
+For example, `move_above([1], 0)` turns "1. net stop App", "2. reg add ..." into "1. reg add ...", "2. net stop App".
 """
 
 from bisect import bisect_left
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
@@ -18,25 +18,19 @@ from typing import NamedTuple
 from failsim.commands.hints import PROMPT
 from failsim.files.text import get_indent
 from failsim.scripts.batch.parser import parse_label
+from failsim.scripts.pasted.markup import LIST_MARKER, OWNER_HEADING, blank_markup, get_list_marker
+from failsim.scripts.runbook.repair import outline
+from failsim.scripts.runbook.repair.outline import OutlineBlock, enclosing_block
 from failsim.scripts.runbook.repair.retarget import (
-    ACTIVE_NODE,
     REMOTING_COMMAND,
     find_first_named_node,
     find_instructed_node,
 )
 from failsim.scripts.runbook.repair.script_tree import ScriptTree
-from failsim.scripts.tickets.document import outline
-from failsim.scripts.tickets.document.outline import OutlineBlock, enclosing_block, get_step_marker, strip_step_marker
 from failsim.sql_server import tools
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import blank_prose
 from failsim.syntax.powershell import nodes as ast
-
-_NAVIGATES = re.compile_nocase(
-    r"\b(?:regedit|registry\s+editor|navigate|browse|go\s+to|expand|log\s?(?:on|in)|connect|rdp|ssh"
-    r"|open\s+(?:an?\s+)?(?:elevated\s+)?(?:command|powershell|prompt|cmd))\b(?!.*\b(?:stop|start|offline|online)\b)"
-)
-"""A step that prepares for the next one, such as "open regedit", but not "log on to NODE1 and stop the role"."""
 
 _SETS_VARIABLE = re.compile_nocase(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.DOTALL)
 """A statement that sets a variable: `$port = 1`, `set PORT=1`, or a here-string. Comment lines may come first."""
@@ -52,17 +46,11 @@ _LEAVES_KEY = re.compile_nocase(r"\s*(?:popd|Pop-Location)\s*\Z")
 _CREATED_KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
 """The key that `New-Item` creates, in lowercase text."""
 
-_REFERENCE = re.compile_nocase(r"(\bsteps?\s+)((?:\d+|[a-h]\b)(?:\s*(?:,|and|or|&|to|-)\s*(?:\d+|[a-h]\b))*)")
-"""A reference to steps, such as "step 2", "steps 1 and 3" or "steps a-c"."""
-
 _SEPARATOR = re.compile(r"(\s*(?:;|&&?)\s*)(?=(?:[^'\"]|'[^']*'|\"[^\"]*\")*\Z)")
 """A command separator (`;`, `&`, `&&`) outside quotes: the lookahead requires that all later quotes are paired."""
 
 _EDITS = re.compile_nocase(r"\breg(?:\.exe)?\s+(?:add|delete|import)\b|\b(?:Set|New|Remove|Clear)-Item(?:Property)?\b")
 """A command that changes the registry, such as `reg add` or `Set-ItemProperty`."""
-
-_ROW_WITH_COMMAND = re.compile_nocase(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*")
-"""A table row with one command in it."""
 
 BlockItem = tuple[int, list[str]]
 """A part's index in its block (`_NO_PLACE` if it is new), and its lines."""
@@ -82,18 +70,16 @@ class ProcedureEditor:
     """A procedure's text and its outline. Lines count from 0. `code`: the lines without comments and messages."""
 
     def __init__(self, text: str, shell: str) -> None:
-        """`shell`: `cmd`, `powershell`, or `prose` for a ticket."""
+        """`shell`: `cmd`, `powershell`, or `commands` for pasted text."""
         self.text = text
         self.lines = text.split("\n")
         self.code = blank_prose(text, shell).split("\n")
         self.shell = shell
-        self.prose = shell == "prose"
-        if self.prose:
-            from failsim.scripts.tickets.document.layout import get_ticket_layout  # noqa: PLC0415 - only for a ticket
-
-            self.root = get_ticket_layout(text).outline
+        self.is_pasted = shell == "commands"
+        if self.is_pasted:
+            self.root = outline.outline(self.lines)
         else:
-            self.root = outline.outline(list(map(_as_statement, self.lines, self.code, strict=False)), prose=False)
+            self.root = outline.outline(list(map(_as_statement, self.lines, self.code, strict=False)))
 
     @cached_property
     def tree(self) -> ScriptTree:
@@ -110,16 +96,14 @@ class ProcedureEditor:
         if separated is None:
             return None
         block, parts, destination = separated
-        if destination and not self.prose and outline.PRINTS.match(self.lines[block[destination - 1].after - 1]):
+        if destination and not self.is_pasted and outline.PRINTS.match(self.lines[block[destination - 1].after - 1]):
             destination -= 1  # the message that announces the stop stays with it
 
-        # The moved parts take along what they depend on. Some parts cannot leave their position.
+        # The moved parts take along what they depend on.
         between = range(destination + 1, parts[-1])
         setup = [place for place in between if self._may_set_up(self._text_of(block[place]))]
-        taken = _add_repeats(block, {place for part in parts for place in self._list_with_setup(block, part, setup)})
-        if destination in taken or any(block[place].stays for place in taken):
-            return None
-        if any(block[place].waits and place - 1 not in taken for place in taken):  # it waits for the part above it
+        taken = sorted({place for part in parts for place in self._list_with_setup(block, part, setup)})
+        if destination in taken:
             return None
 
         passed = [place for place in range(destination, taken[-1]) if place not in taken]
@@ -129,13 +113,9 @@ class ProcedureEditor:
     def insert_around(self, lines: Sequence[int], first: str | None, *last: str) -> str | None:
         """Insert `first` before these lines and `last` after them; return None if that is not possible."""
         block = enclosing_block(self.root, lines)
-        places = _add_repeats(block, [_find_place(block, line) for line in lines])
+        places = sorted({_find_place(block, line) for line in lines})
         if _NO_PLACE in places:
             return None
-        top_line = self.lines[block[places[0]].first]
-        # If a command cannot be written as a row of this table, it goes around the whole table.
-        if _is_row(top_line) and self._format_like(top_line, "") is None:
-            places = self._find_whole_table(block, places)
 
         # Each command, the place of its neighbor, and whether it goes below. From the bottom up, places stay valid.
         insertions = [(command, places[-1], True) for command in reversed(last)]
@@ -145,28 +125,23 @@ class ProcedureEditor:
         items = list(enumerate(map(self._lines_of, block)))
         gaps = self._list_gaps(block)
         for command, place, below in insertions:
-            neighbor = self.lines[block[place].first]
-            line = self._format_like(neighbor, command)
-            if not line:
-                if "|" not in neighbor:
-                    return None
-                line = f"\n{command}" if below else f"{command}\n"  # beside a table, with a blank line between them
+            line = self._format_like(self.lines[block[place].first], command)
             items.insert(place + 1 if below else place, (_NO_PLACE, [line]))
             gaps.insert(place, [])
         return self._replace_block(block, items, gaps)
 
     def find_passed_node(self, lines: Sequence[int], to: int, nodes: Sequence[str]) -> str | None:
-        """Return the node selected by a sentence that these lines would pass when moved up to `to`, if any."""
-        separated = self._separate(lines, to) if self.prose else None
+        """Return the node selected by a heading that these lines would pass when moved up to `to`, if any."""
+        separated = self._separate(lines, to) if self.is_pasted else None
         if separated is None:
             return None
         block, parts, destination = separated
         moved = "\n".join(self._text_of(block[part]) for part in parts)
-        if find_first_named_node(moved, nodes) or ACTIVE_NODE.search(moved):
+        if find_first_named_node(moved, nodes) or OWNER_HEADING.search(moved):
             return None  # they choose their own node
 
         passed = [line for part in block[destination : parts[0]] for line in self._lines_of(part)]
-        selected = (find_instructed_node(strip_step_marker(line), nodes) for line in reversed(passed))
+        selected = (find_instructed_node(blank_markup(line), nodes) for line in reversed(passed))
         return next(filter(None, selected), None)
 
     def put_edits_first(self, line: int) -> str | None:
@@ -220,39 +195,24 @@ class ProcedureEditor:
 
     def _may_set_up(self, text: str) -> bool:
         """Whether `_list_with_setup` could move this text with some other part."""
-        if (self.prose and _NAVIGATES.search(text)) or _SETS_VARIABLE.match(text) or _CREATED_KEY.search(text.lower()):
+        if _SETS_VARIABLE.match(text) or _CREATED_KEY.search(text.lower()):
             return True
         return any(pattern.search(text) for pattern in (_SETS_MEMBER, tools.LOADS, _ENTERS_KEY))
 
     def _list_with_setup(self, block: OutlineBlock, part: int, setup: Sequence[int]) -> Iterator[int]:
-        """Yield a part and those of `setup` that must move with it: navigation, and what sets up variables and keys."""
+        """Yield a part and those of `setup` that must move with it: what sets up variables and keys."""
         yield part
 
         code = self._text_of(block[part])  # all that moves so far, because a setup step can need its own setup
-        navigation_start = part  # navigation counts only in an unbroken run of steps directly above the part
         for place in reversed(setup[: bisect_left(setup, part)]):
             above = self._text_of(block[place])
-            if self.prose and place == navigation_start - 1 and _NAVIGATES.search(above):
-                navigation_start = place
-            if place == navigation_start or _sets_up(above, code):
+            if _sets_up(above, code):
                 code += f"\n{above}"
                 yield place
 
         # A `popd` directly below the part belongs to a `pushd` that moves.
         if _ENTERS_KEY.search(code) and part + 1 < len(block) and _LEAVES_KEY.match(self.lines[block[part + 1].first]):
             yield part + 1
-
-    def _find_whole_table(self, block: OutlineBlock, places: Sequence[int]) -> list[int]:
-        """The places of the line that introduces a table, and of its last row."""
-        first = places[0]
-        last = places[-1]
-        while first and _is_row(self.lines[block[first - 1].first]):
-            first -= 1
-        while last + 1 < len(block) and _is_row(self.lines[block[last + 1].first]):
-            last += 1
-        if first and self.lines[block[first - 1].after - 1].rstrip().endswith(":"):
-            first -= 1
-        return [first, last]
 
     def _lines_of(self, part: outline.OutlineItem) -> list[str]:
         return self.lines[part.first : part.after]
@@ -287,51 +247,29 @@ class ProcedureEditor:
 
     def _replace_block(self, block: OutlineBlock, items: Sequence[BlockItem], gaps: Sequence[list[str]]) -> str:
         """Return the text with the block's parts replaced by `items` and renumbered."""
-        renumbered = self._renumber(block, items) if self.prose else {}
+        if self.is_pasted:
+            self._renumber(block, items)
         text = self.lines[: block[0].first]
         for (_, lines), gap in zip(items, [*gaps, []], strict=True):
             text += lines + gap
         text += self.lines[block[-1].after :]
-
-        all_numbers = [mark[2] for mark in map(outline.NUMBER.match, self.lines) if mark]
-        if all(all_numbers.count(number) == 1 for number in renumbered):  # otherwise step references are ambiguous
-            text = [_update_references(line, renumbered) for line in text]
         return "\n".join(text)
 
-    def _renumber(self, block: OutlineBlock, items: Sequence[BlockItem]) -> dict[str, str]:
-        """Give `items` the block's step numbers, times and words such as "First", in their original order.
+    def _renumber(self, block: OutlineBlock, items: Sequence[BlockItem]) -> None:
+        """Give `items` the block's list numbers, in their original order. This changes their lines in place."""
+        markers = (LIST_MARKER.match(self.lines[part.first]) for part in block)
+        numbers = [marker["number"] for marker in markers if marker and marker["number"]]
+        number = ""
+        for _, lines in items:
+            if (marker := LIST_MARKER.match(lines[0])) and marker["number"]:
+                number = numbers.pop(0) if numbers else _next_number(number)
+                lines[0] = marker["before"] + number + lines[0][marker.end("number") :]
 
-        This changes their lines in place. Return a map from old to new step numbers, or nothing if none has changed.
-        """
-        renumbered: dict[str, str] = {}
-        # A number can be made up for an added step, but a time or a word of order cannot.
-        patterns = (outline.NUMBER, outline.TIME, outline.ORDER) if len(items) == len(block) else (outline.NUMBER,)
-        for pattern in patterns:
-            # The second group of each pattern is the mark itself, and the first is the text before it.
-            marks = [match[2] for part in block if (match := pattern.match(self.lines[part.first]))]
-            new_mark = ""
-            for place, lines in items:
-                match = pattern.match(lines[0])
-                if match is None:
-                    continue
-                new_mark = marks.pop(0) if marks else _next_number(new_mark)
-                if pattern is outline.NUMBER and place != _NO_PLACE:
-                    renumbered[match[2]] = new_mark
-                _replace_mark(lines, match, new_mark)
-        return renumbered if any(old != new_number for old, new_number in renumbered.items()) else {}
-
-    def _format_like(self, line: str, command: str) -> str | None:
-        """Format a command like a neighboring line: with its prompt, its list marker, or as a table row."""
-        prompt = PROMPT.match(line)
-        if prompt:
-            return prompt[0] + command
-        if self.prose and (_is_row(line) or (outline.has_step_marker(line) and line.count("|") > 1)):
-            if not _ROW_WITH_COMMAND.fullmatch(line):
-                return None
-            return re.sub(r"`[^`]* [^`]*`", lambda _: f"`{command}`", line)
-        if not self.prose or not outline.has_step_marker(line):
-            return get_indent(line) + command
-        return get_step_marker(line) + command
+    def _format_like(self, line: str, command: str) -> str:
+        """Format a command like a neighboring line: with its list marker and its prompt."""
+        marker = get_list_marker(line) if self.is_pasted else ""
+        prompt = PROMPT.match(line, len(marker))
+        return (marker + prompt[0] if prompt else marker or get_indent(line)) + command
 
 
 def _sets_up(above: str, code: str) -> bool:
@@ -346,25 +284,12 @@ def _sets_up(above: str, code: str) -> bool:
     )
 
 
-def _replace_mark(lines: list[str], old: re.Match[str], new_mark: str) -> None:
-    """Replace the mark that `old` has found on a step's first line, and that of its substeps, such as the 2 in 2.1."""
-    lines[0] = f"{old[1]}{new_mark}{lines[0][old.end(2) :]}"
-    substep = re.compile(rf"(\s*){re.escape(old[2])}(?=\.\d)")
-    for at, line in enumerate(lines[1:], 1):
-        if substep.match(line):
-            lines[at] = substep.sub(rf"\g<1>{new_mark}", line)
-
-
 def _as_statement(line: str, code: str) -> str:
     """A line for the outline, in which a message is a statement of its own: it does not move with an edit."""
     if line.strip() and not code.strip():
         return f"{get_indent(line)}#"
     line = re.sub(r"""(["'])[\w ]*\1""", r"\1\1", code)  # a name is no keyword
     return f"print {line}" if outline.PRINTS.match(line) else line
-
-
-def _is_row(line: str) -> bool:
-    return line.lstrip().startswith("|")
 
 
 def _find_place(block: OutlineBlock, line: int) -> int:
@@ -380,41 +305,6 @@ def _first_of_run(place: int, parts: Sequence[int]) -> int:
     while place - 1 in parts:
         place -= 1
     return place
-
-
-def _add_repeats(block: OutlineBlock, parts: Collection[int]) -> list[int]:
-    """Add the parts that mean "do the same elsewhere", and the parts that those refer to."""
-    places = set(parts)
-    for place in range(1, len(block)):
-        if block[place].same and place - 1 in places:
-            places.add(place)
-    for place in reversed(range(1, len(block))):
-        if block[place].same and place in places:
-            places.add(place - 1)
-    return sorted(places)
-
-
-def _update_references(line: str, new: Mapping[str, str]) -> str:
-    """Update the step numbers that a line refers to."""
-    mark = outline.NUMBER.match(line)
-    start = 0 if mark is None else mark.end()
-    return line[:start] + _REFERENCE.sub(
-        lambda reference: reference[1] + _renumber_reference(reference[2], new), line[start:]
-    )
-
-
-def _renumber_reference(text: str, new: Mapping[str, str]) -> str:
-    """Renumber a reference such as `2`, `1 and 2` or `1 to 3`."""
-    span = re.fullmatch(r"(\d+)(\s*(?:to|-)\s*)(\d+)", text)
-    if span is None:
-        return re.sub(r"\d+|\b[a-h]\b", lambda number: new.get(number[0], number[0]), text)
-
-    # A range stays a range only if its steps are still consecutive.
-    first, separator, last = span.groups()
-    numbers = sorted(int(new.get(str(step), step)) for step in range(int(first), int(last) + 1))
-    if numbers == list(range(numbers[0], numbers[-1] + 1)):
-        return f"{numbers[0]}{separator}{numbers[-1]}"
-    return f"{', '.join(map(str, numbers[:-1]))} and {numbers[-1]}"
 
 
 def _next_number(mark: str) -> str:

@@ -21,7 +21,7 @@ _EDIT_NAME = re.compile(r"(?:set|new|remove|clear|rename|copy|move)-item(?:prope
 """The name of a cmdlet that changes the registry, in lower case."""
 
 _CMDLET = re.compile_nocase(r"(?<![\w$.-])(?:[A-Z][a-z]+-Item\w*|sp|rp|ni)\s")
-"""The start of an item cmdlet in a ticket's sentence, such as `Set-ItemProperty ` or its alias `sp `."""
+"""The start of an item cmdlet in a pasted line, such as `Set-ItemProperty ` or its alias `sp `."""
 
 _VARIABLE = re.compile_nocase(r"(?<!`)\$(?!(?:true|false|null)\b)(\w+)")
 """A variable, other than a constant or one whose `$` is escaped. The group is its name."""
@@ -112,10 +112,10 @@ def run_on_nodes(
         return None if changed is None else _to_replacements(procedure.lines, changed, line)
 
     cmdlet = _CMDLET.search(text)
-    if cmdlet is None or not procedure.prose:
+    if cmdlet is None or not procedure.is_pasted:
         return None
 
-    # A cmdlet in a ticket reaches to the end of its line, or of the `code span` that it is in.
+    # A pasted cmdlet reaches to the end of its line, or of the `code span` that it is in.
     before = text[: cmdlet.start()]
     rest = text[cmdlet.start() :]
     is_in_span = before.count("`") % 2 == 1
@@ -166,7 +166,7 @@ def _to_replacements(lines: Sequence[str], changed: str, line: int) -> dict[int,
 def _wrap_in_invoke_command(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: bool) -> str | None:
     """Return the text with the edit on `line` in an `Invoke-Command`; None if that would change what it does.
 
-    `keep`: the edit also runs locally. `script`: the text is a script, and not one command of a ticket.
+    `keep`: the edit also runs locally. `script`: the text is a script, and not one pasted command.
     """
     command = _find_command(text, line, _EDIT_NAME)
     if command is None:

@@ -1,0 +1,16 @@
+"""`shell: prose`: pasted commands whose expectations may be about steps that are written as sentences."""
+
+from msgspec.structs import replace
+
+from failsim.history.account import TICKET_SENTENCE
+from failsim.scenario.script_protocol import ScriptMachine
+from failsim.scripts.environment import ScriptEnvironment
+from failsim.scripts.pasted import script as pasted
+
+
+def script(text: str, surroundings: ScriptEnvironment) -> ScriptMachine:
+    """Return the text's commands, ready to run the first. Raises ParseError."""
+    machine = pasted.script(text, surroundings)
+    if isinstance(machine, pasted.BlockRunner):
+        machine.unresolved = tuple(replace(line, code=TICKET_SENTENCE) for line in machine.unresolved)
+    return machine

@@ -1,1 +1,0 @@
-"""Rule-based parser that extracts commands from English prose: tickets, wiki pages and articles."""

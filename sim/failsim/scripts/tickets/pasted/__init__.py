@@ -1,1 +1,0 @@
-"""Commands, queries and terminal output that are pasted into a ticket."""

@@ -1,1 +1,0 @@
-"""Runs the instructions of a ticket."""

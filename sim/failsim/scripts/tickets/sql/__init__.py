@@ -1,1 +1,0 @@
-"""Steps that a ticket makes in SQL Server Configuration Manager and SSMS."""
