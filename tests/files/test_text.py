@@ -43,6 +43,8 @@ def test_the_code_page_can_be_named() -> None:
     [
         (codecs.BOM_UTF8 + "Grüße\nä".encode()[:-1], "1:1: the file is damaged"),
         ("ab\nc".encode("utf-16")[:-1], "1:2: found a null byte: the file is binary, truncated, or UTF-16 without"),
+        ("a\ud83d\n".encode("utf-16", "surrogatepass"), "1:1: the file is damaged"),
+        (LINE.encode("utf-32"), "1:1: the file is damaged, or is not in UTF-8, UTF-16"),
         (LINE.encode("utf-16-le"), "1:2: found a null byte"),
         (b"\x7fELF\1\1\0\0\0\0", "1:7: found a null byte"),
     ],

@@ -69,13 +69,13 @@ def decode(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> DecodedText:
 def read_text(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> DecodedText:
     """Decode a text file. Raises TextError."""
     decoded = decode(data, code_page)
+    is_foreign = decoded.encoding == _ANY_BYTES and code_page != WESTERN_CODE_PAGE  # Latin-1 is nearly 1252
+    if is_foreign or (decoded.marked and not decoded.encoding.startswith(("utf-8", "utf-16"))):
+        raise TextError(1, 1, f"the file is damaged, or is not in UTF-8, UTF-16 or code page {code_page}")
     before, null, _ = decoded.text.partition("\0")
     if null:
         problem = "found a null byte: the file is binary, truncated, or UTF-16 without a byte order mark"
         raise _make_error(before, problem)
-    is_foreign = decoded.encoding == _ANY_BYTES and code_page != WESTERN_CODE_PAGE  # Latin-1 is nearly 1252
-    if is_foreign or (decoded.marked and decoded.assumed):
-        raise TextError(1, 1, f"the file is damaged, or is not in UTF-8, UTF-16 or code page {code_page}")
     return decoded
 
 
