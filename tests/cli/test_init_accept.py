@@ -439,10 +439,10 @@ def test_a_file_that_is_saved_meanwhile_is_not_replaced(monkeypatch: pytest.Monk
     assert {each: read(each) for each in TABLE.parent.iterdir()} == expected
 
 
-def test_a_read_only_table_is_not_replaced() -> None:
+def test_a_read_only_table_is_not_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     write_old_suite()
     before = read(), read(MOVE)
-    TABLE.chmod(0o444)
+    monkeypatch.setattr("os.access", lambda path, _: path != TABLE)  # root can write any file
     output = init(options="--accept")
     assert (f"{TABLE}: cannot be written: it is read-only" in output, (read(), read(MOVE))) == (True, before)
 

@@ -43,6 +43,8 @@ EARLIER = {
     "sealed as another kind": (outputs.SCRIPT_SCENARIO, outputs.IMPORTED_CLUSTER.mark(b"old\n"), False),
     "a report": (outputs.HISTORY, EVENT, True),
     "a report in UTF-16": (outputs.HISTORY, EVENT.decode().encode("utf-16"), True),
+    "a Markdown report": (outputs.MARKDOWN, b"# a\n\n**PASS:** b\n\n`a.yaml`: 2 nodes, release 2019.\n", True),
+    "notes on a cluster": (outputs.MARKDOWN, b"# Change 47\n\n**Cluster:** PROD, 2 nodes, release 2019\n", False),
     "a report of another kind": (outputs.PAGE, EVENT, False),
     "a hive that Windows has saved": (outputs.HIVE, b"regf" + b"\1\0\0\0" * 2 + b"\x80" * 8 + bytes(4076), False),
     "as it was read": (Update(b"old\n"), b"old\n", True),
@@ -70,9 +72,10 @@ def test_a_refusal_needs_no_result(kind, earlier):
         check_file(FILE, kind)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "cp1252", "utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "cp1252", "utf-16-le", "utf-16-be"])
 @pytest.mark.parametrize("text", ["a\nKöln…\n", "a\r\nKöln…\r\n", "a\r\nKöln…"])
 def test_a_seal_is_one_more_line_in_the_same_encoding(encoding, text):
+    text = f"\ufeff{text}" if "16" in encoding else text
     sealed = SCRIPT.mark(text.encode(encoding))
     assert sealed.startswith(text.encode(encoding))
     *lines, seal = sealed.decode(encoding).splitlines(keepends=True)
@@ -80,6 +83,19 @@ def test_a_seal_is_one_more_line_in_the_same_encoding(encoding, text):
     assert SCRIPT.mark(sealed) == sealed
     FILE.write_bytes(sealed)
     write_file(FILE, b"new", SCRIPT)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+@pytest.mark.parametrize(("written", "checked_out"), [("\r\n", "\n"), ("\n", "\r\n")])
+def test_a_seal_survives_the_conversion_of_line_endings(encoding, written, checked_out):
+    sealed = outputs.CONVERTED_HIVE.mark(f"a{written}b{written}".encode(encoding))
+    FILE.write_bytes(sealed.decode(encoding).replace(written, checked_out).encode(encoding))
+    write_file(FILE, b"new", outputs.CONVERTED_HIVE)
+    assert FILE.read_bytes().startswith(b"new")
+
+
+def test_a_seal_leaves_no_ctrl_z_inside_a_script():
+    assert SCRIPT.mark(b"old\n\x1a") == SEALED
 
 
 def test_a_seal_keeps_its_form():
@@ -134,9 +150,19 @@ def test_a_file_that_appears_during_a_stream_is_kept():
     assert FILE.read_bytes() == b"mine"
 
 
-def test_a_read_only_file_is_neither_replaced_nor_deleted():
+@pytest.mark.skipif(not hasattr(os, "geteuid") or os.geteuid() != 0, reason="needs root")
+def test_root_updates_a_file_of_any_mode():
+    FILE.write_bytes(b"old")
+    FILE.chmod(0o444)
+    write_file(FILE, b"new", Update(b"old"))
+    assert (FILE.read_bytes(), stat.S_IMODE(FILE.stat().st_mode)) == (b"new", 0o444)
+
+
+def test_a_read_only_file_is_neither_replaced_nor_deleted(monkeypatch):
     FILE.write_bytes(EVENT)
     FILE.chmod(0o444)
+    if os.access(FILE, os.W_OK):  # as root
+        monkeypatch.setattr(os, "access", lambda *_: False)
     with pytest.raises(WriteError, match="it is read-only"):
         write_file(FILE, b"new", outputs.HISTORY)
     with pytest.raises(WriteError, match="it is read-only"):

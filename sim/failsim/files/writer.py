@@ -25,6 +25,7 @@ from failsim.files.overwrite_guard import check_output
 _ASIDES = f"failsim-{'[0-9a-f]' * 16}.part"
 _LEFTOVER_SECONDS = 3600  # a younger file may belong to a command that is still running
 _SAMPLE_BYTES = 100_000
+_BYTE_ORDER_MARKS = {b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
 
 _SEAL = "This {} was written by failsim, which replaces it only if it is unedited (checksum {})."
 _LAST_SEAL = re.compile(r"(?<=[\r\n])\S+ This [\w ]+ was written by failsim, .*\(checksum \w+\)\.[\r\n]*\Z")
@@ -101,7 +102,7 @@ class Sealed(Kind):
         if self._comment is None:
             return data
         text, encoding = _decode(data)
-        body = _LAST_SEAL.sub("", text)
+        body = _LAST_SEAL.sub("", text.removesuffix("\x1a"))  # Ctrl-Z is ignored only at the end of a file
         newline = "\r\n" if "\r\n" in body else "\n"
         if not body.endswith(("\r", "\n")):
             body += newline
@@ -231,15 +232,12 @@ def _check(path: Path, kind: Kind, data: bytes | None) -> None:
     if not stat.S_ISREG(status.st_mode):
         what = "a folder" if stat.S_ISDIR(status.st_mode) else "not a regular file"
         raise WriteError(f"{path}: cannot be written: it is {what}; name a file")
-    if not status.st_mode & 0o222:
+    if not os.access(path, os.W_OK):
         raise WriteError(f"{path}: cannot be written: it is read-only; make it writable, or choose another name")
 
     # A rename ignores the file's permissions on Linux, and fails on Windows if the file is open. This tests both.
     with path.open("r+b") as file:
-        if not status.st_size or kind.recognizes(file):
-            return
-        file.seek(0)
-        if data is None and kind.may_be_identical(file):
+        if not status.st_size or kind.recognizes(file) or (data is None and kind.may_be_identical(file)):
             return
     if data is not None and (_has_contents(path, data) or _has_contents(path, kind.mark(data))):
         return
@@ -278,11 +276,7 @@ def _delete(path: Path) -> None:
 
 def _decode(data: bytes) -> tuple[str, str]:
     """Return a text and a codec that restores the data. Only ASCII is interpreted, so Latin-1 suits all code pages."""
-    encoding = "latin-1"
-    if len(data) % 2 == 0 and re.match(rb"\xff\xfe|[^\0]\0", data):
-        encoding = "utf-16-le"
-    elif len(data) % 2 == 0 and re.match(rb"\xfe\xff|\0", data):
-        encoding = "utf-16-be"
+    encoding = "latin-1" if len(data) % 2 else _BYTE_ORDER_MARKS.get(data[:2], "latin-1")
     return data.decode(encoding, "surrogatepass"), encoding
 
 
