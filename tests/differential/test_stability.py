@@ -43,7 +43,7 @@ def finds_a_loss(kind: str) -> bool:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "kind",
-    [each for each in QuestionKind if each not in (QuestionKind.EXISTS, QuestionKind.POLL, QuestionKind.BACKOUT)],
+    [each for each in QuestionKind if each not in (QuestionKind.EXISTS, QuestionKind.POLL)],
 )
 def test_a_disabled_question_is_noticed(kind: QuestionKind, monkeypatch: pytest.MonkeyPatch) -> None:
     record = Monitor.ask

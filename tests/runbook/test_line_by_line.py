@@ -81,7 +81,7 @@ def test_runbook_is_read_as_saved_by_any_editor(encoding: str, newline: str) -> 
 
 ELSEWHERE = {
     "a session": f"Enter-PSSession -ComputerName NODE2\n{PORT}\nexit",
-    "a prompt": f"[node2]: PS C:\\> {PORT}",
+    "a prompt": f"[node2]: PS C:\\> {PORT}\nExit-PSSession",
     "a block": f"Invoke-Command -ComputerName NODE2 -ScriptBlock {{ {PORT} }}",
     "a block before its node": f"icm {{ {PORT} }} -Cn NODE2",
     "a block of lines": f"Invoke-Command -ComputerName NODE2 -ScriptBlock {{\n    {PORT}\n}}",

@@ -62,6 +62,12 @@ def list_unresolved(text):
         "/d 81 /f",
         "Rolle nach B verschieben",
         "{code}",
+        "10.0.0.12:",
+        f"B: {REG}",
+        "(c) Stop the Microsoft service",
+        "# On B, change the port",
+        "rem on the passive node",
+        "# on NODE3",
         r"[HKEY_LOCAL_MACHINE\SOFTWARE\Shop]",
     ],
 )
@@ -85,6 +91,12 @@ def test_no_known_name_makes_a_sentence_a_command():
         r'"C:\Program Files\Shop\setup.exe" /quiet',
         r"C:\Windows\System32\reg.exe query HKLM >nul",
         "mytool apply",
+        "D:",
+        f"- [ ] `{REG}`",
+        "Invoke-Command A { foreach ($n in 'a', 'b') { $n } }",
+        "# on error, stop\n// On B, nothing changes",
+        f"{PS}Get-Date\n\nMonday, 3 June 2024 10:00:00",
+        f"{PS}Get-Service | select Status\nStatus\n------\nRunning\n\n{PS}Get-Location\nPath\n----\nC:\\",
         "echo Move the role to B",
         "(Get-ClusterGroup Shop).OwnerNode",
         "$all = @{\n    Port = 81\n    Mode = 'the new one'\n}",
@@ -119,10 +131,40 @@ def test_commands_comments_and_known_output_are_resolved(text):
         f"{PS}Get-History\n\nId CommandLine\n-- -----------\n 1 Stop-ClusterResource Till",
         f"```\n{REG}\n```\n# Stop the role",
         f"2. {REG}\n1. net stop Till",
+        "```cmd\nMove Shop to B",
+        "```powershell\nMove Shop B",
+        f"{PS}{SET}\n{PS}hostname\nB",
     ],
 )
 def test_the_last_line_is_no_known_output_or_markup(text):
     assert list_unresolved(text) == [text.count("\n") + 1]
+
+
+@pytest.mark.parametrize(
+    "above",
+    [
+        "",
+        f"{PS}whoami\ncorp\\bea\n\n",
+        f"{PS}Test-Path .\\stop.ps1\n",
+        f"{PS}gp .\nPort : 80\nMode : 1\n",
+        f"{PS}gsv | select Status\nStatus\n------\nRunning\n",
+        f"{PS}gsv\nStatus Name\n------ ----\n",
+    ],
+)
+@pytest.mark.parametrize("frame", ["{}", "{}\n------", "**********\n{}\n**********"])
+@pytest.mark.parametrize(
+    "step",
+    ["On B:", "# on B", "1.  Enter-PSSession B", "Step 2: net stop Till", "Stop-ClusterGroup Shop", r".\stop.ps1"],
+)
+def test_no_step_is_taken_for_output_or_a_header(above, frame, step):
+    names = collect_cluster_names(SHOP.load().cluster)
+    with_step, without = (split_into_blocks(f"{above}{frame.format(each)}\n{SET}", names) for each in (step, ""))
+    assert with_step.parts != without.parts
+
+
+@pytest.mark.parametrize("heading", ["B", "Take Till offline"])
+def test_an_underlined_heading_is_no_table(heading):
+    assert list_unresolved(f"{PS}cls\n\n{heading}\n-----\n{PS}{SET}") == [3]
 
 
 @pytest.mark.parametrize(
@@ -138,6 +180,18 @@ def test_the_last_line_is_no_known_output_or_markup(text):
         (f"# B is passive\n{REG}", "A"),
         (f"{PS}hostname\nB\n{PS}{SET}", "B"),
         (f"C:\\Users\\bea.B>{REG}", "B"),
+        (f"C:\\Users\\bea.B>cd \\\nC:\\>{REG}", "B"),
+        (f"[B]: {PS}$p = 81\n{SET}", "B"),
+        (f"[B]: {PS}cls\n{PS}{SET}", "A"),
+        (f"{PS}# on B\n{PS}{SET}", "B"),
+        (f"# Step 2: on b.corp.example (passive):\n{SET}", "B"),
+        (f"# Run the following on B\n{SET}", "B"),
+        (f"### B ###\n{SET}", "B"),
+        (f"<!-- Log on to B -->\n{SET}", "B"),
+        (f"{PS}whoami\nb\\admin\n{PS}{SET}", "B"),
+        (f"{PS}hostname # check\nB\n{PS}{SET}", "B"),
+        (f"{PS}{SET}\n{PS}hostname\nA", "A"),
+        (f"On B:\nEnter-PSSession A\n# on A\nexit\n{REG}", "B"),
         (f"ssh bea@B\n{REG}", "B"),
         (f"```\nEnter-PSSession B\n```\n```powershell\n$p = 81\n{SET.replace('81', '$p')}\n```", "B"),
         (f"On B:\nEnter-PSSession A\nexit\n{REG}", "B"),
@@ -194,4 +248,15 @@ def test_a_scenario_with_a_ticket_is_inconclusive():
 
 def test_a_history_with_a_backout_opens():
     verdict = Verdict(from_lines(Path(__file__).with_name("backout_history.jsonl").read_bytes()))
-    assert [question.kind for question in verdict.uncertainty.cases.questions] == ["backout"]
+    cases = verdict.uncertainty.cases
+    (question,) = cases.questions
+    described = question.describe(cases.answers[question.name])
+    assert described == "`the change above Backout: on A, set Port back to 80.` on line 5 fails"
+
+
+@pytest.mark.parametrize("other", ["", r"Remove-Item C:\Shop\cache.db", "Restart-Service W32Time"])
+@pytest.mark.parametrize("start", ["On NODE2:", "Enter-PSSession NODE2"])
+def test_a_fix_moves_no_other_command_to_the_owner_node(start, other):
+    cluster = nodes("NODE1", "NODE2", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80).load()
+    result = failsim.check_procedure("change.txt", cluster, text=f"{start}\n{other}\n{SET}", fix=True)
+    assert result.fix.keeps_everything is (not other)

@@ -16,7 +16,7 @@ from failsim.history.events import AnyEvent
 from failsim.history.ledger import HistoryError
 from failsim.json_types import JsonObject, encode_text
 from failsim.registry import KeyPath, KeyTree, Value, type_name
-from failsim.stored.histories import convert_history
+from failsim.stored.histories import convert_backouts, convert_history
 
 _KINDS: dict[str, type[AnyEvent]] = {str(kind.__struct_config__.tag): kind for kind in AnyEvent.__args__}
 WRITES = ("writes", "undone", "replaced")
@@ -65,7 +65,7 @@ def digest(history: Iterable[AnyEvent]) -> str:
 
 def from_lines(data: bytes) -> tuple[AnyEvent, ...]:
     """Parse a history. Raise HistoryError if it is invalid."""
-    return convert_history(tuple(_parse_lines(data.split(b"\n"))))
+    return convert_history(tuple(_parse_lines(convert_backouts(data).split(b"\n"))))
 
 
 def _parse_lines(lines: Sequence[bytes]) -> Iterator[AnyEvent]:

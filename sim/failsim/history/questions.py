@@ -39,7 +39,6 @@ class QuestionKind(StrEnum):
     JOIN = "join"
     POLL = "poll"
     EXISTS = "exists"
-    BACKOUT = "backout"  # only in stored histories
 
 
 NODE_EVENTS = (QuestionKind.NODE, QuestionKind.PAUSE, QuestionKind.JOIN)
@@ -59,7 +58,6 @@ SUMMARIES = {
     QuestionKind.NODE: "a node that is down",
     QuestionKind.PAUSE: "a node that is paused",
     QuestionKind.JOIN: "a node that is still joining",
-    QuestionKind.BACKOUT: "a backout",
 }
 """How a result names the questions that a script's lines ask, after "Checked: 2 cases, to cover"."""
 
@@ -150,8 +148,6 @@ class Question(Frozen):
             return f"{self.text} at the start"
         if self.kind in LATE_EVENTS:
             return f"{self.text} on {self.location} {_PREDICATES[self.kind, answer]}"
-        if self.kind is QuestionKind.BACKOUT:
-            return f"the change is {'' if answer == FAILS else 'not '}backed out ({self.location})"
         if self.is_plain_start and answer == FAILS:
             return f"{self.text} fails to start"
         is_resource = self.kind in (QuestionKind.START, QuestionKind.POLL)

@@ -8,7 +8,7 @@ from failsim.scripts.environment import ScriptEnvironment
 SHELLS = {
     "powershell": "failsim.scripts.powershell.script",
     "cmd": "failsim.scripts.batch.script",
-    "prose": "failsim.scripts.pasted.ticket",
+    "prose": "failsim.stored.tickets",
     "commands": "failsim.scripts.pasted.script",
     "tsql": "failsim.scripts.tsql.script",
     "process": "failsim.scripts.batch.child",

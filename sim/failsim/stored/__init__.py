@@ -1,6 +1,7 @@
 """What users stored with earlier releases. Each module converts one format as it is read, so the rest knows one form.
 
-    histories   saved runs that lack a context
+    histories   saved runs that lack a context, or have a backout
+    tickets     steps that are written as sentences
     tokens      the layout of a scenario in a replay token, renamed choices, and former digests
     inputs      invalid input that a token can embed
     sweeps      runs that another release stored in a sweep folder

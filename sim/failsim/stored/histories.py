@@ -16,7 +16,17 @@ from failsim.history.account import (
 from failsim.history.events import AnyEvent
 from failsim.history.expect import Invariant
 from failsim.history.run_facts import Noted, RunContext
+from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import distinct, select_instances
+
+_BACKOUT_QUESTION = re.compile(rb'"kind":"backout"(,"location":.*?"text":")')
+_BACKOUT_ANSWER = re.compile(rb'(?<=[{,]")backout/(?=(?:[^"\\]|\\.)*":"(?:fails|succeeds)")')
+
+
+def convert_backouts(data: bytes) -> bytes:
+    """Up to 0.11.0, a question asked whether a ticket's change is backed out. It now asks whether that change fails."""
+    data = _BACKOUT_QUESTION.sub(rb'"kind":"outcome"\1the change above ', data)
+    return _BACKOUT_ANSWER.sub(b"outcome/the change above ", data)
 
 
 def convert_history(history: tuple[AnyEvent, ...]) -> tuple[AnyEvent, ...]:

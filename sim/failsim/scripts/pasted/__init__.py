@@ -7,7 +7,6 @@
     exits       where `exit` ends a block
     blocks      groups the commands for the PowerShell, batch and T-SQL interpreters
     script      runs the blocks in turn
-    ticket      the same for `shell: prose`
 
 Never: a guess at the meaning of a sentence. A line that is not recognized is unresolved.
 """

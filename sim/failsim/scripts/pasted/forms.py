@@ -28,6 +28,7 @@ _SYNTAX = re.compile_nocase(
     | if\s+(?:/i\s+)?(?:not\s+)?(?:(?:errorlevel|exist|defined)\s|(?:"[^"]*"|\S+?)\s*==
         | \S+\s+(?:equ|neq|[lg]eq|lss|gtr)\s)
     | for\s.*%\w\s+in\b | goto\s*:?[\w.%!-]+\Z | call\s+: | set\s+(?:/\w\s*)?"?[^\s=]+= | exit(?:\s*[;\#&]|\Z)
+    | [a-z]:\Z                                                   # another drive
     | (?:throw|start)\s+["'] | (?:>>?\s*\S+\s+)?echo[\s.:(] | title\s | Write-\w+\s""",
     re.VERBOSE,
 )
@@ -53,7 +54,7 @@ _ORDINARY_WORDS = re.compile(
 )
 """Names of commands that can also begin a sentence."""
 
-_QUOTED_OR_COMMENT = re.compile_nocase(r""""[^"]*"|'[^']*'|\s\#.*|[&({|;]\s*(?:rem|echo|Write-\w+)\b.*""")
+_QUOTED_OR_NESTED = re.compile_nocase(r""""[^"]*"|'[^']*'|\s\#.*|\{(?:.*\}|.*)|[&(|;]\s*(?:rem|echo|Write-\w+)\b.*""")
 _CONNECTIVE = re.compile(r"(?<!\s/d)\s(?:the|then|and|to|on|in|under)\s+[^\s/>|&(-]|\s[-=]>\s")
 """A word that joins the parts of a sentence, as in `Stop-ClusterGroup App and then edit the key`."""
 
@@ -87,15 +88,19 @@ def is_command(text: str, functions: Collection[str] = ()) -> bool:
 
     # Any other name could be a word, so a capital letter or an ordinary meaning requires more evidence.
     is_known = name.lower() in (*PROGRAMS, *CONSOLE_COMMANDS, *side_effects.PROGRAMS, "psexec", "wmic")
-    if _ORDINARY_WORDS.fullmatch(name.lower()) or not (is_known or name.islower()):
+    if begins_with_ordinary_word(name) or not (is_known or name.islower()):
         if not arguments:
             return name.islower() or name.lower() in CONSOLE_COMMANDS
         return _SHELL_ARGUMENT.match(arguments) is not None
     return True
 
 
+def begins_with_ordinary_word(text: str) -> bool:
+    return _ORDINARY_WORDS.fullmatch(text.split(maxsplit=1)[0].lower()) is not None
+
+
 def has_connective(text: str) -> bool:
-    return _CONNECTIVE.search(_QUOTED_OR_COMMENT.sub("_", text)) is not None
+    return _CONNECTIVE.search(_QUOTED_OR_NESTED.sub("_", text)) is not None
 
 
 def count_statement_lines(text: str, start: int, first: str) -> int:

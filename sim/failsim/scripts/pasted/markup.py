@@ -7,9 +7,10 @@ FENCE = re.compile(r"\s*(?:```+|~~~+)\s*(?P<language>[\w+-]*)\s*\Z")
 
 LIST_MARKER = re.compile_nocase(
     r"(?P<before>\s*(?:step\s+(?=\d))?)"
-    r"(?:(?P<number>\d{1,3}(?:\.\d{1,2})+|(?:\d{1,3}|[a-h])(?=[.):]))[.):]?|[-*\u2022])(?:\s+|\Z)"
+    r"(?:(?P<number>\d{1,3}(?:\.\d{1,2}){1,2}|\d{1,3}(?=[.):])|[a-h](?=[.)]))[.):]?|[-*\u2022](?: \[[ x]\])?)"
+    r"(?:\s+|\Z)"
 )
-"""`1.`, `2.1`, `Step 3:`, `a)` or a bullet, with the spaces around it."""
+"""`1.`, `2.1`, `Step 3:`, `a)`, a bullet or a check box, with the spaces around it."""
 
 COMMENT = re.compile_nocase(r"(?:@?rem(?![\w-])|::|#(?!requires\s)|//(?!\S*/)|<!--.*-->\Z)")
 """The start of a comment in any shell, or in Markdown. `//server/share` is a path."""
@@ -20,10 +21,18 @@ HEADING = re.compile_nocase(r"on\s+(?P<node>[\w.-]+)\s*:(?:\s+|\Z)")
 OWNER_HEADING = re.compile_nocase(r"on the node that owns (?P<role>.+):")
 """The heading that a result suggests for commands that need the owner node."""
 
+_COMMENT_START = r"(?:\A|(?<=[\s&]))(?:#++|//|::|<!--|rem\s)[\s=*-]*+(?:(?:step\s+)?\d+[.):]\s+)?"
+_ON = r"(?:(?:run\s+(?:(?:this|these|the\s+following)\s+)?(?:commands?\s+)?)?on|log\s*[io]n\s+to)\s+"
+
 NODE_COMMENT = re.compile_nocase(
-    r"(?:\A|(?<=[\s&]))(?:#++|//|::|rem\s)[\s=-]*+(?:(?:run\s+(?:this\s+)?)?on\s+)?(?P<node>\w[\w-]*+)[\s:.=-]*\Z"
+    rf"{_COMMENT_START}(?:{_ON})?(?P<node>\w[\w-]*+)(?:\.[\w-]+)*+(?:\s+\([\w ]+\))?(?:,\s+run)?[\s:.=*#>-]*\Z"
 )
-"""A comment that is only a name, such as `# on NODE2`. If that is a node, it selects the node too."""
+"""A comment that is only a name, such as `# on NODE2 (passive)`. If that is a node, it selects the node too."""
+
+PLACE_COMMENT = re.compile_nocase(
+    rf"(?!//){_COMMENT_START}{_ON}(?:(?P<vague>the\s+(?:passive|standby|other)|[a-z][\w-]*\d)\b|(?P<node>[\w-]+))"
+)
+"""A comment that begins like a `NODE_COMMENT`, such as `# On the passive node`. `vague`: it surely means a computer."""
 
 _CODE_SPAN = re.compile(r"(\s*)`([^`]+)`\s*")
 _BLOCK_COMMENT = re.compile(r"(?ms)^[ \t]*<#.*?#>")

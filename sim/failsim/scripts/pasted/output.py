@@ -17,7 +17,7 @@ from failsim.scripts.pasted.forms import has_connective
 from failsim.syntax import lazy_re as re
 
 BANNER = re.compile(
-    r"Microsoft Windows \[.*|(?:Windows )?PowerShell(?: [\d.]+)?|(?:\([cC]\) .*Microsoft|Copyright ).*"
+    r"Microsoft Windows \[.*|(?:Windows )?PowerShell(?: [\d.]+)?|(?:\([cC]\) [\d ]*Microsoft Corp|Copyright ).*"
     r"|(?:Install the latest|Try the new cross-platform) PowerShell.*|Transcript (?:started|stopped), output file .*"
     r"|The (?:operation|command) completed successfully\.?"
 )
@@ -34,7 +34,7 @@ _MESSAGE = re.compile(
     | SERVICE_NAME:\ .* | [A-Z_32]+\s+:\ \d.* | \([A-Z_, ]+\) | Directory:\ .* | \d+\ [Ff]ile\(s\)\ .*
     | Waiting\ for\ +\d+\ seconds,.* | Press\ any\ key\ to\ continue.*
     | Pinging\ .*: | Reply\ from\ .* | Ping\ statistics\ .*: | Packets:\ .* | Approximate\ round.*: | Minimum\ =.*
-    | \w+,\ \w+\ \d+,\ \d{4}\ [\d:]+\ [AP]M
+    | (?:\w+,\ )?(?:\w+\ \d+,|\d+\.?\ \w+)\ \d{4}\ [\d:]+(?:\ [AP]M)?
     | PsExec\ v\d.* | Sysinternals\ -\ .* | .*\ exited\ on\ \S+\ with\ error\ code\ 0\.""",
     re.VERBOSE,
 )
@@ -43,7 +43,9 @@ _MESSAGE = re.compile(
 _READS = re.compile_nocase(
     r"\(*(?:(?:Get|Test|Write)-\w+|g[ip]v?|gsv|echo|hostname|whoami|(?:reg|sc)(?:\.exe)?\s+query|\$[\w:.]+\s*\Z)\b"
 )
-_PRINTS_VALUE = re.compile_nocase(r"hostname|whoami|echo|Test-|gpv|Get-ItemPropertyValue|\$|\(.*\)\.|.*\s-Expand")
+_PRINTS_VALUE = re.compile_nocase(
+    r"hostname|whoami|echo|Write-|Test-|gpv|Get-ItemPropertyValue|\$|\(.*\)\.|.*\s-Expand"
+)
 _ERROR = re.compile(r"(?:[\w-]+ :|ERROR:|At line:\d+|\+|\[SC\]) .*")
 """A line of an error, which does not matter if its command only reads."""
 
@@ -70,7 +72,7 @@ def count_output_lines(lines: Sequence[str], command: str, *, is_first: bool) ->
     first = lines[0].strip()
     if _MESSAGE.fullmatch(first) and not is_certain_change(first):
         return 1
-    if is_table(lines):
+    if is_table(lines, command):
         return 2 + len(list(takewhile(lambda line: _is_row(line, lines[1]), lines[2:])))
     if count := _count_properties(lines, command):
         return count
@@ -80,8 +82,11 @@ def count_output_lines(lines: Sequence[str], command: str, *, is_first: bool) ->
     return 1 if is_answer or first in command or _ERROR.fullmatch(first) else 0
 
 
-def is_table(lines: Sequence[str]) -> bool:
-    return len(lines) > 1 and _TABLE_RULE.fullmatch(lines[1]) is not None
+def is_table(lines: Sequence[str], command: str) -> bool:
+    """Whether the lines begin with column headers. A single column must be requested, unlike an underlined heading."""
+    if len(lines) < 2 or not _TABLE_RULE.fullmatch(lines[1]):
+        return False
+    return " " in lines[1].strip() or (len(lines) > 2 and lines[0].strip().lower() in f"path {command.lower()}")
 
 
 def _is_row(line: str, rule: str) -> bool:

@@ -1,11 +1,10 @@
 r"""Gives each line of a pasted text its meaning: a command on some node, a wait, output, a comment, or unresolved.
 
-A command runs on the first of these that applies: the node in its prompt (`[NODE2]: PS C:\>`), that of the innermost
-open session (`Enter-PSSession NODE2`), the last one that `On NODE2:` or the output of `hostname` has named, and the
-default node.
+A command runs on the first of these that applies: the node of the innermost open session (`Enter-PSSession NODE2` or
+`[NODE2]: PS C:\>`), the last one that `On NODE2:` or the output of `hostname` has named, and the default node.
 """
 
-from bisect import bisect_right
+from bisect import bisect_left
 from functools import lru_cache
 from itertools import accumulate, takewhile
 from typing import NamedTuple
@@ -22,9 +21,10 @@ from failsim.scenario.times import parse_time
 from failsim.scripts.detect import match_prompt, shell_for_line
 from failsim.scripts.pasted import markup, output
 from failsim.scripts.pasted.exits import closes_shell
-from failsim.scripts.pasted.forms import count_statement_lines, is_command
+from failsim.scripts.pasted.forms import begins_with_ordinary_word, count_statement_lines, is_command
 from failsim.scripts.pasted.output import ExpectedState
 from failsim.syntax import lazy_re as re
+from failsim.syntax.sequences import select_instances
 
 _OR_COMMENT = "or put // before it if it changes nothing"
 _NO_COMMAND = (
@@ -35,6 +35,10 @@ _HIDDEN_COMMAND = "this line has other text beside a command", f"put the command
 _UNKNOWN_OUTPUT = (
     "this line is neither a command nor known output, so the command above it may have failed",
     "write a step as a command, remove a command that failed, or put // before output and notes",
+)
+_UNCLEAR_NODE = (
+    "this comment may say where the next commands run, but does not select a node",
+    "write 'On NODE:' on a line of its own, or put // before the comment",
 )
 _OUT_OF_ORDER = "this step has a lower number than a step above it", "list the steps in the order in which they run"
 
@@ -54,13 +58,19 @@ _REMOTE_SHELL = re.compile_nocase(
 )
 """A program that opens a session, as `Enter-PSSession` does."""
 
-_ASKS_FOR_NAME = re.compile_nocase(r"hostname(?:\.exe)?|(?:echo\s+)?(?:%computername%|\$env:computername)")
+_ASKS_FOR_NAME = re.compile_nocase(
+    r"(?:hostname(?:\.exe)?|(?:(?:echo|Write-\w+)\s+)?\"?(?:%computername%|\$env:computername)\"?)\s*(?:[;&#]|\Z)"
+)
 _PROFILE = re.compile_nocase(r"[A-Z]:\\Users\\[^\\>]+\.(?P<node>[\w-]+)[\\>]")
 r"""The folder of a local account, `C:\Users\me.NODE1`. It has the suffix if a domain account has the same name."""
+
+_STEP = re.compile_nocase(r"(?:\.\\|&\s|wait\s|(?:Enter-PSSession|etsn|ssh|exit|Exit-PSSession)(?!\S))")
+"""The start of a line that is no output, even directly below a table."""
 
 _AT_KEY = re.compile_nocase(r"\bPS (HKLM:[^>]*)>")
 
 _STARS = re.compile(r"\*{10,}")
+_HEADER_START = re.compile(r"(?:Windows )?PowerShell transcript |Command start time:")
 _HEADER_FIELD = re.compile(r"(?:Windows )?PowerShell transcript \w+|Machine: (?P<node>\S+).*|[A-Z][\w ]+:(?: .*)?")
 """A line between the asterisks at the start or end of a PowerShell transcript."""
 
@@ -176,7 +186,7 @@ class _Reader:
         elif wait := _parse_wait(at + 1, text, self.names):
             self.entries.append(wait)
             self.begin_step()
-        elif (self.shell and not self.printing) or is_command(text, self.functions):
+        elif self.is_code(text) or is_command(text, self.functions):
             return self.read_command(at, line, None)
         elif self.printing:
             self.report(at, *_UNKNOWN_OUTPUT)
@@ -184,19 +194,29 @@ class _Reader:
             self.report(at, *(_HIDDEN_COMMAND if is_certain_change(text) else _NO_COMMAND))
         return 1
 
+    def is_code(self, text: str) -> bool:
+        """Whether a code block makes the line a command. Its shell would accept "Move the role" and change nothing."""
+        return bool(self.shell) and not self.printing and (self.shell == "tsql" or not begins_with_ordinary_word(text))
+
     def read_comment(self, at: int, line: str) -> None:
         named = markup.NODE_COMMENT.match(line, measure_indent(line))
         if named and self.select_node(at, named):
             return
-        if self.is_markdown and self.language is None and line.lstrip().startswith("#"):
+        place = markup.PLACE_COMMENT.match(line.strip())
+        is_heading = self.is_markdown and self.language is None and not match_prompt(self.lines[at])
+        if place and (place["vague"] or self.resolve_node(at, place["node"])):
+            self.report(at, *_UNCLEAR_NODE)
+        elif is_heading and line.lstrip().startswith("#"):
             self.report(at, *_NO_COMMAND)  # a heading, which may be a step
         elif line.lstrip().startswith(("//", "<")):
             self.is_bare = False
 
     def read_command(self, at: int, line: str, prompt: re.Match[str] | None) -> int:
         first = line.strip()
-        shown = prompt and self.follow_prompt(at, prompt)
+        if prompt:
+            self.follow_prompt(at, prompt)
         if not first or markup.COMMENT.match(first):
+            self.read_comment(at, line)
             return 1
         self.printing = first if prompt or self.printing else ""
         self.has_output = False
@@ -209,15 +229,14 @@ class _Reader:
         start = self.offsets[at] + measure_indent(line)
         is_one_line = self.shell == "tsql" or self.lines[at][: measure_indent(line)].endswith("`")  # a code span
         count = 1 if is_one_line else count_statement_lines(self.text, start, first)
-        node = shown or (self.sessions[-1] if self.sessions else self.node)
+        node = self.sessions[-1] if self.sessions else self.node
         if beside := markup.NODE_COMMENT.search(line):
             node = self.resolve_node(at, beside["node"]) or node
 
-        is_remote = shown or self.sessions
-        if is_remote and (end := SESSION_END.fullmatch(first)):
+        if self.sessions and (end := SESSION_END.fullmatch(first)):
             line = line[: measure_indent(line)] + (end["before"] or "").rstrip("; ")
             del self.sessions[-1:]
-        elif is_remote and closes_shell(first, powershell=shell_for_line(first) == "powershell"):
+        elif self.sessions and closes_shell(first, powershell=shell_for_line(first) == "powershell"):
             del self.sessions[-1:]
         if line.strip():
             self.add_command(at, "\n".join((line, *self.lines[at + 1 : at + count])), node, prompt[0] if prompt else "")
@@ -235,23 +254,27 @@ class _Reader:
         self.starts_step = False
         self.is_new_session = False
 
-    def follow_prompt(self, at: int, prompt: re.Match[str]) -> SourceLine | None:
-        """Return the node that a prompt names."""
+    def follow_prompt(self, at: int, prompt: re.Match[str]) -> None:
+        """Continue on the node that a prompt names. The lines below it need no prompt of their own."""
         if self.is_node_shown and not prompt["node"]:  # the session has ended, even if the text omits its `exit`
             self.sessions.clear()
         self.is_node_shown = bool(prompt["node"])
         if prompt["node"]:
-            return SourceLine(prompt["node"], [(0, at + 1, prompt.start("node") + 1)])
-        profile = _PROFILE.search(prompt[0])
-        return profile and self.resolve_node(at, profile["node"])
+            self.sessions[-1:] = [SourceLine(prompt["node"], [(0, at + 1, prompt.start("node") + 1)])]
+        elif (profile := _PROFILE.search(prompt[0])) and (node := self.resolve_node(at, profile["node"])):
+            self.go_to(node)
 
     def read_output(self, at: int) -> int:
         """Skip the output that starts here, if it is recognized."""
-        paragraph = self.lines[at : self.paragraph_ends[bisect_right(self.paragraph_ends, at)]]
+        paragraph = self.lines[at : self.paragraph_ends[bisect_left(self.paragraph_ends, at)]]
+        if not paragraph:
+            return 0
         count = output.count_output_lines(paragraph, self.printing, is_first=not self.has_output)
-        if count and _ASKS_FOR_NAME.fullmatch(self.printing):
-            self.move_console(at, paragraph[0].strip())
-        elif output.is_table(paragraph[:count]):
+        name = paragraph[0].strip().partition("\\")[0]  # `whoami` prints a local account as `NODE2\admin`
+        is_local_account = self.printing.lower() == "whoami" and self.resolve_node(at, name)
+        if count and not self.has_output and (is_local_account or _ASKS_FOR_NAME.match(self.printing)):
+            self.move_console(at, name)
+        elif output.is_table(paragraph[:count], self.printing):
             self.entries += output.list_table_states(paragraph[:count], at + 1, self.names)
         self.has_output = True
         return count
@@ -261,7 +284,8 @@ class _Reader:
         below = (self.lines[number].strip() for number in range(at + 1, len(self.lines)))
         fields = list(takewhile(bool, map(_HEADER_FIELD.fullmatch, below)))
         end = at + 1 + len(fields)
-        if end == len(self.lines) or not _STARS.fullmatch(self.lines[end].strip()):
+        is_closed = end < len(self.lines) and _STARS.fullmatch(self.lines[end].strip())
+        if not (is_closed and _HEADER_START.match(self.lines[at + 1])):
             return 1
         for number, field in enumerate(fields, at + 1):
             if field and field["node"]:
@@ -282,8 +306,11 @@ class _Reader:
         return node is not None
 
     def go_to(self, node: SourceLine | None) -> None:
-        self.node = node
-        self.sessions.clear()
+        """Continue on a node. A session that is already there stays open, so that its `exit` leads back."""
+        if not (node and self.sessions and node.value.lower() == self.sessions[-1].value.lower()):
+            self.node = node
+            self.sessions.clear()
+        self.is_node_shown = False
         self.begin_step()
 
     def move_console(self, at: int, name: str) -> None:
@@ -292,8 +319,15 @@ class _Reader:
         if node is None:
             remedy = "put // before this line, and name the computer that runs the commands with --on or 'On NODE:'"
             self.report(at, f"{name} is not a node of the cluster", remedy)
-        elif not self.sessions and not self.is_node_shown:
+        elif not self.sessions:
+            if self.node is None and node.value != self.names.list_hosts(self.text)[0] and self.has_unplaced_edit():
+                self.report(at, f"the commands above may have run on {name} too", "put 'On NODE:' above them")
             self.node = node
+
+    def has_unplaced_edit(self) -> bool:
+        """Whether a command so far has changed something on the default node."""
+        commands = select_instances(TypedCommand, self.entries)
+        return any(command.node is None and is_certain_change(command.text) for command in commands)
 
     # --- steps
 
@@ -324,7 +358,8 @@ class _Reader:
 
 
 def _ends_output(line: str) -> bool:
-    return not line.strip() or bool(match_prompt(line) or markup.FENCE.match(line))
+    patterns = markup.FENCE, markup.LIST_MARKER, markup.HEADING, markup.OWNER_HEADING, markup.COMMENT, _STEP
+    return not line.strip() or bool(match_prompt(line)) or any(pattern.match(line.strip()) for pattern in patterns)
 
 
 def _remove_continuation_prompts(lines: list[str]) -> list[str]:

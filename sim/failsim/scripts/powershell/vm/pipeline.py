@@ -131,7 +131,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         shell.notice_error(item, *(argument.value for argument in expand_arguments(shell, stage.call)))
     if stage.command_name != "function":
         name = to_ps_string(stage.call.name) if stage.command_name == "program" else stage.command_name
-        record_invocation(name, shell.node, lambda: _format_for_trace(shell, stage, item))
+        record_invocation(name, shell.here, lambda: _format_for_trace(shell, stage, item))
 
     if stage.command_name == "program":
         may_change = item is NOTHING  # with piped input, it runs only when the input ends

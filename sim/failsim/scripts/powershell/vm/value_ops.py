@@ -570,7 +570,7 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
     shown = comparable_text(name)
     low = shown.lower()
 
-    record_invocation(f".{shown}", shell.node, lambda: map(comparable_text, given))
+    record_invocation(f".{shown}", shell.here, lambda: map(comparable_text, given))
     # A call whose outcome is unknown may fail in this case. `throw` raises Unwind.
     if (given or low != "new") and outcomes.decide_method(shell, of, shown, cut_expression(op.text)):
         evidence.execute(point)

@@ -65,9 +65,8 @@ def find_instructed_node(line: str, nodes: Sequence[str]) -> str | None:
 
 def is_command_output(lines: Sequence[str], number: int) -> bool:
     """Return whether a line is one word of command output, as from `hostname`, which a fix cannot change."""
-    return (
-        number > 0 and PROMPT.match(lines[number - 1]) is not None and bool(re.fullmatch(r"[\w.-]+\s*", lines[number]))
-    )
+    is_below_prompt = number > 0 and PROMPT.match(lines[number - 1]) is not None
+    return is_below_prompt and re.fullmatch(r"[\w.\\-]+\s*", lines[number]) is not None
 
 
 def substitute_node(line: str, nodes: Sequence[str]) -> Iterator[str]:

@@ -1,4 +1,7 @@
-"""`shell: prose`: pasted commands whose expectations may be about steps that are written as sentences."""
+"""Steps with `shell: prose`, whose sentences earlier releases ran. Only their commands run now.
+
+An expectation may be about a sentence, so the run cannot show that it fails.
+"""
 
 from msgspec.structs import replace
 
