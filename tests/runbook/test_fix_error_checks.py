@@ -8,7 +8,7 @@ from failsim.cli import main
 from failsim.explore.runs.rerun import run_scenario
 from failsim.scripts.runbook.fix import _only_adds_symptoms
 from failsim.scripts.runbook.procedure import describe_fix
-from failsim.scripts.runbook.repair.equivalence import TracedRun, trace_effects
+from failsim.scripts.runbook.repair.equivalence import TracedRun, list_effects
 from tests.support.fix_search import ADD, CLUSTER, KEY, PORT, SET, fix
 
 OFF, ON = "cluster res Quotes /offline /wait", "cluster res Quotes /online /wait"
@@ -140,7 +140,7 @@ def test_a_failing_command_is_excused_only_as_a_symptom_of_an_existing_loss(owne
         text = "\n".join(lines)
         scenario = failsim.runbook("a.txt", cluster, text=text, on="ALDER")
         result = run_scenario(scenario, traced=True)
-        return TracedRun(text, result.verdict(), trace_effects(scenario, result.verdict(), result.trace), False)
+        return TracedRun(text, result.verdict(), tuple(list_effects(result.trace)), False)
 
     remove = r"cluster res Quotes /removecheck:SOFTWARE\Lark\Quotes"
     adds = (rf"cluster res Quotes /addcheck:SOFTWARE\Lark\{name}" for name in added)

@@ -7,7 +7,7 @@ from failsim.driver.core.scripting.tracing import record_trace
 from failsim.explore.runs.rerun import run_scenario
 from failsim.scripts.runbook.fix import _Version
 from failsim.scripts.runbook.procedure import describe_fix
-from failsim.scripts.runbook.repair.equivalence import TracedRun, find_difference, trace_effects
+from failsim.scripts.runbook.repair.equivalence import TracedRun, find_difference, list_effects
 from tests.support.builder import nodes
 from tests.support.fix_search import ADD, CLUSTER, HOST, KEY, PORT, SET, TRACE, fix
 
@@ -174,7 +174,7 @@ def trace(text):
     scenario = failsim.runbook("a.ps1", CLUSTER.load(), text=text)
     with record_trace() as records:
         verdict = run_scenario(scenario).verdict()
-    return TracedRun(text, verdict, trace_effects(scenario, verdict, records), True)
+    return TracedRun(text, verdict, tuple(list_effects(records)), True)
 
 
 def test_a_change_that_saves_no_write_is_not_a_partial_fix_even_if_its_lines_are_mismatched():

@@ -28,7 +28,7 @@ _LETTER = re.compile_nocase(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))")
 
 
 def decode_transcript(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> str:
-    """Decode a file that an editor, shell or mail program saved, with LF endings. Raises ScenarioError."""
+    """Decode a file that an editor or a shell saved, with LF endings. Raises ScenarioError."""
     return read_procedure_file(data, file, code_page).text
 
 

@@ -1,4 +1,4 @@
-"""Parsers and writers for YAML, PowerShell, batch files and mail, the parts of reasons and notes, and grouping.
+"""Parsers and writers for YAML, PowerShell and batch files, the parts of reasons and notes, and grouping.
 
 They know nothing about clusters.
 """

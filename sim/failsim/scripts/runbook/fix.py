@@ -66,7 +66,7 @@ from failsim.scripts.runbook.repair.equivalence import (
     collect_changes,
     find_difference,
     find_reordering_difference,
-    trace_effects,
+    list_effects,
 )
 from failsim.scripts.runbook.repair.error_checks import find_broken_check
 from failsim.scripts.runbook.repair.fix_candidates import (
@@ -698,7 +698,7 @@ class _Search:
         added -= _find_wrong_copies(verdict, added)
         effects = (
             effect
-            for effect in trace_effects(scenario, verdict, result.trace)
+            for effect in list_effects(result.trace)
             if effect.line_index not in added
             or effect.kind is EffectKind.CHECKPOINT
             or effect.text.startswith("exit code")
@@ -965,8 +965,7 @@ def _count_refused(run: TracedRun) -> int:
 def _only_adds_symptoms(old: TracedRun, new: TracedRun) -> bool:
     """Whether an edit on a passive node is lost with or without a fix, which adds only harmless symptoms of that loss.
 
-    There are two. Commentary that follows the edit is reported as a change that might be lost too, and a checkpoint
-    cannot be added on a key that the owner node lacks. The checkpoints of the original must all remain.
+    For example, a checkpoint cannot be added on a key that the owner node lacks. Those of the original must all remain.
     """
     # The checkpoints that still exist at the end of each run.
     old_kept, new_kept = (

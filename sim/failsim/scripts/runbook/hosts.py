@@ -42,8 +42,8 @@ _FOR_EACH_NODE = re.compile_nocase(
 
 def find_script(scenario: Scenario) -> Script | None:
     """The script that a procedure runs; None for a list of commands."""
-    first = scenario.steps[0]
-    return first.act if isinstance(first.act, Script) and not first.act.is_manual and not first.place.line else None
+    script = scenario.scripts[0]
+    return None if script.is_manual else script
 
 
 def resolve_host(name: str, cluster: Scenario) -> str:

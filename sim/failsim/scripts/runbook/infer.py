@@ -20,7 +20,7 @@ from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
 from failsim.registry.names import is_covered
 from failsim.scenario.loader import loads
-from failsim.scenario.model import Do, Scenario, Script
+from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import Execute, InputError, Inputs, Query, TracedCall, join_text_and_inputs
 from failsim.scripts.runbook.loading import infer_clues, infer_text
 from failsim.scripts.runbook.loading.infer import Guess, guess_cluster
@@ -219,13 +219,9 @@ class _Inference:
 
         with record_lookups() as running, record_trace() as trace:
             result = run_scenario(scenario)
-        acts = [step.act for step in scenario.steps]
-        typed = [
-            IssuedRequest(command.request, act.node) for act in acts if isinstance(act, Do) for command in act.commands
-        ]
-        lookups = [*(loading if typed else ()), *running, *_arguments(trace)]
-        is_pasted = any(isinstance(act, Script) and act.is_manual for act in acts)
-        return _Trial(clues, guess, cluster, lookups, [*typed, *_requests(trace)], result.verdict(), is_pasted)
+        lookups = [*running, *_arguments(trace)]
+        is_pasted = scenario.scripts[0].is_manual
+        return _Trial(clues, guess, cluster, lookups, list(_requests(trace)), result.verdict(), is_pasted)
 
 
 def _load(guess: Guess) -> Scenario:

@@ -99,7 +99,7 @@ def describe_timings(scenario: Scenario, pace: str) -> tuple[str, ...]:
     # The durations of the whole cluster, and then those that single resources set for themselves.
     for name, what in _DURATIONS.items():
         span = scenario.cluster.timing[name]
-        if name.startswith("resource_") and scenario.scripted:
+        if name.startswith("resource_"):
             slow = f"also {_format_span(get_slow_time(span))} or longer if the script can continue meanwhile"
             varied.append(f"{what} ({_format_span(span)}; {slow})")
         else:
@@ -107,11 +107,9 @@ def describe_timings(scenario: Scenario, pace: str) -> tuple[str, ...]:
     for resource, planned in scenario.cluster.resources.items():
         for name in START, STOP:
             span = scenario.cluster.timer_of(resource, name)
-            if name not in planned.timing and span == scenario.cluster.timing[name]:
-                continue
-            is_varied = isinstance(span, Window) or scenario.scripted
-            what = _DURATIONS[name].replace("a resource", resource)
-            (varied if is_varied else fixed).append(f"{what} ({_format_span(span)})")
+            if name in planned.timing or span != scenario.cluster.timing[name]:
+                what = _DURATIONS[name].replace("a resource", resource)
+                varied.append(f"{what} ({_format_span(span)})")
 
     sentence = f"Varied: {join_with_and(varied)}."
     return (sentence, f"Not varied: {join_with_and(fixed)}.") if fixed else (sentence,)

@@ -68,8 +68,6 @@ class UndoCheck:
 def check_undo_modes(own: Decision, cluster: Scenario, decide_with: DecideWith) -> UndoCheck:
     """`own`: the decision with the user's arguments."""
     result = UndoCheck()
-    if not own.scenario.scripted:
-        return result
     script = own.scenario.scripts[0]
     modes = find_undo_modes(script)
     is_undo = not modes and has_undo_argument(script.inputs)

@@ -124,7 +124,7 @@ def with_suppressions(scenario: Scenario, text: str, file: str) -> Scenario:
 
 def get_procedure_shell(scenario: Scenario) -> str:
     """Return the shell of a procedure: `cmd`, `powershell`, or `commands` for lines that a person enters."""
-    return scenario.scripts[0].shell if scenario.scripted and not scenario.scripts[0].is_manual else "commands"
+    return scenario.scripts[0].shell
 
 
 def _registry(cluster: Scenario, computer: str) -> KeyTree:

@@ -9,7 +9,7 @@ The rule: both procedures have the same effects in the same order, except that
 
 Two edits of one value must keep their order, the starts and moves between them, and whether they share a node.
 
-`trace_effects` turns a run into a list of `TracedEffect`, its *trace*. `find_difference` compares two traces:
+`list_effects` turns a run into a list of `TracedEffect`, its *trace*. `find_difference` compares two traces:
 
 1. `make_comparable` removes the differences that a fix is meant to cause.
 2. `_list_ordered` leaves out the edits and the added checkpoint commands. What remains must be equal.
@@ -31,13 +31,11 @@ from failsim.commands import requests
 from failsim.commands.read_only import is_read_only
 from failsim.commands.requests import Command, Target
 from failsim.driver.core.scripting.tracing import TraceRecord
-from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen
 from failsim.judge.verdict import Verdict
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import KeyPath
-from failsim.scenario.model import Do, Scenario
 from failsim.scenario.script_protocol import (
     Answer,
     Execute,
@@ -153,27 +151,8 @@ class TracedRun(Frozen):
         return [write for write in self.verdict.writes if write.needs_fix]
 
 
-def trace_effects(scenario: Scenario, verdict: Verdict, records: Sequence[TraceRecord]) -> tuple[TracedEffect, ...]:
-    """The effects of a run, from the records of its scripts and from its plain commands."""
-    effects: list[TracedEffect] = []
-    # A plain command leaves no trace record, so one is made from its event. Events count steps from 1.
-    command_events = {event.step - 1: event for event in verdict.history if isinstance(event, events.Command)}
-    for index, step in enumerate(scenario.steps):
-        if isinstance(step.act, Do) and index in command_events:
-            event = command_events[index]
-            location = verdict.monitor.locations.get(event.id)
-            line = location.main_line if location else 0
-            answer = Answer(event.status, output=event.output)
-            for command in step.act.commands:
-                record = TraceRecord(Execute(command, ""), index, line, event.node or "", event.at, answer)
-                effects += _list_command_effects(command, record)
-        else:
-            effects += list_effects([record for record in records if record.step == index])
-    return tuple(effects)
-
-
 def list_effects(records: Sequence[TraceRecord]) -> Iterator[TracedEffect]:
-    """The effects of one script's records."""
+    """The effects of a run, from its records."""
     running = ""  # the name of the call that the following requests belong to
     for record, following in zip_longest(records, records[1:]):
         match record.action:
@@ -221,8 +200,8 @@ def _is_tool_call(name: str, arguments: Sequence[str], following: TraceRecord | 
 
 
 def _without_lines(text: str) -> str:
-    """Remove a leading step number ("3." or "3)") and the 12 of "line 12", which change when lines move."""
-    return re.sub(r"\A\W*\d+[.):]|(?<=line )\d+", "", text)
+    """Remove the 12 of "line 12", which changes when lines move."""
+    return re.sub(r"(?<=line )\d+", "", text)
 
 
 def _list_command_effects(command: Command, record: TraceRecord, on: str | None = None) -> Iterator[TracedEffect]:
