@@ -62,13 +62,30 @@ def test_a_fingerprint_of_text_needs_the_private_key(tmp_path: Path, capsys: Cap
     shutil.rmtree(home / ".failsim")
     code, said = nightly(tmp_path, capsys)
     assert (code, list(home.iterdir())) == (3, [])
-    assert "without the current private key" in said
+    assert "copy .failsim/mask.key there" in said
     nightly(tmp_path, capsys, "--update-baseline")
     (old,), (new,) = (json.loads(text)["findings"] for text in (first, (tmp_path / "known.json").read_text()))
     assert old["fingerprint"] != new["fingerprint"]
 
     (home / ".failsim" / "mask.key").write_text("short")
     assert nightly(tmp_path, capsys) == (2, ANY)
+
+
+def test_an_account_without_a_home_folder_gets_the_fix(tmp_path: Path, capsys: Capture, monkeypatch) -> None:
+    collect(tmp_path, "alpha", "hunter2")
+    nightly(tmp_path, capsys, "--update-baseline")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("os.path.expanduser", str)  # as if it found no folder
+    assert nightly(tmp_path, capsys)[0] == 3
+    code, said = nightly(tmp_path, capsys, "--update-baseline")
+    assert (code, "set HOME" in said) == (2, True)
+
+
+def test_data_that_the_collector_now_shows_is_not_said_to_have_changed(tmp_path: Path, capsys: Capture) -> None:
+    manifest = Path(collect(tmp_path, "alpha", "hunter2"), "cluster.json")
+    nightly(tmp_path, capsys, "--update-baseline")
+    manifest.write_text(json.dumps(json.loads(manifest.read_text()) | {"shown": ["Dsn"]}))
+    assert "or its data is now masked in another way" in nightly(tmp_path, capsys)[1]
 
 
 def test_an_entry_without_a_key_still_matches_its_text(tmp_path: Path, capsys: Capture) -> None:

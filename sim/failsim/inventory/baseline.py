@@ -131,7 +131,7 @@ def apply_baseline(audit: Audit, cluster: Cluster, baseline: Baseline) -> Audit:
         elif any(fingerprints.is_unchanged(finding, entry, old) for old in earlier):
             baselined.append(finding)
         elif earlier:
-            has_other_key = entry.key_id and all(old.key_id != entry.key_id for old in earlier)
+            has_other_key = all(old.key_id != entry.key_id for old in earlier)
             new.append(replace(finding, why=f"{finding.why} {_OTHER_KEY if has_other_key else _CHANGED}"))
         else:
             new.append(finding)
@@ -143,8 +143,9 @@ def apply_baseline(audit: Audit, cluster: Cluster, baseline: Baseline) -> Audit:
 _NOT_COMPARABLE = "A baseline cannot accept this finding, because later changes to masked data would not be detected."
 _CHANGED = "It has changed since the baseline was written."
 _OTHER_KEY = (
-    "It has changed since the baseline was written, or the baseline was made without the current private key "
-    "(.failsim/mask.key in the home folder). Review it, and run --update-baseline."
+    "It has changed since the baseline was written, or its data is now masked in another way. If the audit or the "
+    "collector now runs with another home folder, as in a CI job, copy .failsim/mask.key there from the original one. "
+    "Otherwise, review it, and run --update-baseline."
 )
 
 

@@ -7,16 +7,13 @@ from pathlib import Path
 
 from failsim.inventory.model import ClusterError
 
+KEY_FILE = "~/.failsim/mask.key"
 MIN_LENGTH = 32
-
-
-def get_key_file() -> Path:
-    return Path.home() / ".failsim" / "mask.key"
 
 
 def read_key(*, create: bool) -> bytes:
     """Return the key. If there is none, return a new one, and save it if `create`. Raises ClusterError."""
-    file = get_key_file()
+    file = Path(os.path.expanduser(KEY_FILE))  # `Path.home` raises an error for an account without a home folder
     try:
         if not file.exists():
             key = secrets.token_hex(32).encode("ascii")
@@ -27,7 +24,8 @@ def read_key(*, create: bool) -> bytes:
                 stream.write(key)
         key = file.read_bytes().strip()
     except OSError as error:
-        raise ClusterError(f"{file}: cannot use the baseline's private key: {error.strerror}") from None
+        fix = "set HOME (on Windows, USERPROFILE) to a folder that you can write to"
+        raise ClusterError(f"{file}: cannot use the baseline's private key: {error.strerror}; {fix}") from None
     if len(key) < MIN_LENGTH:
         raise ClusterError(f"{file}: the private key is damaged; restore it, or delete it and use --update-baseline")
     return key
