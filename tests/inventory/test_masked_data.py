@@ -99,6 +99,20 @@ def test_a_safe_script_passes_whatever_the_data_is(exports, text):
     assert (result.passed, "--show" in json.dumps(result.to_json())) == (True, False)
 
 
+@pytest.mark.parametrize(
+    ("read", "passed"),
+    [
+        (f"(Get-ItemProperty {KEY}).Dir", False),
+        (f"(Get-Item {KEY}).GetValue('Dir', $null, 'DoNotExpandEnvironmentNames')", True),
+    ],
+)
+def test_writing_expanded_text_back_is_a_change(exports, read, passed):
+    text = f"Stop-ClusterResource Till\nSet-ItemProperty {KEY} Dir {read}\nStart-ClusterResource Till"
+    assert [failsim.check_procedure("a.ps1", exports, text=text, show=show).passed for show in ((), "*")] == [
+        passed
+    ] * 2
+
+
 def test_the_printed_option_shows_the_value(exports, tmp_path, capsys):
     script = tmp_path / "a.ps1"
     script.write_text(loses_if(f"(Get-ItemProperty {KEY}).Mode -eq 'fast'")[1])

@@ -10,7 +10,8 @@ from tests.support.builder import nodes
 
 KEY = r"HKLM:\SOFTWARE\Shop"
 REG = r"HKLM\SOFTWARE\Shop"
-SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80).load()
+CLUSTER = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
+SHOP = CLUSTER.load()
 PLUM = "Plum-41"
 SET = f"Set-ItemProperty {KEY} Port 81"
 LOSE = f"Stop-ClusterResource Till; {SET}; Start-ClusterResource Till"
@@ -30,6 +31,12 @@ LOSE_IN_BATCH = f"(\ncluster res Till /offline /wait\n{ADD}\ncluster res Till /o
         ("powershell", "sqlcmd -U sa -P § -Q 'SELECT 1'; tool.exe /password:§ --api-key §"),
         ("powershell", '$cs = "Server=$name;Pwd=§;"; $q = "ALTER LOGIN a WITH PASSWORD = N\'§\'"'),
         ("powershell", "# Don't use: $Password = '§'\n<# -Token § #>"),
+        ("powershell", '$Password = "§$"; $Token = ("$$§"); Use-It -Password §$ -Token `\n §'),
+        ("powershell", "@{ 'User' = $u; 'Password' = '§' }; $c['Token'] = '§'; ${Secret} = [string]'§'"),
+        ("powershell", "ConvertTo-SecureString -String § -AsPlainText; sqlcmd -U sa -P§ -b"),
+        ("powershell", 'setup.exe /SAPWD=§ /token:"§" --password=§ DB_PASS=§; sc.exe config Shop password= §'),
+        ("cmd", "sqlcmd -U sa -P§ -b"),
+        ("commands", "Don't wait\n$Password = '§'\nset TOKEN=a §\nIt's done"),
         ("cmd", 'set PASSWORD=§ & set "DB_PASS=§ & more" & set TOKEN="§"'),
         ("cmd", "if 1==1 (set secret=§^&1%%)"),
         ("cmd", 'sc config Shop obj= svc password= §\nsqlcmd -U sa -P "§"\ntool /token:§'),
@@ -53,6 +60,8 @@ def test_a_secret_is_masked_and_restored(shell, text):
         ("powershell", "$Key = 'HKLM:\\A'; $TokenFile = 'a.txt'; $Bypass = 'x'; $PasswordLength = '12'; $Pass = 'yes'"),
         ("powershell", '$Password = Get-Secret; $Token = "$(Stop-Service A)"; Use-It -Password $p -Token (Get-It)'),
         ("powershell", "Write-Host 'Password = ' + $x + 'more'; $line -match 'Password=(.*)'; mkdir -P folder"),
+        ("powershell", '$Password=Get-It; @{ Token=Get-It; Pin=Get-It }; $Token = "a$b"; Use-It -Pin a$b'),
+        ("powershell", "Start-Process sqlcmd -PassThru; sqlcmd -i a.sql | Out-File -Path $log"),
         ("cmd", 'set "PASSWORD=%~1"\nset TOKEN=!OTHER!\nset /a pass=pass+1\nif pass==x echo\nset USE_TOKEN=1'),
         ("tsql", "ALTER LOGIN a WITH PASSWORD = '$(SaPassword)'; PRINT 'password = ' + @x + 'more'"),
     ],
@@ -115,6 +124,7 @@ def test_a_condition_on_a_secret_is_tried_both_ways(head, inputs):
         "$Password.Length -eq 7",
         "($Password -split '-').Count -eq 2",
         "$Password.ToCharArray().Count -eq 7",
+        "([char[]]$Password).Count -eq 7",
         "-not ($Password -replace 'Plum-41')",
         "@{'Plum-41' = 1}[$Password]",
         "@{'Plum-41' = 1}.ContainsKey($Password)",
@@ -126,6 +136,26 @@ def test_nothing_that_is_computed_from_a_secret_is_known(test):
     script = f"if ({test}) {{ {LOSE} }} else {{ {SET} }}"
     assert check("param($Password)\n", script, "", arguments=[PLUM], show="password").passed is False
     assert check("param($Password)\n", script, "", arguments=[PLUM]).passed is not True
+
+
+@pytest.mark.parametrize(
+    ("parameter", "test", "arguments"),
+    [
+        ("[switch]$KeepPassword", "-not $KeepPassword", ["-KeepPassword:$false"]),
+        ("[bool]$KeepPassword", "-not $KeepPassword", ["-KeepPassword", "$false"]),
+        ("$Password", "-not $Password", ["$null"]),
+        ("[string[]]$Token", "$Token.Count -eq 2", ["-Token", f"{PLUM},Pear"]),
+    ],
+)
+def test_masking_keeps_switches_and_arrays(parameter, test, arguments):
+    script = f"if ({test}) {{ {LOSE} }} else {{ {SET} }}"
+    assert check(f"param({parameter})\n", script, "", arguments=arguments).passed is False
+
+
+@pytest.mark.parametrize("parameter", ["[int]$Pin", "[ValidateLength(4, 4)]$Pin"])
+def test_a_parameter_does_not_reject_a_mask(parameter):
+    script = f"function Use-It({parameter}) {{ {LOSE} }}\ntry {{ Use-It -Pin '2345' }} catch {{ {SET} }}"
+    assert check("\n", script, "").passed is False
 
 
 @pytest.mark.parametrize(("head", "inputs"), INPUTS)
@@ -143,3 +173,20 @@ def test_a_page_offers_neither_a_masked_script_nor_a_hash_that_confirms_a_guess(
     assert render(PLUM) == render("Pear-42")
     assert "Do not run this text" in render(PLUM)
     assert 'data-part="copy">' not in render(PLUM)
+
+
+def set_login(password):
+    return f"$Password = '{password}'; Set-ItemProperty {KEY} Login $Password"
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        {"script": set_login(PLUM)},
+        {"script": f"set PASSWORD={PLUM}\nreg add {REG} /v Login /d %PASSWORD% /f", "shell": "cmd"},
+    ],
+)
+def test_an_expectation_of_a_masked_secret_is_inconclusive(step):
+    result = CLUSTER.steps(step).expect(registry={"A": {REG: {"Login": PLUM}}}).run()
+    assert result.passed is None
+    assert "rename" in result.unresolved[0].remedy

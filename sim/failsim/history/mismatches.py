@@ -10,6 +10,8 @@ from failsim.history.expect import Expect, ExpectedResource, ExpectedValue
 from failsim.history.ledger import Ledger
 from failsim.history.service_state import ONLINE, ObservedState
 from failsim.registry import Value, as_typed
+from failsim.registry.masks import UNLABELED, explain_placeholder, explain_secret
+from failsim.syntax.reason import Reason
 from failsim.syntax.sequences import without_keys
 
 
@@ -29,22 +31,28 @@ def find_mismatches(ledger: Ledger, expect: Expect, *, in_step: bool) -> Iterato
 
     for expected in expect.registry:
         actual = ledger.place_of(expected.node, expected.key).value_at(expected.key, expected.name)
-        if not (_is_as_expected(expected, actual) or _find_placeholder(expected, actual)):
+        if not (_is_as_expected(expected, actual) or _explain_masked(expected, actual)):
             name = "" if expected.name is None else f"\\{expected.name or '(default)'}"
             expectation = f"{as_typed(expected.key)}{name}: expected {_format_expected(expected)}"
             yield Mismatch("registry", expected.node, expectation, _format_actual(actual))
 
 
-def list_undecided(ledger: Ledger, expect: Expect) -> Iterator[tuple[str, str]]:
-    """Yield the name and placeholder of each value whose expected data cannot be compared, because it is masked."""
+def list_undecided(ledger: Ledger, expect: Expect) -> Iterator[Reason]:
+    """Yield a reason for each value whose expected data cannot be compared, because it is masked."""
     for expected in expect.registry:
         actual = ledger.place_of(expected.node, expected.key).value_at(expected.key, expected.name)
-        if not _is_as_expected(expected, actual) and (placeholder := _find_placeholder(expected, actual)):
-            yield expected.name or "", placeholder
+        if not _is_as_expected(expected, actual) and (why := _explain_masked(expected, actual)):
+            yield why
 
 
-def _find_placeholder(expected: ExpectedValue, actual: object) -> str | None:
-    return actual.placeholder() if expected.present and isinstance(actual, Value) else None
+def _explain_masked(expected: ExpectedValue, actual: object) -> Reason | None:
+    if not (expected.present and isinstance(actual, Value)):
+        return None
+    if placeholder := actual.placeholder():
+        return explain_placeholder(expected.name or "", placeholder)
+    if UNLABELED in actual.decoded():
+        return Reason("depends on a step's secret, whose data is masked", "rename its variable or argument")
+    return explain_secret(actual.decoded())
 
 
 def _check_roles(observed: ObservedState, expect: Expect) -> Iterator[Mismatch]:

@@ -35,7 +35,8 @@ def explain_secret(text: str) -> Reason | None:
     if found is None:
         return None
     name = found["name"]
-    return Reason(f"depends on {name}, whose data is masked", f"add --show {name} to 'failsim runbook'")
+    remedy = f"add --show {name} to 'failsim runbook', or in a scenario's step, rename {name}"
+    return Reason(f"depends on {name}, whose data is masked", remedy)
 
 
 def format_mask(number: int, nodes: Iterable[str] = ()) -> str:

@@ -70,16 +70,20 @@ class SecretMasker:
         for word, named, name in zip(words, given, names, strict=True):
             by_position = next(positional, "") if shell == "cmd" or not (pending or name) else ""
             if is_secret(pending, word) and (shell != "powershell" or not word.startswith("-") or not named):
-                yield self._hide(pending, word)
+                yield self._hide_list(pending, word)
             elif is_secret(by_position, word):
-                yield self._hide(by_position, word)
+                yield self._hide_list(by_position, word)
             elif named and named["data"] and is_secret(name or named["name"], named["data"]):
-                yield word[: named.start("data")] + self._hide(name or named["name"], named["data"])
+                yield word[: named.start("data")] + self._hide_list(name or named["name"], named["data"])
             elif shell == "tsql" and word.startswith("-P") and word != "-P":
                 yield "-P" + self._hide("Password", word[2:])
             else:
                 yield hide_embedded(word, self._hide)
             pending = name if named and named["data"] is None and name not in switches else ""
+
+    def _hide_list(self, name: str, data: str) -> str:
+        """A comma separates the elements of a PowerShell array, and the arguments of a batch file."""
+        return ",".join(part and self._hide(name, part) for part in data.split(","))
 
     def _mask_data(self, name: str, data: str) -> str:
         return self._hide(name, data) if is_secret(name, data) else hide_embedded(data, self._hide)

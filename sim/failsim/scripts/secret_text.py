@@ -21,8 +21,8 @@ _SHORT_WORDS = "(?:(?<![a-z])|(?-i:(?<=[a-z])(?=[A-Z])))(?:pass|pw|pin)"  # not 
 _SECRET_NAME = re.compile_nocase(
     rf"(?:{_WORDS}|{_SHORT_WORDS})(?:[_-]?(?:plain|clear|text|string|value|old|new))*[_\d]*\Z"
 )
-_FLAG = re.compile_nocase(r"[01yn]?|true|false|yes|no|on|off")
-"""Data that switches something on or off, as in `set USE_TOKEN=1`."""
+_FLAG = re.compile_nocase(r"[01yn]?|\$?(?:true|false|null)|yes|no|on|off")
+"""Data that switches something on or off, as in `set USE_TOKEN=1` or `-KeepPassword:$false`."""
 
 
 class _Syntax(NamedTuple):
@@ -44,14 +44,19 @@ _DATA = _Syntax(_LABELED)
 _VERBATIM_STRING = _Syntax(_LABELED, code=r"\$\(")
 _EXPANDED_STRING = _Syntax(_LABELED, code=r"\$[\w({]|%\w+%")
 
-_STRING = r"""(?:'(?P<data{0}>(?:[^'\n]|'')*+)'|"(?P<data{0}d>(?:[^"$`\n]|`.|"")*+)")"""
+_STRING = r"""(?:'(?P<data{0}>(?:[^'\n]|'')*+)'|"(?P<data{0}d>(?:[^"$`\n]|\$\$|\$(?![\w({{?^:])|`.|"")*+)")"""
+_WORD = r"""(?P<data{0}w>(?!%|(?<=\s)[-#!\[@])(?:[^\s$'"`;|&(){{}}<>,]|\$\$|\$(?![\w({{?^:]))++)(?![$'"`(])"""
+"""PowerShell literals. A dollar sign is code if a name follows it."""
+_ARGUMENT = f"(?:{_STRING}|{_WORD})"
 _POWERSHELL = _Syntax(
-    rf"""\b(?P<name1>\w+)[ \t]*=[ \t]*{_STRING.format(1)}"""  # $Password = 'x'
-    rf"""|\bConvertTo-(?P<name2>SecureString)(?:[ \t]+-\w+)*[ \t]+{_STRING.format(2)}"""
-    rf"""|(?<![\w-])--?(?P<name3>[\w-]+)(?::[ \t]*|[ \t]+)(?:{_STRING.format(3)}"""  # -Password 'x'
-    r"""|(?P<data3b>[^\s$%!(\[@{'"`;|&)}<>#,-][^\s$'"`;|&(){}<>,]*+)(?![$'"`(]))"""  # -Password x
-    r"""|(?<!\S)/(?P<name4>\w+):(?P<data4>[^\s$%'"`;|&(){}<>,]++)(?![$%'"`(])""",  # /password:x
-    other=r"(?P<comment><#(?s:.*?)(?:#>|\Z)|(?<![^\s;)}])#.*)"
+    rf"""(?P<name1>\b\w+|'\w+'|"\w+")[\]}}]?[ \t]*=(?:[\s(]|\[string\])*+{_STRING.format(1)}"""  # $Password = 'x'
+    rf"""|\bConvertTo-(?P<name2>SecureString)(?:[ \t]+-\w+)*+[ \t]+{_ARGUMENT.format(2)}"""
+    rf"""|(?<![\w-])--?(?P<name3>[\w-]+)[:= \t](?:[ \t]|`\n)*+{_ARGUMENT.format(3)}"""  # -Password x
+    r"""|(?:(?<!\S)/|(?<=[\w'"] )(?<!\bset )(?=\w+=))"""  # /password:x, or PASSWORD=x after another word
+    rf"""(?P<name4>\w+)(?::|= ?){_ARGUMENT.format(4)}"""
+    rf"""|(?<!\S)-(?P<name5>P)(?!assThru){_ARGUMENT.format(5)}""",  # -Px
+    other=r"""(?P<skip>(?<=\w)'(?:[dmst]|ll|re|ve)\b)"""  # an apostrophe in pasted text
+    r"|(?P<comment><#(?s:.*?)(?:#>|\Z)|(?<![^\s;)}])#.*)"
     r"""|(?P<string>@(?P<here>['"])[ \t]*\n(?s:.*?)\n(?P=here)@|'(?:[^']|'')*+'|"(?:[^"`]|`(?s:.)|"")*+")""",
 )
 
@@ -65,7 +70,8 @@ _SET = _Syntax(
 )
 _BATCH = _SET._replace(
     named=_SET.named
-    + r"|(?:(?<!\S)(?:--?|/)(?P<name4>[\w-]+)(?:[:=]|[ \t]+(?![-/]))|\b(?P<name5>\w+)=(?!=) ?)"  # /token:, password=
+    + r"|(?:(?<!\S)(?:--?|/)(?P<name4>[\w-]+)(?:[:=]|[ \t]+(?![-/]))|\b(?P<name5>\w+)=(?!=) ?"  # /token:, password=
+    + r"|(?<!\S)-(?P<name6>P))"
     + rf"""(?:"(?P<data4>{_IN_QUOTES})"|N?'(?P<data5>[^'"%\n]+)'|(?P<data6>(?:[^\s"%&|<>()^;,=]|%%|\^.)++(?![%"])))"""
 )
 
@@ -78,7 +84,7 @@ _TSQL = _Syntax(
 )
 
 _SYNTAXES = {"powershell": (_POWERSHELL,), "cmd": (_BATCH,), "tsql": (_TSQL,)}
-_SQL_CLIENT = re.compile_nocase(r"\b(?:sqlcmd|osql|bcp)\b")
+_SQL_CLIENT = re.compile_nocase(r"\b(?:sqlcmd|osql|bcp)\b[^|]*\Z")
 
 
 def is_secret(name: str, data: str) -> bool:
@@ -138,6 +144,6 @@ def _choose_inner_syntax(syntax: _Syntax, text: str, groups: list[str]) -> _Synt
 def _read_name(match: re.Match[str], group: str) -> str:
     """Return the name of a match's data. The SQL Server clients take their password after `-P`."""
     if match[group] != "P":
-        return match[group]
+        return match[group].strip("'\"")
     line_start = match.string.rfind("\n", 0, match.start()) + 1
     return "Password" if _SQL_CLIENT.search(match.string[line_start : match.start()]) else "P"

@@ -12,7 +12,6 @@ from failsim.history.account import UNKNOWN_VALUE, WITNESS_RESOURCE, Entry, Loca
 from failsim.history.events import Checked, Mismatch
 from failsim.history.expect import Expect
 from failsim.history.mismatches import find_mismatches, list_undecided
-from failsim.registry.masks import explain_placeholder
 
 
 class GetDeadline(StepEffect):
@@ -57,8 +56,7 @@ def check_failure(world: World, index: int) -> None:
 def doubt_expectations(world: World, expect: Expect) -> None:
     """Make the run inconclusive if it expects something that the simulation cannot tell."""
     _doubt_witness_state(world, expect)
-    for name, placeholder in list_undecided(world.ledger, expect):
-        why = explain_placeholder(name, placeholder)
+    for why in list_undecided(world.ledger, expect):
         world.ledger.note(Entry(Status.UNRESOLVED, Location(0), "expect", why, why.remedy, code=UNKNOWN_VALUE))
 
 

@@ -425,6 +425,8 @@ _WORDS = re.compile(r"[a-zA-Z]\]? +[a-zA-Z]")
 def mark_assumed(made: PSValue, assumed: Assumed) -> PSValue:
     """Mark a result that was derived from an Assumed string as Assumed too."""
     if isinstance(made, list):
+        if Char in map(type, made):  # their number is unknown too
+            return Unknown(assumed.why)
         return Array((mark_assumed(item, assumed) for item in made), getattr(made, "of", "object"))
     if type(made) is Char:
         return Unknown(assumed.why, single=True)

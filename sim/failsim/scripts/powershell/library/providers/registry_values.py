@@ -50,7 +50,11 @@ def to_ps_data(value: Value, name: str = "*") -> PSValue:
     if placeholder := value.placeholder():
         identity = "" if placeholder in (UNLABELED, placeholders.NOT_COLLECTED) else placeholder
         is_single = bool(identity) and value.type in (Type.SZ, Type.EXPAND_SZ)
-        return Unknown(explain_placeholder(name, placeholder), identity=identity, expression=identity, single=is_single)
+        masked = Unknown(explain_placeholder(name, placeholder), single=is_single)
+        # Writing expanded text back changes the value.
+        return masked.named(
+            f"expanded {identity}" if is_single and value.type == Type.EXPAND_SZ else identity, identity
+        )
     if (expression := value.expression()) is not None:
         why = Reason(f"depends on registry data that is unknown ({expression})", HIDDEN_DATA.remedy)
         shown = placeholders.ORIGINAL if expression == placeholders.CURRENT_VALUE else expression
@@ -119,9 +123,7 @@ def _to_path_text(path: str, why: str) -> str | Unknown:
 
 def _to_unexpanded_data(value: Value, name: str) -> PSValue:
     """Return the data without expanding environment variables."""
-    plain = value.plain()
-    is_expandable = value.type == Type.EXPAND_SZ and not (placeholders.contains_unknown(value) or value.placeholder())
-    return plain if is_expandable and isinstance(plain, str) else to_ps_data(value, name)
+    return to_ps_data(Value(Type.SZ, value.data) if value.type == Type.EXPAND_SZ else value, name)
 
 
 def make_properties_object(
