@@ -62,6 +62,7 @@ ENV = f"--env TOKEN={mark('environment')}"
 ARGUMENTS = f"{ENV} -- -Password {mark('argument')}"
 EDIT = [
     {"script": f"param($Password)\nSet-ItemProperty {KEY} Same $Password", "arguments": [mark("step argument")]},
+    {"do": f"$Token = '{mark('step variable')}'; Set-ItemProperty {KEY} SamePath $Token"},
     {"do": f"reg query {REG} /s"},
     {"do": "Stop-ClusterResource Till"},
     {"at": {"between": ["100s", "110s"]}, "do": f"Set-ItemProperty {KEY} Other new", "as": "edit"},
@@ -238,7 +239,7 @@ def test_no_advice_or_imported_file_can_write_a_mask(capsys, collection, inputs)
 def test_a_page_of_a_hand_written_cluster_has_only_the_values_that_steps_use(capsys, inputs, line):
     for node in NODES:
         Path(f"{node}.reg").write_bytes(write_reg(make_registry(node), KeyPath(())))
-    write_scenario(CLUSTER, EDIT[2:], registry={node: {"file": f"{node}.reg"} for node in NODES})
+    write_scenario(CLUSTER, EDIT[3:], registry={node: {"file": f"{node}.reg"} for node in NODES})
     pages = {name: data for name, data in run_command(capsys, line).items() if name.endswith(".html")}
     assert pages
     shown = {place for places in list_leaks(pages).values() for place in places}

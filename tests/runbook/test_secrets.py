@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.scripts.secret_inputs import SecretMasker
-from tests.support.builder import nodes
+from tests.support.builder import do, nodes
 
 KEY = r"HKLM:\SOFTWARE\Shop"
 REG = r"HKLM\SOFTWARE\Shop"
@@ -179,12 +179,18 @@ def set_login(password):
     return f"$Password = '{password}'; Set-ItemProperty {KEY} Login $Password"
 
 
+@pytest.mark.parametrize("kind", ["script", "do"])
+@pytest.mark.parametrize(("second", "passed"), [(PLUM, True), ("Pear-42", False)])
+def test_the_steps_of_a_scenario_share_their_masks(kind, second, passed):
+    steps = {kind: set_login(PLUM)}, "Stop-ClusterResource Till", {kind: set_login(second)}
+    result = CLUSTER.steps(*steps, "Start-ClusterResource Till").expect(changes="survive").run()
+    assert result.passed is passed
+    assert PLUM not in repr(result.history)
+
+
 @pytest.mark.parametrize(
     "step",
-    [
-        {"script": set_login(PLUM)},
-        {"script": f"set PASSWORD={PLUM}\nreg add {REG} /v Login /d %PASSWORD% /f", "shell": "cmd"},
-    ],
+    [do(set_login(PLUM)), {"script": f"set PASSWORD={PLUM}\nreg add {REG} /v Login /d %PASSWORD% /f", "shell": "cmd"}],
 )
 def test_an_expectation_of_a_masked_secret_is_inconclusive(step):
     result = CLUSTER.steps(step).expect(registry={"A": {REG: {"Login": PLUM}}}).run()

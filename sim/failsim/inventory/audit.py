@@ -200,7 +200,7 @@ class Audit(Frozen):
         masks = ((finding.mask, finding.value or "") for finding in self.findings if finding.mask)
         by_source = group_pairs((is_from_collector(mask), (mask, name)) for mask, name in masks)
         remedies = (suggest_show(pairs[0][0], *(name for _, name in pairs)) for pairs in by_source.values())
-        return tuple(f"To see the data and get a command for it, {remedy}." for remedy in remedies)
+        return tuple(f"To see the data and any command for it, {remedy}." for remedy in remedies)
 
     def __repr__(self) -> str:
         of_cluster = f" of {self.cluster!r}" if self.cluster else ""

@@ -10,29 +10,23 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from msgspec.structs import replace
-
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Window
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.history.account import Entry
 from failsim.registry import KeyTree
-from failsim.scenario.model import Script
 from failsim.scenario.script_protocol import Inputs, LoadedScript, Skipped
 
 if TYPE_CHECKING:
     from failsim.scripts.lowering import LoweredCommand
-
-
-def mask_secrets(script: Script) -> Script:
-    """Return a step's script without the secrets of its text, inputs and called scripts."""
     from failsim.scripts.secret_inputs import SecretMasker
 
-    masker = SecretMasker()
-    text = masker.mask_text(script.text, script.shell)
-    inputs = masker.mask_inputs(script.inputs, text, script.shell)
-    return replace(script, text=text, inputs=inputs, files=masker.mask_files(script.files, script.code_page))
+
+def create_masker() -> SecretMasker:
+    from failsim.scripts.secret_inputs import SecretMasker
+
+    return SecretMasker()
 
 
 def validate_script(shell: str, text: str, names: ClusterNames, node: str, inputs: Mapping[str, Any]) -> Inputs:

@@ -106,6 +106,7 @@ class StepLoader:
         self._script_texts: list[str] = []
         self._filled_groups: set[str] = set()  # those to which a command adds a resource
         self._can_scripts_fill = False  # whether a script may add a resource to any group
+        self._get_masker = cache(scripts.create_masker)  # one for all steps, so that different secrets stay different
         self.scripts = False  # whether there is a `script:` step
         self.has_checks = False  # see `Expect.in_steps`
         self.recorded = False  # see `Scenario.recorded`; such steps can share a label
@@ -301,15 +302,20 @@ class StepLoader:
         self.scripts = True
         self._script_texts.append(script.value)
         pace = self._source.span(item.value["pace"]) if "pace" in item.value else 0
-        files = self._source.named_in(join_text_and_inputs(script.value, inputs))
+        files = self._read_masked_files(join_text_and_inputs(script.value, inputs))
+        text = self._get_masker().mask_text(script.value, shell)
+        inputs = self._get_masker().mask_inputs(inputs, text, shell)
         role = self._load_role(item.get("on"))
-        act = Script(shell, script.value, node, "script", pace, files, self._source.code_page, inputs, role)
+        act = Script(shell, text, node, "script", pace, files, self._source.code_page, inputs, role)
         resource = self._source.known_or_none(item.get("app"), self.resources, "resource")
         has_read = tuple(each.value for each in get_value(item, "has_read", default=()))
-        return replace(scripts.mask_secrets(act), resource=resource, has_read=has_read)
+        return replace(act, resource=resource, has_read=has_read)
 
     def read_named_files(self, text: str) -> dict[str, bytes]:
         return self._source.named_in(text)
+
+    def _read_masked_files(self, text: str) -> dict[str, bytes]:
+        return self._get_masker().mask_files(self._source.named_in(text), self._source.code_page)
 
     def _load_do(self, item: YamlNode) -> Do | App | Script:
         """Load `do:` as plain commands, lowering the lines if necessary, or else as a script."""
@@ -350,6 +356,8 @@ class StepLoader:
         shell = "powershell" if "powershell" in map(scripts.detect_shell, lines.texts) else "cmd"
         node = lines.node or self._load_node(item)
         role = None if lines.node else self._load_role(item.get("on"))
+        masked = [_slice(line, 0, text=self._get_masker().mask_text(line.value, shell)) for line in lines.items]
+        lines = _Lines(masked, lines.node)
 
         # Lowering can depend on the node. With `owner_of`, it must give the same commands on every node.
         possible_nodes = self.plan.nodes if role else [node]
@@ -377,7 +385,7 @@ class StepLoader:
         if re.fullmatch(r"(?i)move [\w -]+", text):
             item.warn("do", "'move' only moves files; to move a role, use Move-ClusterGroup")
         self._script_texts.append(text)
-        files = self._source.named_in(text)
+        files = self._read_masked_files(text)
         script = Script(shell, text, node, text.partition("\n")[0], files=files, code_page=self._source.code_page)
 
         # Like plain commands, the lines run on a member. A restart stays on the first node, as its warning says.
