@@ -65,6 +65,8 @@ DRY_POWERSHELL = [
     (FIXED, f"'Port', 'Size' | Where-Object {{ -not $other }} | ForEach-Object {{\n{SET} $_ 2\n}}"),
     (FIXED, f"$all = 'Port', 'Size'\nif ($other) {{ $all = @() }}\nforeach ($n in $all) {{\n{SET} $n 2\n}}"),
     (FIXED, f"$count = if ($other) {{ 0 }} else {{ 2 }}\nfor ($i = 0; $i -lt $count; $i++) {{\n{SET} Port $i\n}}"),
+    (FIXED, LOOP.format(f"switch ($true) {{ $other {{ 'preview' }} default {{ {SET} $n 2 }} }}")),
+    (FIXED, LOOP.format(f"$go = Test-Path {KEY}\nif ($other) {{ $go = $false }}\nif ($go) {{ {SET} $n 2 }}")),
     (ADVICE, f"$null = $other -or $({EDIT})"),
     (ADVICE, f"'{KEY}' | Where-Object {{ -not $other }} | Set-ItemProperty -Name Port -Value 81"),
     (ADVICE, REMOTE.format(f"if (-not $using:other) {{ {EDIT} }}")),
@@ -90,6 +92,9 @@ DRY_BATCH = [
     (FIXED, f"if defined OTHER goto done\n{ADD} Port\n:done"),
     (FIXED, BATCH_LOOP.format(f"if not defined OTHER {ADD} %%V")),
     (FIXED, f"set ALL=Port Size\nif defined OTHER set ALL=\nfor %%V in (%ALL%) do (\n{ADD} %%V\n)"),
+    (FIXED, f"if not defined OTHER ({ADD} Port)"),
+    (FIXED, f"if 1%OTHER% lss 2 {ADD} Port"),
+    (ADVICE, f'powershell -Command "if (-not $env:OTHER) {{ {EDIT} }}"'),
     (ADVICE, f"if defined OTHER (echo preview) else ({ADD} Port)"),
     (ADVICE, f"set RUN=\nif defined OTHER set RUN=echo\n%RUN% {ADD} Port"),
     (ADVICE, f"set RUN=\nif defined OTHER set RUN=echo\n!RUN! {ADD} Port"),
@@ -147,6 +152,7 @@ NO_DRY_RUN = {
     "cmd": [
         (f"set PORT=81\nif defined OTHER set PORT=82\nreg add {REG_KEY} /v Port /d %PORT% /f",),
         (f"set KEY=\nif not defined KEY set KEY={REG_KEY}\nreg add %KEY% /v Port /d 81 /f",),
+        (f"if exist b {ADD} Port",),
         (f"%SystemRoot%\\System32\\reg.exe {ADD.removeprefix('reg ')} Port",),
     ],
 }
@@ -162,6 +168,10 @@ def test_a_condition_that_is_no_dry_run_prevents_no_fix(file, edits):
 
 TABLE = "$new = [ordered]@{ Port = $Mode.Length; Size = 2 }"
 PUT = f"function Put($n, $data) {{\n{SET} $n $data\n}}"
+ROWS = ", ".join(
+    f"@{{ Key = '{KEY}{subkey}'; Id = '{name}'; On = {on} }}"
+    for subkey, name, on in (("", "Port", "$true"), (r"\Sub", "Size", "$true"), (r"\Sub", "Port", "$other"))
+)
 VALUES_POWERSHELL = [
     (FIXED, f"{EDIT}\n{SET} Size 2\n{SET} Tls 1"),
     (FIXED, f"{EDIT}\n{SET} Size 1\n{SET} Tls 1"),
@@ -174,10 +184,14 @@ VALUES_POWERSHELL = [
     (FIXED, f"{TABLE}\n$new.GetEnumerator() | ForEach-Object {{\n{SET} $_.Key $_.Value\n}}"),
     (FIXED, f"foreach ($r in @{{ Name = 'Port'; Value = 1 }}, @{{ Name = 'Tls'; Value = 1 }}) {{\n{SET} @r\n}}"),
     (FIXED, f"{PUT}\nPut Port $Mode.Length\nif ($other) {{ Put Size 2 }}\nPut -data 1 -n Tls"),
-    (FIXED, f'foreach ($i in 1..3) {{\n{SET} "Slot$i" 2\n}}'),
+    (FIXED, f"$key = 'HKLM:\\SOFTWARE\\{{0}}' -f 'Shop'\n{EDIT}\nSet-ItemProperty $key Size 2"),
+    (FIXED, f"New-Item {KEY}\\Sub\nforeach ($r in {ROWS}) {{\nif ($r.On) {{ Set-ItemProperty $r.Key $r.Id 2 }}\n}}"),
     (FIXED, f"{ADD} Port\nif ($other) {{ {ADD} Size }}\n{ADD} Tls"),
     (ADVICE, f"if ($other) {{ $Name = 'Size' }}\n{SET} Tls 1\n{SET} $Name 2"),
     (ADVICE, f"{SET} Tls 1\n{SET} $Mode 2"),
+    (ADVICE, f"{SET} $Mode 2\n{SET} Tls 1"),
+    (ADVICE, f"{EDIT}\n{SET} $Mode 2\n{SET} Tls 1"),
+    (ADVICE, f'foreach ($i in 1..3) {{\nif ($i -ne 2 -or $other) {{ {SET} "Slot$i" 2 }}\n}}'),
     (ADVICE, f'$last = 2\nif ($other) {{ $last = 3 }}\nforeach ($i in 1..$last) {{\n{SET} "Slot$i" 2\n}}'),
     (ADVICE, f"{EDIT}\nNew-Item {KEY}\\$Mode\n{SET}\\$Mode Port 2"),
 ]
@@ -216,6 +230,12 @@ def test_a_routine_that_copies_values_copies_all_of_them(place, file, is_fixed, 
 
 
 @pytest.mark.slow
+def test_an_unlisted_edit_through_another_command_is_not_enclosed():
+    edits = f"{EDIT}\nif ($other) {{ cmd /c {ADD} Size }}\n{SET} Tls 1"
+    assert UNKNOWN_VALUES in correct("a.ps1", PLACES["after a service stop"].replace("EDITS", edits)).refusal
+
+
+@pytest.mark.slow
 def test_a_restored_backup_copies_the_values_that_the_cluster_file_lacks():
     undo = ROLLBACK.replace("EDITS", r"reg import C:\old.reg")
     text = f"reg export {REG_KEY} C:\\old.reg /y\n{EDIT}\n{SET} Level 1\nStop-ClusterResource Till\n{undo}\n"
@@ -234,6 +254,9 @@ VALUES_BATCH = [
     (FIXED, f"{ADD} Port\n{ADD} Size"),
     (FIXED, f"set V=Port\n{ADD} %V%\nset V=Size\n{ADD} %V%"),
     (FIXED, f"{ADD} Port\nif defined OTHER {ADD} Size\n{ADD} Tls"),
+    (FIXED, f"if defined OTHER {ADD} Size\nif not defined OTHER {ADD} Port"),
+    (FIXED, f"if not defined NEVER {ADD} Port"),
+    (FIXED, "if exist old.reg reg import old.reg"),
     (ADVICE, f"{ADD} Port & {ADD} Size"),
     (ADVICE, f"{ADD} Port\nreg delete {REG_KEY} /v Size /f"),
 ]
@@ -242,9 +265,10 @@ VALUES_BATCH = [
 @pytest.mark.slow
 @pytest.mark.parametrize(("file", "is_fixed", "edits"), name_rows(cmd=VALUES_BATCH))
 def test_a_batch_file_repeats_every_edit_that_it_makes_without_the_checkpoint(file, is_fixed, edits):
+    backup = f"reg export {REG_KEY} old.reg /y" if "import" in edits else ""
     stop = "cluster res Till /offline /wait"
     start = "cluster res Till /online /wait && exit /b 0"
-    fix = correct(file, f"{BATCH_HEAD}\n{ADD} Level\n{stop}\n{start}\n{stop}\n{edits}\nexit /b 1\n")
+    fix = correct(file, f"{BATCH_HEAD}\n{backup}\n{ADD} Level\n{stop}\n{start}\n{stop}\n{edits}\nexit /b 1\n")
     assert fix.keeps_everything if is_fixed else UNKNOWN_VALUES in fix.refusal
 
     # The rollback runs if the start is replaced by a command that fails.

@@ -10,23 +10,29 @@ from failsim.scripts.runbook.repair.harmless_code import is_harmless_program
 from failsim.scripts.runbook.repair.protected_statements import FixBarriers, list_variables
 from failsim.syntax import lazy_re as re
 
+_OPERAND = r'(?:"[^"]*"|[^\s"=]+)'
 _SIMPLE_IF = re.compile_nocase(
-    r'\s*@?(if\s+(?:/i\s+)?(?:not\s+)?(?:defined\s+\w+|(?:"[^"]*"|[^\s"=]+)\s*(?:==|equ\b|neq\b)\s*(?:"[^"]*"|[^\s"]+))'
-    r"\s+)(?=[^(\s])"
+    r"\s*@?(if\s+(?:/i\s+)?(?:not\s+)?(?!\S*errorlevel)"
+    rf"(?:(?:defined|exist)\s+|{_OPERAND}\s*(?:==|\b(?:equ|neq|lss|leq|gtr|geq)\b)\s*){_OPERAND}\s+)"
+    r"(?=\S)(?!.*\)\s*else\b)"
 )
-"""A test of a variable before a single command. It has the same result when it is repeated."""
+"""A test of a variable or a file, without `else`. It has the same result when it is repeated."""
 
 _COMPUTED_COMMAND = re.compile_nocase(
     r'\A(?:(?:call|cmd\S*|start|/\w+|"[^"%!]*")\s+)*"?[%!][^\s\\]*(?:\s|\Z)|\s"?[%!][^\s\\]*\s*\breg(?:\.exe)?\s'
+    r"|\b(?:powershell|pwsh)\b.*\bif\s*\("
 )
-"""A variable that can replace the command, or put `echo` or `rem` before it. A folder before the command is none."""
+"""A variable that can replace the command, or put `echo` or `rem` before it, or a condition in a line of PowerShell.
+
+A folder before the command is none.
+"""
 
 _DATA = re.compile_nocase(r'\s/[dvt]\s+(?:"[^"]*"|\S+)')
 _CONDITIONAL = re.compile_nocase(r"(?:\A|[\s@(&])(?:if|else)\b|&&|\|\|")
 
 
 def split_condition(line: str) -> tuple[str, str]:
-    """A line's leading test of a variable, if the checkpoint commands can repeat it, and the rest of the line."""
+    """A line's leading test, if the checkpoint commands can repeat it, and the rest of the line."""
     test = _SIMPLE_IF.match(line)
     return (test[1], line[test.end() :]) if test else ("", line)
 
@@ -92,6 +98,6 @@ def _is_chosen(barriers: FixBarriers, names: Collection[str], edit: int) -> bool
 
 def _is_default(line: str, assigned: set[str]) -> bool:
     """Whether a condition only looks at the variable that is set, as in `if not defined KEY set KEY=...`."""
-    test = split_condition(line.rstrip("( \t") + " rem")[0]
+    test = split_condition(line)[0]
     tested = _list_names(test) | set(re.findall(r"defined\s+(\w+)", test.lower()))
     return bool(tested) and tested | list_variables(test) <= assigned

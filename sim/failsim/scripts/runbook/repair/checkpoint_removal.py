@@ -28,7 +28,13 @@ from failsim.scripts.runbook.repair.checkpoint_routine import (
     find_inserted_lines,
     insert_routine,
 )
-from failsim.scripts.runbook.repair.copied_values import MAKES_BACKUP, WritesByLine, imports_deletion, list_copied
+from failsim.scripts.runbook.repair.copied_values import (
+    MAKES_BACKUP,
+    RUNS_REG,
+    WritesByLine,
+    imports_deletion,
+    list_copied,
+)
 from failsim.scripts.runbook.repair.dry_runs import find_switch
 from failsim.scripts.runbook.repair.outline import enclosing_items
 from failsim.scripts.runbook.repair.protected_statements import (
@@ -79,8 +85,6 @@ _REG_EDIT = re.compile_nocase(
     r'reg(?:\.exe)?\s+(add|import)\s(?:"[^"]*"|(?!\d?>)[^"&|^])*)(?!.*\^)'
 )
 """A `reg add` or `reg import` without its redirections, but with a loop that is on the same line."""
-
-_BATCH_EDIT = re.compile_nocase(r'\breg(?:\.exe)?"?\s+(?:add|delete|import|restore|copy)\b|\bregedit\b')
 
 _REMOTE_ADD = re.compile_nocase(r'\sadd\s+"?\\\\(?!%COMPUTERNAME%)')
 r"""A `reg add` on another computer, even if a variable hides the hive: `\\%%N\%KEY%`."""
@@ -523,7 +527,7 @@ def copy_batch_edits(barriers: FixBarriers, group: Sequence[int], removal: Remov
     """A batch file that repeats the `reg add` of each of these lines on the owner node; None if one has none."""
     lines = list(barriers.lines)
     for at in group:
-        remote = _repeat_reg(barriers, at)
+        remote = _repeat_reg(barriers, at, lines[at])
         handler = re.search(r"\s*\|\|.*|\Z", lines[at])
         if not (remote and handler) or re.search(r"[()]|(?<!>)&", re.sub(r'"[^"]*"', "", lines[at])):
             return None
@@ -532,9 +536,9 @@ def copy_batch_edits(barriers: FixBarriers, group: Sequence[int], removal: Remov
     return Enclosed("\n".join(lines), has_copy=True)
 
 
-def _repeat_reg(barriers: FixBarriers, line: int) -> str | None:
-    """A line's `reg add` for the node %%Z; None if it has no such command."""
-    command = _REG_EDIT.match(barriers.lines[line])
+def _repeat_reg(barriers: FixBarriers, line: int, text: str) -> str | None:
+    """The `reg add` in this text of a line, for the node %%Z; None if it has no such command."""
+    command = _REG_EDIT.match(text)
     remote = command and retarget_reg(command[1].rstrip(), ["%%Z"])
     if remote and _has_remote_key(barriers, line):  # `%KEY:*\HK=HK%` is the variable without its computer
         return re.sub(r"(%%Z\\([%!])\w+)\2", r"\1:*\\HK=HK\2", remote)
@@ -551,18 +555,19 @@ def _write_batch_copies(barriers: FixBarriers, group: Sequence[int], removal: Re
         return []
     copies = []
     for line in range(group[0], group[-1] + 1):
-        count = sum(len(_BATCH_EDIT.findall(barriers.code[at])) for at in barriers.with_routines([line]))
+        count = sum(len(RUNS_REG.findall(barriers.code[at])) for at in barriers.with_routines([line]))
         if not (count or line in group):
             continue
         # A repeated command must be the line's only edit, and its variables must still have their values.
         changed = barriers.with_routines(range(line, group[-1] + 1))
         is_stale = any(barriers.list_assigned_on(at) & barriers.list_used([line]) for at in changed)
-        if count != 1 or is_stale or not _REG_EDIT.match(barriers.lines[line]):
+        condition, command = split_condition(barriers.lines[line])
+        if count != 1 or is_stale or not _REG_EDIT.match(command):
             return None
-        if remote := _repeat_reg(barriers, line):
-            copies.append(remote)
+        if remote := _repeat_reg(barriers, line, command):
+            copies.append(condition + remote)
         elif keys := _list_imported_keys(barriers, line, removal):
-            copies += (rf'reg copy "{key}" "\\%%Z\{key}" /f' for key in keys)
+            copies += (rf'{condition}reg copy "{key}" "\\%%Z\{key}" /f' for key in keys)
         else:
             return None
     is_local = not any(_has_remote_key(barriers, line) or _REMOTE_ADD.search(barriers.lines[line]) for line in group)

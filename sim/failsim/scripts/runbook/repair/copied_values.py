@@ -23,9 +23,12 @@ from failsim.syntax.sequences import has_instance, select_instances
 type WritesByLine = Mapping[int, Sequence[Write]]
 
 MAKES_BACKUP = re.compile_nocase(r"\breg(?:\.exe)?\W+(?:export|save)\b")
+RUNS_REG = re.compile_nocase(r'\breg(?:\.exe)?"?\s+(?:add|delete|import|restore|copy)\b|\bregedit\b')
 
 _HIVE = re.compile(r"hklm|hkey_local_machine|localmachine|registry(?:32|64)?|default|microsoft\.powershell\.core")
 """A part of a key's path, or an argument for opening one, that names no key."""
+
+_SEPARATOR = re.compile(r"[\\:]+|\{\d\}")  # or a field of `-f`
 
 _COMPUTES_TEXT = ast.ExpandableString, ast.Binary, ast.Unary, ast.Number, ast.Command, ast.If, ast.Switch, ast.Ternary
 
@@ -49,9 +52,7 @@ def list_copied(
     key = physical(checkpoint)
     seen = {edit: _list_seen(tree, edit, writes) for edit in targets}
     copied = [write for line in sorted(lines) for write in writes.get(line, ()) if key.covers(write.key)]
-    explained = [write for each in seen.values() for write in each]
-    explained += (write for line in lines if barriers.uses_tool(line) for write in writes.get(line, ()))
-    if any(write not in explained for write in copied) or (_replaces_key(copied) and not is_restored):
+    if _has_other_edits(barriers, lines, seen, copied, writes) or (_replaces_key(copied) and not is_restored):
         return None
 
     for edit, target in targets.items():
@@ -88,6 +89,20 @@ def _list_seen(tree: ScriptTree, edit: ast.Node, writes: WritesByLine) -> list[W
     return [write for line in range(tree.line_of(statement), tree.line_of(edit) + 1) for write in writes.get(line, ())]
 
 
+def _has_other_edits(
+    barriers: FixBarriers,
+    lines: set[int],
+    seen: Mapping[ast.Node, Sequence[Write]],
+    copied: Sequence[Write],
+    writes: WritesByLine,
+) -> bool:
+    """Whether these lines edit through a command that is not among the `seen` ones, such as `cmd /c reg add`."""
+    explained = [write for each in seen.values() for write in each]
+    explained += (write for line in lines if barriers.uses_tool(line) for write in writes.get(line, ()))
+    others = (barriers.code[line] for line in lines.difference(map(barriers.tree.line_of, seen)))
+    return any(write not in explained for write in copied) or any(map(RUNS_REG.search, others))
+
+
 def _has_same_key(one: EditTarget, other: EditTarget) -> bool:
     first, second = ({*_list_texts(each.key), *select_instances(ast.Parameter, each.key)} for each in (one, other))
     return first == second
@@ -114,18 +129,21 @@ def _list_unseen(tree: ScriptTree, target: EditTarget, samples: Sequence[Write],
     texts = list(_list_texts(target.names))
     if not texts or any(is_input(tree, each) for each in target.names) or re.search(r"[*?[]|\(default", "".join(texts)):
         return None
+    edited = [write for write in samples if write.value is not None]
     if any(map(_computes_text, target.names)):
-        written = "\n".join(write.value or "" for write in samples).lower()
-        numbers = (number.text for number in select_instances(ast.Number, target.names))
-        return [] if all(text in written for text in (*texts, *numbers)) else None
+        return [] if {str(write.value).lower() for write in edited}.issuperset(texts) else None
 
+    # Each name may go to each key.
     constants = sorted(select_instances(ast.Constant, target.names), key=lambda constant: constant.at)
-    by_key = {write.key: write for write in samples if write.value is not None}
-    if not by_key:
-        return None
-    known = {(write.value or "").lower() for write in samples}
-    names = [constant.value for constant in constants if ast.constant_name(constant) not in known]
-    return [replace(write, value=name, data=None) for name in names for write in by_key.values()]
+    by_key = {write.key: write for write in edited if key.covers(write.key)}
+    known = {(write.key, str(write.value).lower()) for write in edited}
+    pairs = (
+        (constant, write)
+        for constant in constants
+        for write in by_key.values()
+        if (write.key, ast.constant_name(constant)) not in known
+    )
+    return [replace(write, value=constant.value, data=None) for constant, write in pairs] if by_key else None
 
 
 def _computes_text(origin: ast.Node) -> bool:
@@ -135,7 +153,7 @@ def _computes_text(origin: ast.Node) -> bool:
 
 def _has_fixed_keys(target: EditTarget, samples: Sequence[Write], checkpoint: KeyPath) -> bool:
     """Whether an edit's path spells out the subkeys of these writes, and no others."""
-    parts = {part for text in _list_texts(target.key, with_paths=True) for part in re.split(r"[\\:]+", text) if part}
+    parts = {part for text in _list_texts(target.key, with_paths=True) for part in _SEPARATOR.split(text) if part}
     paths = [as_typed(write.key).lower() for write in samples]
     written = "\n".join([*paths, *(str(write.node).lower() for write in samples)])
     if not all(part in written or _HIVE.fullmatch(part) for part in parts):

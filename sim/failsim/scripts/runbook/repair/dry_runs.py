@@ -171,8 +171,11 @@ class _SwitchFinder:
         """Whether a condition, or a part that `-and` or `-or` joins, depends on anything but the cluster's state."""
         if test in self.decided or get_name(test) in LITERALS:
             return False
-        joined = select_instances(ast.Logical, list_origins(self.tree, [test]))
-        parts = [test, *(operand for each in joined for operand in each.operands)]
+        origins = list_origins(self.tree, [test])
+        parts = [test, *(operand for each in select_instances(ast.Logical, origins) for operand in each.operands)]
+        # A switch can overrule a query, as in `if ($DryRun) { $isNeeded = $false }`.
+        flags = (origin for origin in origins if get_name(origin) in ("$true", "$false"))
+        parts += {each for flag in flags for each in _list_conditions(self.tree, flag)} - self.decided
         return not all(any(map(self._is_state, list_origins(self.tree, [part]))) for part in parts)
 
     def _is_state(self, origin: ast.Node) -> bool:
@@ -192,6 +195,8 @@ def _list_tests(inner: ast.Node, outer: ast.Node) -> Sequence[ast.Node]:
     match outer:
         case ast.If():
             tests = [test for test, _ in outer.branches]
+        case ast.Switch() if get_name(outer.subject) in LITERALS:
+            tests = [test for test, _ in outer.clauses if test]
         case ast.Switch(subject=test) | ast.While(condition=test) | ast.Ternary(condition=test):
             tests = [test]
         case ast.Logical() | ast.Chain():

@@ -553,7 +553,7 @@ class FixCandidates:
             return
         if not (copied or self.uncopied.isdisjoint(group)):
             return
-        if not (copied or self.procedure.is_pasted) and self._follows_lost_edit(group):
+        if not self.procedure.is_pasted and self._follows_lost_edit(group):
             return
 
         lost = self._list_lost_on(group)
@@ -604,7 +604,8 @@ class FixCandidates:
     def _follows_lost_edit(self, group: Sequence[int]) -> bool:
         """Whether a script loses an earlier edit during the same stop, which must get its own removal first.
 
-        Adding the checkpoint after these lines would save that edit too, but not if other arguments skip them.
+        Adding the checkpoint after these lines would save that edit too, but not if other arguments skip them, and
+        not on another node.
         """
         earlier = takewhile(lambda write: find_write_line(write) not in group, self.lost)
         lines = (find_write_line(write) for write in earlier if write.cause is Cause.OFFLINE_EDIT)
