@@ -2,10 +2,12 @@
 
 import json
 import os
+import shutil
 import signal
 import sqlite3
 import subprocess
 import sys
+import tempfile
 from contextlib import closing
 from pathlib import Path
 
@@ -203,6 +205,7 @@ def test_the_users_files_survive_a_kill(program, tmp_path, how, is_shared):
         "with tempfile.TemporaryDirectory(dir=top) as d, tempfile.TemporaryFile(dir=d) as f: f.write(b'x')",
         "with tempfile.NamedTemporaryFile() as f: f.write(b'x')",
         "c = sqlite3.connect(new); c.execute('pragma journal_mode = wal'); c.execute('pragma user_version = 1')",
+        "sqlite3.connect(f'file:{sub}?mode=memory', uri=True).execute('create table t (x)')",
         "with open(os.devnull, 'w') as f: f.write('x')",
     ],
 )
@@ -241,6 +244,8 @@ def test_a_file_that_the_test_has_written_is_its_own(run, top):
     "code",
     [
         "a.rename(new)",
+        "new.touch(); a.replace(new)",
+        "new.unlink(missing_ok=True); a.rename(new)",
         pytest.param(
             "new.mkdir(); shutil.copy(a, new); shutil.rmtree(new); new.symlink_to('.'); assert (new / 'a').exists()",
             marks=pytest.mark.skipif(sys.platform == "win32", reason="a link needs a privilege"),
@@ -253,6 +258,70 @@ def test_removing_created_files_keeps_the_users_data_under_a_new_name(run, top, 
     release_files(sim._session)
     remove_created_files()
     assert "the user's a" in [path.read_text() for path in (top / "a", top / "new") if path.is_file()]
+
+
+def write_unseen(path):
+    """As another process does."""
+    with unobserved(), path.open("a") as file:
+        file.write("the user's")
+
+
+def insert_row(path):
+    connection = sqlite3.connect(path)
+    connection.executescript("insert into t values (1)")
+    return connection  # its log stays while it is open
+
+
+CREATES_DATABASE = "sqlite3.connect(new).executescript('pragma journal_mode = {}; create table t (x)')"
+
+
+@pytest.mark.parametrize("is_closed", [False, True])
+@pytest.mark.parametrize(
+    ("code", "write"),
+    [
+        ("new.write_text('x')", write_unseen),
+        ("new.unlink(missing_ok=True)", write_unseen),
+        ("new.touch(); new.unlink()", write_unseen),
+        (CREATES_DATABASE.format("delete"), insert_row),
+        (CREATES_DATABASE.format("wal"), insert_row),
+    ],
+)
+def test_what_others_write_to_a_created_path_is_neither_changed_nor_removed(run, top, code, write, is_closed):
+    run(code, sim := failsim.Simulation(CLUSTER))
+    if is_closed:
+        sim.close()
+    connection = write(top / "new")
+    before = describe(top)
+    with pytest.raises(failsim.SimulationError, match="may not change"):
+        run("new.write_text('')", None if is_closed else sim)
+    sim.close()
+    release_files(sim._session)
+    remove_created_files()
+    assert describe(top) == before
+    if connection:
+        connection.close()
+
+
+def test_a_created_database_that_the_test_reads_stays_the_programs(run, top):
+    before = describe(top)
+    with closing(failsim.Simulation(CLUSTER)) as sim:
+        run(CREATES_DATABASE.format("wal"), sim)
+        with closing(sqlite3.connect(top / "new")) as reader:
+            assert reader.execute("select * from t").fetchall() == []
+            run("sqlite3.connect(new).execute('select * from t')", sim)
+        run("sqlite3.connect(new).executescript('drop table t')", sim)
+    release_files(sim._session)
+    remove_created_files()
+    assert describe(top) == before
+
+
+def test_a_created_file_stays_after_an_allowed_change(run, top):
+    with closing(failsim.Simulation(CLUSTER)) as sim:
+        run("new.write_text('x')", sim)
+        run("new.write_text('y')", sim, allow=[top / "new"])
+    release_files(sim._session)
+    remove_created_files()
+    assert (top / "new").read_text() == "y"
 
 
 @pytest.mark.slow
@@ -275,6 +344,27 @@ def test_what_the_test_changes_in_the_real_folder_reaches_the_program(run, top):
     (top / "new" / "d").write_text("input")
     code = "print(a.exists(), b.read_text(), sub.exists(), os.listdir(new), (new / 'd').read_text())"
     assert run(code, sim) == "False x False ['c', 'd'] input"
+
+
+def test_a_replacement_or_removal_reaches_the_program_although_the_real_folder_looks_the_same(run, top):
+    run("for path in new, sub / 'd', empty / 'e': path.touch()", sim := failsim.Simulation(CLUSTER, shared=[top]))
+    shutil.copy2(top / "b", top / "a")  # they have the same size and time
+    (top / "new").unlink(missing_ok=True)
+    shutil.rmtree(top / "sub")
+    (top / "sub").mkdir()
+    tempfile.NamedTemporaryFile(dir=top / "empty").close()
+    code = "print(a.read_text(), new.exists(), os.listdir(sub), os.listdir(empty))"
+    assert run(code, sim) == "the user's b False [] ['e']"
+
+
+@pytest.mark.slow
+def test_input_reaches_the_first_program_of_a_python_process(program, top):
+    tool = program("print(open('sub/c').read())").target
+    code = f"""import failsim, pathlib
+sim = failsim.Simulation({CLUSTER}, shared=['sub'])
+pathlib.Path('sub/c').write_text('input')
+assert sim.run(failsim.Program({str(tool)!r}), on='N1').output.strip() == 'input'"""
+    subprocess.run([sys.executable, "-c", code], cwd=top, check=True)
 
 
 @pytest.mark.parametrize(

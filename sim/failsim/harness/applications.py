@@ -16,8 +16,8 @@ import atexit
 import gc
 import weakref
 from collections import Counter
-from collections.abc import Callable, Generator, Mapping
-from contextlib import ExitStack, suppress
+from collections.abc import Callable, Generator, Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from inspect import isgenerator, signature, unwrap
 
@@ -27,7 +27,13 @@ from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.garbage import run_deferred
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import AFTER_TEST
-from failsim.harness.programs.created_files import close_files, remove_created_files, remove_temporary_folders
+from failsim.harness.programs import patches
+from failsim.harness.programs.created_files import (
+    close_files,
+    remove_created_files,
+    remove_temporary_folders,
+    running_programs,
+)
 from failsim.harness.programs.instance import ProgramCode, simulating
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.program import Program
@@ -207,6 +213,12 @@ class Applications:
             if self._world.cluster.resources[name].process:
                 self._add(self._applications[name], name, self._world.cluster.owner(name))
 
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        """The context of a whole advance. Entering it at each sleep would double the cost of one."""
+        with running_programs(self._session.storage), patches.installed():
+            yield
+
     def run(self) -> int:
         """Run the code that is due at this instant. Return when more is due."""
         self._follow_history()
@@ -254,8 +266,9 @@ class Applications:
         """Discard all processes. The test can still read their files."""
         _owners.pop(self, None)
         try:
-            while self._instances:
-                self._instances.pop().code.close()
+            with running_programs(self._session.storage):
+                while self._instances:
+                    self._instances.pop().code.close()
         finally:
             close_files(self._session)
 

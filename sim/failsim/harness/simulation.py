@@ -28,8 +28,8 @@ from failsim.harness.documents import get_folder, read_document
 from failsim.harness.keywords import CommandKeywords, FaultKeywords, FaultName, NodeOrOwner, ScriptKeywords
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
-from failsim.harness.programs import patches
 from failsim.harness.programs.created_files import open_storages
+from failsim.harness.programs.guards import add_audit_hook
 from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.real_effects import RealEffects
@@ -181,10 +181,12 @@ class Simulation:
             self._session.storage = Storage(folders)
         except OSError as error:
             raise SimulationError(f"cannot copy a shared folder: {error}") from None
+        if self._session.storage.copies:
+            add_audit_hook()  # it sees the test's input
 
     def _enable_applications(self) -> None:
         self._session.run_applications = self._applications.run
-        self._session.while_advancing = patches.installed  # installing them at each sleep would double its cost
+        self._session.while_advancing = self._applications.running
 
     def __repr__(self) -> str:
         return f"<simulation at {format_time(self._world.now)}: {len(self._session.steps)} steps>"
@@ -372,6 +374,7 @@ class Simulation:
 
         Programs get a copy of a real folder, so use this to see their changes.
         """
+        self._session.storage.take_inputs()
         path, mount = self._session.storage.locate(fspath(name))
         if mount is None:
             raise SimulationError(f"{name} is not in a shared folder; list its folder in 'shared'")

@@ -71,6 +71,8 @@ def parse_database_name(name: str) -> str:
     """Return the path in a name that SQLite takes."""
     if not name.startswith("file:"):
         return name
+    if "mode=memory" in urlsplit(name).query.split("&"):
+        return ":memory:"
     if os.name != "nt":  # `url2pathname` would refuse a file share
         return unquote(urlsplit(name).path)
     from urllib.request import url2pathname  # noqa: PLC0415 (slow)
@@ -164,9 +166,11 @@ def _follow_test(event: str, arguments: tuple[Any, ...]) -> None:
             _warn_if_outdated(path)
         if is_change:
             created_files.hand_over(path)
+            # `tempfile` opens the folder of its file.
+            is_reset = (event == "os.remove" or bool(flags & os.O_TRUNC)) and not os.path.isdir(path)
             for copy in _list_copies():
                 if copy.contains(path):
-                    copy.note_input(path)
+                    copy.note_input(path, replaces=is_reset or event == "shutil.rmtree")
 
 
 def _warn_if_outdated(path: str) -> None:
@@ -236,9 +240,12 @@ def _follow_program(process: ProgramProcess, event: str, arguments: tuple[Any, .
     for path, flags in targets:
         _guard(process, event, path, flags)
     # An allowed file that gets a new name is still the user's.
-    is_kept = event in ("os.rename", "os.link") and outside(protected_files.is_users, process, source)
-    for path, flags in () if is_kept else targets:
-        if flags & WRITES:
+    sources = [source, *(path for path, _ in targets[::2])] if event in ("os.rename", "os.link") else []
+    is_kept = any(outside(protected_files.is_users, process, path) for path in sources)
+    for path, flags in () if event in _REMOVALS else targets:
+        if is_kept:
+            created_files.disown(path)
+        elif flags & WRITES:
             protected_files.note_creation(process, path)
 
     if event == "os.rename":

@@ -10,18 +10,11 @@ from weakref import WeakKeyDictionary
 from failsim.harness.node_process import find_caller
 from failsim.harness.programs.process import ProgramProcess, outside
 from failsim.harness.session import Session
-from failsim.harness.storage.real_files import Version, get_version
+from failsim.harness.storage.real_files import Version, get_data_version
 from failsim.history.notes import LEAKED_STATE, UNSHARED_FILE
 
 _EARLIER_SIMULATION = ""
 """A writer that is not a node."""
-
-
-def _get_data_version(path: str) -> Version:
-    """A database's newest rows are in its write-ahead log."""
-    file = get_version(path)
-    log = get_version(f"{path}-wal")
-    return (file[0] + log[0], log[1]) if file and log and log[0] else file
 
 
 @dataclass
@@ -37,7 +30,7 @@ class _File:
     @property
     def writers(self) -> frozenset[str]:
         """Whose data it has. A file that has changed without growing is taken as rewritten."""
-        version = _get_data_version(self.path)
+        version = get_data_version(self.path)
         if version is None:
             return frozenset()
         if version == self.version:  # a database is opened for writing even if it is only read
@@ -54,12 +47,8 @@ _left: dict[str, _File] = {}
 def _find_file(session: Session, path: str) -> _File:
     if file := _files.get(session, {}).get(path):
         return file
-    version = _get_data_version(path)
+    version = get_data_version(path)
     return _left[path] if path in _left and _left[path].version == version else _File(path, version=version)
-
-
-def has_files() -> bool:
-    return bool(_left)
 
 
 def is_log(session: Session, path: str) -> bool:
@@ -70,7 +59,7 @@ def is_log(session: Session, path: str) -> bool:
 def note_write(process: ProgramProcess, path: str, flags: int) -> None:
     """Call this before a program opens the file for writing."""
     writers = frozenset({process.node}) if flags & os.O_TRUNC else _find_file(process.session, path).writers
-    file = _File(path, bool(flags & os.O_APPEND), process.node, _get_data_version(path), writers)
+    file = _File(path, bool(flags & os.O_APPEND), process.node, get_data_version(path), writers)
     _files.setdefault(process.session, {})[path] = file
 
 
@@ -81,14 +70,14 @@ def note_rename(process: ProgramProcess, source: str, target: str) -> None:
     note_write(process, target, os.O_WRONLY | os.O_TRUNC)
     if not outside(process.storage.is_shared, source):
         writers = file.writers | {process.node}
-        _files[process.session][target] = _File(target, file.is_log, process.node, _get_data_version(source), writers)
+        _files[process.session][target] = _File(target, file.is_log, process.node, get_data_version(source), writers)
 
 
 def note_end(session: Session) -> None:
     """Remember the new files that a simulation leaves behind."""
     writers = frozenset({_EARLIER_SIMULATION})
     for path in session.storage.created:
-        if version := _get_data_version(path):
+        if version := get_data_version(path):
             _left[path] = _File(path, is_log(session, path), version=version, earlier_writers=writers)
 
 

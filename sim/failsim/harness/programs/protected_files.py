@@ -47,6 +47,9 @@ def check_change(process: ProgramProcess, path: str) -> None:
 
 def note_creation(process: ProgramProcess, path: str) -> None:
     """Call this before a program writes to a path. It takes over a file that an earlier program has created."""
-    is_new = not outside(os.path.lexists, path) or outside(created_files.is_created, path)
-    if is_new and not (_is_allowed(process, path) or process.storage.is_temporary(path)):
+    if process.storage.is_temporary(path):
+        return
+    if _is_allowed(process, path):
+        created_files.disown(path)
+    elif not outside(os.path.lexists, path) or outside(created_files.is_created, path):
         process.storage.created.add(path)

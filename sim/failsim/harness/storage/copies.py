@@ -23,7 +23,8 @@ class FolderCopy:
         self.source = source
         self.root = root
         self._temporary = temporary
-        self._inputs: dict[str, tuple[bool, Version]] = {}  # the test's paths, as they were when last copied
+        # The test's paths, as they were when last copied. None: it has since replaced or removed one.
+        self._inputs: dict[str, tuple[bool, Version] | None] = {}
         os.makedirs(os.path.dirname(root), exist_ok=True)
         for suffix in DATA_SUFFIXES if os.path.isfile(source) else [""]:  # a database needs its log
             self._copy(source + suffix)
@@ -68,9 +69,9 @@ class FolderCopy:
             return get_version(path) != get_version(copy) and not filecmp.cmp(path, copy, shallow=False)
         return os.path.exists(path) != os.path.exists(copy)
 
-    def note_input(self, path: str) -> None:
-        """Call this before the test changes a real path."""
-        self._inputs.setdefault(path, _get_state(path))
+    def note_input(self, path: str, *, replaces: bool) -> None:
+        """Call this before the test changes a real path. Its size and time may not show that it `replaces` it."""
+        self._inputs[path] = None if replaces else self._inputs.get(path, _get_state(path))
 
     @unobserved()
     def take_inputs(self) -> list[str]:
@@ -83,7 +84,7 @@ class FolderCopy:
             copy = self.find_copy(path)
             if os.path.islink(copy) or (os.path.isfile(copy) and not os.path.isfile(path)):
                 os.remove(copy)
-            elif os.path.isdir(copy) and not os.path.isdir(path):
+            elif os.path.isdir(copy) and not (earlier and os.path.isdir(path)):
                 remove_tree(copy)
             if os.path.lexists(path):
                 os.makedirs(os.path.dirname(copy), exist_ok=True)

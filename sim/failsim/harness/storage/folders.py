@@ -226,7 +226,6 @@ class Storage:
         path = spell(name) if name and (self._mounts or _LITERAL_START.match(name)) else ""
         for mount in self._mounts if path else ():
             if _is_within(path, mount.name):
-                self.take_inputs()
                 return _join_ignoring_case(mount.root, path[len(mount.name) :]), mount
         if self.copies and (original := self.find_original(path)) != path:  # `..` has led out of a copy
             return original, None
@@ -247,7 +246,7 @@ class Storage:
         """Bring what the test has changed in the real folders into their copies. That data is never lost."""
         for copy in () if self.has_ended else self.copies:
             for path in copy.take_inputs():
-                self.cache.forget(path)
+                self.cache.forget_tree(path)
 
     def _is_absent(self, name: str, path: str) -> bool:
         """Return whether a Windows path outside the shared folders needs a temporary place."""

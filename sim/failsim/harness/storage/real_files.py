@@ -40,6 +40,13 @@ def get_version(path: str) -> Version:
     return None
 
 
+def get_data_version(path: str) -> Version:
+    """A database's newest rows are in its write-ahead log."""
+    file = get_version(path)
+    log = get_version(f"{path}-wal")
+    return (file[0] + log[0], log[1]) if file and log and log[0] else file
+
+
 def list_database_files(database: str) -> set[str]:
     return {database + suffix for suffix in ("", *DATABASE_SUFFIXES)}
 
